@@ -185,7 +185,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         """Its features, and those that administrators may bring in."""
         policies = POLICIES if Feature.POLICY_CHANGES in self else ()
         arbiters = (Feature.ARBITER, Feature.QUORUM_DISK) if Feature.ARBITER_CHANGES in self else ()
-        return self.features.union(policies, arbiters)
+        moves = (Feature.MOVES,) if Feature.MIGRATION in self else ()
+        return self.features.union(policies, arbiters, moves)
 
 
 def draw(seed: int, wishes: Wishes) -> Setup:
