@@ -228,3 +228,19 @@ def test_a_migration_whose_source_is_out_of_reach_is_no_double() -> None:
     world.run(2 * SOON_MS)
     assert runs_on(world, "vm") == [target]
     assert told(world, target, DOUBLE) == []
+
+
+def test_a_migration_whose_source_restarts_its_daemon_is_no_double() -> None:
+    world = settled(3)
+    dc, source = pair(world)
+    target = other(world, dc, source)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_200
+    for node in (source, target):
+        text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
+        world.committed(dc, *map(Put, configuration(text).objects))
+        world.run(1_000)
+    world.host(source).agents.slow_ms["vm", "monitor"] = 500
+    world.host(source).crash_daemon(400)
+    world.run(SOON_MS)
+    assert runs_on(world, "vm") == [target]
+    assert told(world, target, DOUBLE) == []

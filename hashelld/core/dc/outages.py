@@ -28,9 +28,9 @@ from hashelld.model.incident import ASSUMED_OFF, DOUBLE, LOST, MOVED, OUTAGE, RE
 class Outages:
     """All services of the cluster, as far as the DC knows."""
 
-    def __init__(self, incident_log: IncidentLog, may_have_sent: Callable[[NodeId, str], bool]) -> None:
+    def __init__(self, incident_log: IncidentLog, may_have_ended: Callable[[NodeId, str], bool]) -> None:
         self._incident_log = incident_log
-        self._may_have_sent = may_have_sent
+        self._may_have_ended = may_have_ended
         self.services = Services()
         self._suspects: set[str] = set()
         """Services that may work on two nodes at once."""
@@ -121,12 +121,12 @@ class Outages:
         """Record the services that work on two nodes at once. Call this after all results that came together.
 
         The order of two nodes' results is not certain, because their clocks differ: a start may be read before the stop
-        that preceded it. A service that may have been migrated away is compared again later.
+        that preceded it. A service that may have ended on a node is compared again later.
         """
         suspects, self._suspects = self._suspects, set()
         for name in suspects:
             up = self.services[name].up
-            if len(up) > 1 and any(self._may_have_sent(node, name) for node in up):
+            if len(up) > 1 and any(self._may_have_ended(node, name) for node in up):
                 self._suspects.add(name)
             elif len(up) > 1:
                 self._begin_double(name, self.services[name])

@@ -24,7 +24,7 @@ from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.outages import Outages
 from hashelld.core.dc.results import Bookmark, Known, Results
-from hashelld.core.dc.services import Change, Ignoring, Nature, Service, change_by, nature_of
+from hashelld.core.dc.services import Change, Ignoring, Nature, Service, change_by, is_result, nature_of
 from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
@@ -83,7 +83,7 @@ class Recorder:
         self._orders = orders
         self._dc_fencing = dc_fencing
         self.incident_log = IncidentLog(state)
-        self._outages = Outages(self.incident_log, self._may_have_sent)
+        self._outages = Outages(self.incident_log, self._may_have_ended)
         self._results = Results(state)
         self._ignoring = Ignoring()
         self._causes = Causes()
@@ -325,9 +325,11 @@ class Recorder:
             cause = self._causes.take(other, ending)
             self._outages.on_down(name, nature, other, began_ms, began_ms, None if cause is WITHOUT_DC else cause)
 
-    def _may_have_sent(self, node: NodeId, name: str) -> bool:
-        """May a live migration have taken a service from this node? Then a probe finds it on the target."""
+    def _may_have_ended(self, node: NodeId, name: str) -> bool:
+        """Has a new daemon not probed a service yet, or may a live migration have taken it from the node?"""
         state, table = self._state, self._results.statuses.get(node)
+        if table is not None and not any(map(is_result, table.of(ResourceId(name)))):
+            return True
         if name not in state.log.cib.derived(migratable):
             return False
         if table is None or not (node == state.node or state.membership.is_heard(node)):
