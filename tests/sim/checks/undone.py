@@ -118,11 +118,14 @@ class _Inspection:
     def _possible(self, transition: Transition) -> Iterator[str]:
         """The actions that wait for nothing that is known to be stuck. A notification alone is no work."""
         stuck: set[int] = set()
+        away = {view.node for view in self._status.nodes if not view.online}
+        is_probing = any(one.node in away and one.operation == "monitor" for one in self._status.under_way)
         for at, action in enumerate(transition.actions):
             node = action.node or self._dc
             is_refused = action.kind is ActionKind.FENCE and self._cannot_be_fenced(node)
             is_kept = action.kind is ActionKind.SHUTDOWN and self._is_told_of(node)
-            if is_refused or is_kept or not stuck.isdisjoint(action.after):
+            is_needed = is_probing and action.operation in ("stop", "demote")  # By what the lost probe may find.
+            if is_refused or is_kept or is_needed or not stuck.isdisjoint(action.after):
                 stuck.add(at)
             elif action.kind is not ActionKind.PSEUDO and action.operation != "notify":
                 yield action.label

@@ -177,8 +177,9 @@ class StatusTruth:
         cib, settings = cib_on(world, status.node), world.hosts[status.node].settings
         if not status.quorum.unsafe and not is_safe(cib, settings, is_pair=status.quorum.two_node):
             yield "nothing is UNSAFE", "its configuration cannot prevent two copies"
+        has_set_clock = any(host.wall_jump_ms for host in world.hosts.values())  # The record compares wall clocks.
         for one in status.incidents:
-            is_known = all(map(world.promises.protection.was_covered, one.nodes))
+            is_known = all(map(world.promises.protection.was_covered, one.nodes)) and not has_set_clock
             if one.kind == DOUBLE and is_known and without_number(one.resource) not in self._doubled:
                 yield f"{one.resource} has run on {list(one.nodes)} at the same time", "it has not"
         if status.node not in self._named or self._named[status.node][0] != dc:
