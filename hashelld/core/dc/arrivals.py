@@ -87,12 +87,15 @@ class Arrivals:
         self._doubts.setdefault(target, {})[resource] = None
 
     def _follow(self, source: NodeId, status: NodeStatus) -> None:
-        """Doubt the target of each unfinished migration that has disappeared from the status of its source."""
+        """Doubt the target of each migration of which the status of its source no longer tells.
+
+        A stop ends that, too: if the target was lost, nothing was stopped there first.
+        """
         last, self._last[source] = self._last.get(source, status), status
         if last is status:
             return
         for resource, target in _sent(last).items():
-            if not any(result.resource == resource and result.migrate_target == target for result in status.operations):
+            if _sent(status).get(resource) != target:
                 self._doubt(target, resource)
 
     def _look_everywhere(self, online: list[NodeView], resources: set[ResourceId]) -> None:

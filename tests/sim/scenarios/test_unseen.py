@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hashelld.cib.change import rename
 from hashelld.cib.edit import Put
 from tests.build import configuration
@@ -14,11 +16,14 @@ def prefer(world: SimWorld, node: str) -> None:
     world.committed(world.dc(), *map(Put, configuration(text).objects))
 
 
-def test_a_migration_arrives_on_a_node_that_is_lost_for_a_moment() -> None:
+@pytest.mark.parametrize("stop_ms", [100, 2_000])
+def test_a_migration_arrives_on_a_node_that_is_lost_for_a_moment(stop_ms: int) -> None:
+    """The node is back after the source has stopped, or while it stops."""
     world = settled(4, stonith=False, timers={"takeover_delay_ms": 20_000})
     dc, source = pair(world)
     target = other(world, dc, source)
     world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_600
+    world.host(source).agents.slow_ms["vm", "stop"] = stop_ms
     for node in (source, target):
         prefer(world, node)
         world.run(700)
