@@ -76,7 +76,8 @@ class SbdWorld(SimWorld):
 
     def sbd_of(self, name: NodeId) -> SbdSeen:
         """See `SimWorld`."""
-        self.timeline.after(1, self.links_changed)  # The node may join now.
+        for delay_ms in {1, 1 + self.hosts[name].slow_ms}:  # The node may join once its loop has read this.
+            self.timeline.after(delay_ms, self.links_changed)
         if not self.has_sbd(name):
             return SbdSeen(default_disks=(DISK,))
         return SbdSeen(process=str(self.sbd[name]), default_disks=(DISK,), places={DISK: DISK}, slots={DISK: name})
