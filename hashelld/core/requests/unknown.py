@@ -20,8 +20,13 @@ if TYPE_CHECKING:
 
 
 def is_told(machines: Machines) -> bool:
-    """Does a DC report the other nodes to this one? What an earlier DC reported is out of date."""
-    return machines.role.heard is not None and machines.role.told_by == machines.role.heard
+    """Does a DC report the other nodes to this one? What an earlier DC reported is out of date.
+
+    A deleted node and a former arbiter still hear the DC, but get no more reports.
+    """
+    state, role = machines.state, machines.role
+    is_outside = state.is_spare_arbiter(state.node) or not (state.log.is_empty or state.node in state.log.names)
+    return role.heard is not None and role.told_by == role.heard and not is_outside
 
 
 def nodes_of(machines: Machines) -> tuple[NodeView, ...]:

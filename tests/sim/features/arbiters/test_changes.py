@@ -173,6 +173,15 @@ def test_a_former_arbiter_is_not_awaited_and_does_no_harm_when_it_returns() -> N
     assert not shots(world)
 
 
+def test_a_former_arbiter_does_not_show_its_last_report_as_the_present() -> None:
+    """It still gets the log, but the DC no longer tells it what runs."""
+    world = having(Kind.ARBITER)
+    assert status_of(world, "n3").unknown == ()
+    done(world, Kind.ARBITER.off())
+    world.run(1_000)
+    assert {one.node for one in status_of(world, "n3").unknown or ()} == {"n1", "n2"}
+
+
 def forced_alone(world: ChangingWorld, name: str) -> Refused:
     world.isolate(name)
     world.run(2_000)
