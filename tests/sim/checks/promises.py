@@ -366,7 +366,13 @@ class Promises:
             if self._managed_ms.get(name) == since_ms:
                 raise Violation("S13", f"{deed}, {name or 'the cluster'} is not managed since {since_ms} ms")
 
-        self._world.timeline.after(WATCH_EVERY_MS, judge)
+        def await_disks() -> None:
+            if all(host.disk.is_idle for host in self._world.hosts.values()):
+                self._world.timeline.after(WATCH_EVERY_MS, judge)
+            else:
+                self._world.timeline.after(WATCH_EVERY_MS, await_disks)
+
+        await_disks()
 
     def _group_of(self, machine: NodeId, instance: str) -> tuple[str | None, str | None]:
         """The members before and after an instance in its group, unless a commit is just changing them."""

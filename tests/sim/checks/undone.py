@@ -109,8 +109,9 @@ class _Inspection:
         return is_sound and "fence_sim" in words and node in words
 
     def _own_view(self, view: NodeView) -> NodeView:
-        if not view.online or view.node not in self._world.hosts:
-            return view
+        dc = self._world.daemon(self._dc).node.machines.role.dc
+        if not view.online or view.node not in self._world.hosts:  # The DC may know its instances from an earlier DC.
+            return view if dc is None else dc.controller.notifications.shown(view, self._cib)
         return replace(view, status=self._world.daemon(view.node).node.machines.lrm.status())
 
     # -- resources

@@ -90,7 +90,8 @@ class TicketWatch:
         for at_ms, node, instance, _ in starts:
             if instance in self._guarded and at_ms > (lost := self._lost_ms())[0] + UNDER_WAY_MS:
                 raise Violation(INVARIANT, f"{node} starts {instance} without the ticket: {lost[1]}")
-        if not any(host.is_powered for name, host in world.hosts.items() if name != world.arbiter):
+        is_dark = not any(host.is_powered for name, host in world.hosts.items() if name != world.arbiter)
+        if is_dark and not world.dcs():  # An arbiter that is DC has not missed the nodes yet.
             self._dark_ms = now
         for node in world.names:
             self._judge_running(now, node)
