@@ -246,7 +246,13 @@ class Promises:
         """The documents by which a machine may be acting: the newest, those just replaced, and its own."""
         now, daemon = self._world.timeline.now, self._world.hosts[machine].daemon
         recent = (cib for moment, cib in self._replaced if now - moment <= SETTLED_MS and cib.resources)
-        return [self.cib, *recent, *(() if daemon is None or not _is_alone(daemon) else (daemon.node.state.log.cib,))]
+        own = () if daemon is None or not _is_alone(daemon) else (daemon.node.state.log.cib,)
+        return [self.cib, *self._newer(), *recent, *own]
+
+    def _newer(self) -> list[Cib]:
+        """The documents that a quorum has stored, although no slow disk says so yet."""
+        logs = (host.daemon.node.state.log for host in self._world.hosts.values() if host.daemon is not None)
+        return [log.cib for log in logs if log.acknowledged > self.version]
 
     def _follow_management(self) -> None:
         now = self._world.timeline.now
@@ -348,6 +354,8 @@ class Promises:
     def _is_managed(self, machine: NodeId, instance: str, operation: str) -> None:
         now = self._world.timeline.now
         for name in {"", _base(instance)}.intersection(self._managed_ms):
+            if any(name not in _unmanaged(cib) for cib in self._newer()):
+                continue
             if now - self._managed_ms[name] > SETTLED_MS and not self._may_give_up(machine, name, operation):
                 self._suspect(name, f"{machine} {operation}s {instance}")
 
