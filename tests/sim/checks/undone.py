@@ -18,6 +18,7 @@ from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device
 from hashelld.model.action import ActionKind
+from hashelld.model.history import OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.policy.plan import plan
 from hashelld.wire.work import CONFIRMATION
@@ -29,6 +30,7 @@ from tests.sim.machines.agents import Running
 if TYPE_CHECKING:
     from hashelld.cib.view import NodeView
     from hashelld.policy.graph import Transition
+    from hashelld.wire.client import StatusIs
     from tests.sim.world import SimWorld
 
 _WAITING: Final = ("waiting for", "the DC waits for")
@@ -37,6 +39,12 @@ _WAITING: Final = ("waiting for", "the DC waits for")
 def undone(world: SimWorld, dc: NodeId) -> str:
     """The first thing that is neither done nor explained; empty if there is none."""
     return next(_Inspection(world, dc).complaints(), "")
+
+
+def is_sent_by_lost(status: StatusIs, target: NodeId, instance: str | None) -> bool:
+    """Is a lost node migrating this there? Until it is fenced, each plan stops what may have arrived meanwhile."""
+    lost = (one for view in status.nodes if view.unclean for one in view.status.operations)
+    return any((one.resource, one.migrate_target, one.status) == (instance, target, OpStatus.PENDING) for one in lost)
 
 
 class _Inspection:
@@ -126,7 +134,8 @@ class _Inspection:
             is_refused = action.kind is ActionKind.FENCE and self._cannot_be_fenced(node)
             is_kept = action.kind is ActionKind.SHUTDOWN and self._is_told_of(node)
             is_needed = is_probing and action.operation in ("stop", "demote")  # By what the lost probe may find.
-            if is_refused or is_kept or is_needed or not stuck.isdisjoint(action.after):
+            is_repeated = action.operation == "stop" and is_sent_by_lost(self._status, node, action.resource)
+            if is_refused or is_kept or is_needed or is_repeated or not stuck.isdisjoint(action.after):
                 stuck.add(at)
             elif action.kind is not ActionKind.PSEUDO and action.operation != "notify":
                 yield action.label

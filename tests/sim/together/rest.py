@@ -13,7 +13,8 @@ from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import Committed, MakeCommit
 from tests.sim.checks.quorate import able_voters, is_linked
-from tests.sim.checks.undone import undone
+from tests.sim.checks.shown import status_on
+from tests.sim.checks.undone import is_sent_by_lost, undone
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import mark
 from tests.sim.world import BOOT_MS
@@ -74,6 +75,9 @@ class _Unrest:
         is_sick = agents.broken or agents.missing or faults.agent_fails or faults.stop_fails or faults.agent_hangs
         if rc not in _WELL and (is_sick or (rc is None and agents.slow_ms)):
             self._explained_ms = now + RECOVERY_MS
+        statuses = (status_on(self._world, dc) for dc in _dcs(self._world))
+        if process.operation == "stop" and any(is_sent_by_lost(one, machine, process.instance) for one in statuses):
+            return
         if process.operation in _MOVING and self._note(f"{machine} ran {process.operation} of {process.instance}"):
             self.moved_ms = now
 
