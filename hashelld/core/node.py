@@ -282,7 +282,9 @@ class Node:
         may_begin_leaving = beat.content.is_leaving and beat.sender not in state.membership.leaving
         if changes := state.membership.on_beat(now, beat, state.cluster):
             self._on_presence(now, changes)
-        state.off_nodes.on_beat(beat)
+        if state.off_nodes.on_beat(beat) and self.role.dc is not None and not state.membership.is_heard(beat.sender):
+            state.membership.has_news = True  # Its presence stays as it is, because it does not hear this node.
+            self.role.dc.on_sign_of_life(now, beat.sender)
         if may_begin_leaving and beat.sender in state.membership.leaving and not state.off_nodes.has_left(beat.sender):
             state.note("peer.leaving", peer=beat.sender)
 

@@ -6,7 +6,8 @@ What ran on a node that is off may start elsewhere, so a wrong "yes" lets a reso
 - The entry holds for one incarnation. It is void once a later one is known (hashelld-safety(7), A confirmation holds
   for one incarnation).
 - A confirmation is also void if the incarnation that it names proves to be alive. A departure is not: the daemon has
-  stopped its resources, and is heard until it ends.
+  stopped its resources, and is heard until it ends. Nor is a confirmation that never said that the daemon has ended:
+  that by a watchdog, or by devices that only cut off the node's access.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from collections.abc import Callable
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.events import HeardBeat
-from hashelld.core.log import LEFT, TAKEOVER_DELAY, Log
+from hashelld.core.log import LEFT, TAKEOVER_DELAY, WATCHDOG, Log
 from hashelld.core.membership.presence import Membership
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 
@@ -54,8 +55,7 @@ class OffNodes:
             is_same = self._membership.incarnation(node) == incarnation
             return is_same and applied.off_by[node] == LEFT and content is not None and content.is_leaving
         is_later = self._incarnation_of(node).counter > incarnation.counter
-        is_void = applied.off_by[node] != LEFT and self._voided.get(node) == incarnation
-        return not is_later and not is_void
+        return not is_later and self._voided.get(node) != incarnation
 
     def is_assumed_off(self, node: NodeId) -> bool:
         """Does the node only count as off because fencing is disabled? Nothing has made sure that it is."""
@@ -87,16 +87,22 @@ class OffNodes:
         self._confirmed_ms[peer] = now
         self._voided.pop(peer, None)
 
-    def on_beat(self, beat: HeardBeat) -> None:
-        """If a node that was confirmed off is alive in the same incarnation, the confirmation is void.
+    def on_beat(self, beat: HeardBeat) -> bool:
+        """Void the confirmation of a node that is alive in the same incarnation. Returns whether that is new.
 
         The last beats of a node that was just fenced may still arrive. So a beat counts only if it echoes one that this
         node sent after the confirmation, or arrives at least a deadtime after the confirmation.
         """
         applied = self._log.applied
-        if applied is None or applied.off.get(beat.sender) != beat.incarnation:
-            return
-        confirmed_ms = self._confirmed_ms.get(beat.sender, 0)
+        node = beat.sender
+        if applied is None or applied.off.get(node) != beat.incarnation or self._voided.get(node) == beat.incarnation:
+            return False
+        by = applied.off_by[node]
+        if by in (LEFT, WATCHDOG) or applied.paths.get(node, {}).keys() >= set(by.split(",")):
+            return False
+        confirmed_ms = self._confirmed_ms.get(node, 0)
         has_echo = beat.echoed_ms is not None and beat.echoed_ms > confirmed_ms
-        if has_echo or beat.at_ms >= confirmed_ms + self._deadtime_ms:
-            self._voided[beat.sender] = beat.incarnation
+        is_alive = has_echo or beat.at_ms >= confirmed_ms + self._deadtime_ms
+        if is_alive:
+            self._voided[node] = beat.incarnation
+        return is_alive

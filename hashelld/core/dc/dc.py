@@ -104,6 +104,11 @@ class Dc:
             self.nodes.arrivals.on_join()
             self.controller.on_returned(now, change.peer)
 
+    def on_sign_of_life(self, now: Millis, peer: NodeId) -> None:
+        """A node that was confirmed off is still lost, but its heartbeats arrive."""
+        self.controller.dc_fencing.on_returned(now, peer)
+        self.nodes.replan(f"{peer} is not off")
+
     def on_join(self, now: Millis, peer: NodeId, message: Join) -> None:
         """A node joined this epoch."""
         if self.controller.takes_join(peer, message):

@@ -16,6 +16,7 @@ from typing import Final
 
 from hashelld.cib.document import Cib
 from hashelld.core.fencing.requests import FencingDone, Objection
+from hashelld.core.log import WATCHDOG
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms
 from hashelld.core.state import NodeState
@@ -24,8 +25,6 @@ from hashelld.takeover.watchdog import way_out
 from hashelld.wire.peer import EndYourself
 
 
-WATCHDOG: Final = "watchdog"
-"""The name that is shown in place of a device."""
 NO_DEVICE: Final = "no watchdog counts as fencing"
 """An objection that says nothing about the target: this way of fencing is not configured."""
 

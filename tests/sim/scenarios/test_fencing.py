@@ -284,6 +284,20 @@ def test_a_device_that_is_wrong_is_called_a_few_times_only() -> None:
     finish(world)
 
 
+def test_a_device_is_found_wrong_when_the_heartbeats_of_its_target_still_arrive() -> None:
+    """The node does not hear the DC, so its presence never changes."""
+    world, dc, target = lying(3, stonith_max_attempts="3")
+    for name in world.peers_of(world.host(target).name):
+        world.cut_way(name, target)
+    world.host(dc).agents.slow_ms[target, "reboot"] = 4_000  # By then, the node has stopped its resources.
+    world.checkers.excused.add(world.host(target).name)  # Nothing tells the DC at first that the device is wrong.
+    world.run(60_000)
+    assert 1 <= len(shots(world)) <= 3
+    status = status_of(world, dc)
+    assert [(one.node, one.waits_for) for one in status.takeovers] == [(target, "confirmation")]
+    assert status.quorum.unsafe
+
+
 def test_a_device_that_was_wrong_is_not_believed_when_the_node_is_lost() -> None:
     """Nobody could tell whether it is right this time."""
     world, dc, target = lying(3)

@@ -18,6 +18,7 @@ from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import (
     commit_many,
     confirm_off,
+    confirmations,
     finish,
     leave,
     other,
@@ -214,6 +215,19 @@ def test_without_fencing_the_log_says_once_why_a_node_is_not_taken_over() -> Non
     world.isolate(cut)
     world.run(LONG_MS)
     assert [f"node fence {cut} --confirm" in str(fields) for _, _, fields in notes] == [True]
+
+
+def test_a_node_that_has_stopped_everything_stays_off_although_its_heartbeats_arrive() -> None:
+    world = made()
+    dc, (deaf, resource) = world.dc(), member(world)
+    for name in world.peers_of(world.host(deaf).name):
+        world.cut_way(name, deaf)
+    taken_over(world, resource, deaf)
+    world.run(LONG_MS)
+    assert [one.node for one in confirmations(world, dc)] == [deaf]
+    assert not any(view.unclean for view in status_of(world, dc).nodes)
+    assert resets(world) == []
+    finish(world)
 
 
 def test_without_fencing_policy_demote_is_unsafe() -> None:
