@@ -541,7 +541,7 @@ class Controller:
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
         may_end = not running or may_leave_running(state.log.cib, action.node, has_watchdog=self.nodes.has_watchdog)
-        if not running and self.migration_targets.keeps(action.node):
+        if not running and self.migration_targets.keeps(now, action.node):
             self.nodes.kept[action.node] = f"{CANNOT_LEAVE}: {MAY_ARRIVE}"
             return  # `MigrationTargets` asks for a new plan when that is over.
         if action.node == state.node and may_end:

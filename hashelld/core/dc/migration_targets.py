@@ -23,7 +23,10 @@ from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.peer import ExpectMigration
 
 
-MAY_ARRIVE: Final = "a live migration may still arrive from a node that is lost or has not joined; wait for that node"
+MAY_ARRIVE: Final = (
+    "a live migration may still arrive from a node that is lost or has not joined; bring that node back, or have it"
+    " fenced"
+)
 
 
 class _Told(msgspec.Struct):
@@ -54,9 +57,9 @@ class MigrationTargets:
         if is_expecting and self._current(node) is None:
             self._expecting.add(node)
 
-    def keeps(self, node: NodeId) -> bool:
+    def keeps(self, now: Millis, node: NodeId) -> bool:
         """Must the node stay, because a migration may still arrive?"""
-        return node in self._expecting and not self._is_clear(node)
+        return node in self._expecting and not self._is_clear(now, node)
 
     def holds(self, now: Millis, index: int, action: Action) -> bool:
         """Is it a migration whose target has to be told first? `take_ready` then returns it when that is done."""
@@ -88,7 +91,7 @@ class MigrationTargets:
 
     def on_time(self, now: Millis) -> None:
         """Tell the nodes to which no migration can be under way any more, and repeat what was not answered."""
-        for node in sorted(filter(self._is_clear, self._expecting)):
+        for node in sorted(one for one in self._expecting if self._is_clear(now, one)):
             self._tell(now, node, is_expected=False)
             if self._nodes.kept.pop(node, None) is not None:
                 self._nodes.replan(f"no migration can arrive on {node} any more", is_routine=True)
@@ -108,18 +111,23 @@ class MigrationTargets:
         is_able = node == state.node or state.membership.shares(node, WATCHDOG_PROMISE)
         return WATCHDOG_PROMISE in state.settings.features and is_able
 
-    def _is_clear(self, node: NodeId) -> bool:
+    def _is_clear(self, now: Millis, node: NodeId) -> bool:
         state, cluster_nodes = self._state, self._nodes
         if not self._is_there(node) or not cluster_nodes.replication.has_barrier:
             return False
         others = (one for one in cluster_nodes.places if one in state.members and not self._is_there(one))
-        if not all(state.off_nodes.is_off(one) or state.absences.left_running(one) for one in others):
+        if not all(self._sends_nothing(now, one) for one in others):
             return False
         actions = (*self._held.values(), *(order.action for order in cluster_nodes.orders))
         if any(action.meta.get("migrate_target") == node for action in actions):
             return False
         statuses = {one: cluster_nodes.status_of(one) for one in cluster_nodes.places if self._is_there(one)}
         return not cluster_nodes.arrivals.may_arrive(node, statuses)
+
+    def _sends_nothing(self, now: Millis, absent: NodeId) -> bool:
+        state = self._state
+        has_ended = state.absences.left_running(absent) is not None
+        return has_ended or state.off_nodes.is_off(absent) or self._nodes.is_left_out(now, absent)
 
     def _is_there(self, node: NodeId) -> bool:
         return node == self._state.node or self._nodes.is_joined(node)
