@@ -39,3 +39,8 @@ def way_out(node: NodeId, *, is_connected: bool = False) -> str:
     if is_connected:
         return f"upgrade hashelld on {node}, or add a fencing device"
     return f"bring {node} back, or switch it off and run: node fence {node} --confirm"
+
+
+def by_hand(node: NodeId) -> str:
+    """What helps if a connected node has to be fenced, and its watchdog does not count."""
+    return f"switch {node} off by hand, and run: node fence {node} --confirm"

@@ -171,6 +171,7 @@ class Controller:
             newest_order=self.orders.newest,
             unplanned=unplanned,
             unpromised=unpromised_of(self._state, self.nodes),
+            to_fence=self.dc_fencing.targets,
         )
 
     def _blocked(self, unplanned: Unplanned | None) -> tuple[str, ...]:
@@ -429,6 +430,7 @@ class Controller:
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         transition = self.notifications.adopt(made.transition, view.cib, notifying)
         self._restarts.on_plan(transition, made.implied)
+        self.dc_fencing.on_plan(transition.actions)
         self._transition = transition
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
@@ -474,9 +476,12 @@ class Controller:
                 return
 
     def _is_only_own_end(self) -> bool:
-        """Does the newest plan do nothing but let this DC's daemon end? The next one would be the same."""
+        """Does the newest plan only let this DC's daemon end, and others that leave resources running?
+
+        The next one would be the same.
+        """
         own_end = ActionKind.SHUTDOWN, self._state.node
-        return all((action.kind, action.node) == own_end for action in self._transition.actions)
+        return all((one.kind, one.node) == own_end or LEFT_RUNNING in one.meta for one in self._transition.actions)
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
         """Order the notifications that abandoned transitions owe: no later plan would send them."""

@@ -41,6 +41,8 @@ from hashelld.wire.log import Entry, PathChange, PathState
 
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from hashelld.core.dc.nodes import ClusterNodes
     from hashelld.core.fencing.fencer import Fencer
     from hashelld.core.state import NodeState
@@ -149,11 +151,18 @@ class DcFencing:
         self._restorations: dict[NodeId, NodeUnfencing] = {}
         self.reasons: dict[NodeId, str] = {}
         """Why nodes were last fenced."""
+        self.targets: tuple[NodeId, ...] = ()
+        """The nodes that the newest plan fences."""
         self.survivors = Survivors(state, fencer.history)
         self._is_queuing = False
         """A planned fencing waits for that of another node to end."""
 
     # -- against a node
+
+    def on_plan(self, actions: Iterable[Action]) -> None:
+        """A new plan has these actions."""
+        fencings = (one for one in actions if one.kind is ActionKind.FENCE and one.operation != "on")
+        self.targets = tuple(one.node for one in fencings if one.node is not None)
 
     def begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         """Carry out a planned action."""

@@ -62,6 +62,8 @@ class Summary(msgspec.Struct, frozen=True):
     """The DC reads the quorum disk. Said only if there are remote nodes, which cannot see that themselves."""
     unpromised: dict[NodeId, str] = {}
     """`StatusIs.unpromised`."""
+    to_fence: tuple[NodeId, ...] = ()
+    """The nodes that the newest plan fences. Connected ones are among them, for example after a failed stop."""
     waits: tuple[str, ...] = ()
     """What the DC has been waiting for too long, each with the way out."""
 

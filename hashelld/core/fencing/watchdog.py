@@ -21,7 +21,7 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.watchdog import way_out
+from hashelld.takeover.watchdog import by_hand, way_out
 from hashelld.wire.peer import EndYourself
 
 
@@ -113,7 +113,7 @@ class WatchdogFencing:
         if state.electorate.two_node:
             return "of two nodes neither may count on the other's watchdog"
         why = state.watchdog_promises.objection(target, state.epoch)
-        return why and f"{why}; {way_out(target)}"
+        return why and f"{why}; {by_hand(target) if state.membership.is_heard(target) else way_out(target)}"
 
     def _due_ms(self, wait: Wait) -> Millis | None:
         """When it must have been reset; None while it is heard."""

@@ -11,6 +11,7 @@ from hashelld.model.wording import listed
 from hashelld.takeover.devices import levels_for, why_unread
 from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import chosen_levels
+from hashelld.takeover.watchdog import by_hand
 from hashelld.wire.client import FENCE_OPERATIONS, FenceNode
 from hashelld.wire.features import CHOSEN_FENCING
 
@@ -28,8 +29,7 @@ def objection(machines: Machines, request: FenceNode) -> str:
     if not request.confirm and (unread := _unread(machines, node)):
         return f"no device can fence {node}: {unread}; {START_SBD}"
     if not request.confirm and (unpromised := _unpromised(machines, node)):
-        advice = f"switch {node} off by hand, and run: node fence {node} --confirm"
-        return f"no device can fence {node}, and its watchdog does not count: {unpromised}; {advice}"
+        return f"no device can fence {node}, and its watchdog does not count: {unpromised}; {by_hand(node)}"
     if not operation or request.confirm:
         return ""
     if operation not in FENCE_OPERATIONS:

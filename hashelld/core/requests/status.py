@@ -157,7 +157,7 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ..
         *remarks(state.log.cib, state.settings, is_pair=state.electorate.two_node),
         *_unpromised(machines, summary),
         *_cut_off(picture),
-        *_vain(picture, summary.fenced),
+        *_vain(picture, summary),
         *_told_of_nodes(machines),
         *_waits_for(machines),
         *(summary.waits if is_told(machines) else ()),
@@ -349,12 +349,13 @@ def _survived(machines: Machines, fenced: tuple[Fenced, ...]) -> Iterator[str]:
             yield f"{one.reason}: check which machine the device switches"
 
 
-def _vain(nodes: tuple[NodeView, ...], fenced: tuple[Fenced, ...]) -> Iterator[str]:
+def _vain(nodes: tuple[NodeView, ...], summary: Summary) -> Iterator[str]:
     """Why the fencing of nodes has failed."""
-    newest = {one.target: one for one in fenced if one.operation != "on"}
+    newest = {one.target: one for one in summary.fenced if one.operation != "on"}
     for view in nodes:
         tried = newest.get(view.node)
-        if view.unclean and tried is not None and not tried.ok:
+        is_wanted = view.unclean or (view.online and view.node in summary.to_fence)
+        if is_wanted and tried is not None and not tried.ok:
             yield f"fencing of {view.node} failed ({tried.reason}); its resources are not started elsewhere"
 
 

@@ -230,6 +230,31 @@ def test_a_node_that_has_stopped_everything_stays_off_although_its_heartbeats_ar
     finish(world)
 
 
+def test_the_status_says_why_a_connected_node_is_not_fenced_after_a_failed_stop() -> None:
+    world = made(no_quorum_policy="freeze")
+    dc, (sick, resource) = world.dc(), member(world)
+    world.host(sick).agents.broken.update({(resource, "monitor"), (resource, "stop")})
+    world.run(10_000)
+    (notice,) = (text for text in status_of(world, dc).notices if text.startswith(f"fencing of {sick} failed"))
+    assert f"switch {sick} off by hand" in notice
+
+
+def test_a_dc_that_leaves_makes_no_more_plans_while_another_node_cannot_leave() -> None:
+    world = made(2)
+    dc, (kept, _) = world.dc(), member(world)
+    world.committed(dc, with_attribute(world.known_cib, world.host(dc).name, "standby", "on"))
+    world.run(5_000)
+    world.committed(dc, with_attribute(world.known_cib, world.host(kept).name, "maintenance", "on"))
+    world.daemon(kept).take(Terminate())
+    world.run(1_000)
+    world.daemon(dc).take(Terminate())
+    world.run(1_000)
+    plans = world.timeline.watch("note plan.made")
+    world.run(5_000)
+    assert plans == []
+    assert any(text.startswith(f"{kept}: cannot leave") for text in status_of(world, dc).blocked)
+
+
 def test_without_fencing_policy_demote_is_unsafe() -> None:
     world = made(stonith=False, no_quorum_policy="demote")
     assert any("demote" in text for text in status_of(world, world.dc()).quorum.unsafe)
