@@ -18,10 +18,10 @@ WITH_REAL_PEERS = {
     "tests/e2e/rolling",
     "tests/e2e/reconfigure",
     *("tests/web/browser", "tests/e2e/disks", "tests/services", "tests/stacks"),
-    "tests/e2e/rights",
+    *("tests/e2e/rights", "tests/e2e/watchdogs", "tests/model_checks"),
     *("tests/e2e/arbiters", "tests/e2e/remote_nodes", "tests/e2e/sbd", "tests/e2e/sites", "tests/stacks/sbd"),
 }
-"""The folders of which every test needs real daemons, a browser or the repository's history."""
+"""The folders of which every test needs real daemons, a browser, spin or the repository's history."""
 
 
 def collected(*options: str) -> list[str]:

@@ -161,7 +161,8 @@ class Checkers:
         before = self._shown.get(host.name, answer.version)
         if answer.version < before and not self._world.is_unsafe:
             raise Violation(3, f"{host.name} showed {before} and later {answer.version}")
-        self._shown[host.name] = answer.version
+        if host.daemon is None or not host.daemon.has_store_failed:  # It may have applied what it failed to store.
+            self._shown[host.name] = answer.version
 
     def forget(self, node: NodeId) -> None:
         """This node's disk was replaced: its versions may start again."""
