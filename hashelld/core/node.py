@@ -378,6 +378,7 @@ class Node:
         if self.role.heard is None:
             self.role.missed_ms = now
             self.no_quorum.end()
+            self.machines.election.on_joined(now)
 
     # -- conclusions
 

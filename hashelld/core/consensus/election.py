@@ -264,6 +264,12 @@ class Election:
         self._yield_to_heir(now)
         self._state.send(heir, Handover())
 
+    def on_joined(self, now: Millis) -> None:
+        """This node has joined a DC whose beats do not say so yet. Give them time, or a rival would depose it."""
+        settings = self._state.settings
+        until_ms = now + min(2 * settings.keepalive_ms, settings.again_ms) + self._slow_ms
+        self._heir_until_ms = max(self._heir_until_ms or 0, until_ms)
+
     def _yield_to_heir(self, now: Millis) -> None:
         """The successor of a DC has some time to be elected without rivals."""
         self._heir_until_ms = now + self._state.settings.again_ms + 2 * self._slow_ms
