@@ -134,9 +134,13 @@ def _sent(status: NodeStatus) -> dict[ResourceId, NodeId]:
 
 
 def _newest(status: NodeStatus) -> dict[ResourceId, ActionResult]:
-    """Of each resource, the last operation that has ended."""
+    """Of each resource, the last operation that has ended, but no recurring monitor that has succeeded.
+
+    The result of that disappears when the monitor is cancelled, and an older one would say "stopped" again.
+    """
     ended = (result for result in status.operations if result.status not in (OpStatus.PENDING, OpStatus.CANCELLED))
-    return {result.resource: result for result in sorted(ended, key=lambda result: result.call)}
+    lasting = (result for result in ended if not result.interval_ms or result.is_failed)
+    return {result.resource: result for result in sorted(lasting, key=lambda result: result.call)}
 
 
 def _says_active(result: ActionResult) -> bool:

@@ -69,6 +69,15 @@ def test_a_new_probe_counts() -> None:
     assert outdated_on_target(arrivals, status(N2, replace(ABSENT, call=9))) == ()
 
 
+def test_a_recurring_monitor_does_not_replace_the_probe() -> None:
+    """Once it is cancelled, the history would say again that the resource is stopped."""
+    watched = status(N2, ABSENT, ActionResult(resource="vm", operation="monitor", interval_ms=5_000, call=9))
+    arrivals = Arrivals(Orders())
+    arrivals.on_off(N1, status(N1, SENT), PLAIN)
+    assert outdated_on_target(arrivals, watched) == VM
+    assert outdated_on_target(Arrivals(Orders()), watched, cib=MIGRATING) == VM
+
+
 def test_a_probe_that_began_before_the_source_was_off_does_not_count() -> None:
     orders = Orders()
     probe = Action(kind=ActionKind.RESOURCE, operation="monitor", resource=ResourceId("vm"), node=N2)
