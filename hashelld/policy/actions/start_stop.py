@@ -75,6 +75,8 @@ class _Planner:
         busy = {at: what for at, what in begun.items() if what != "monitor"} if begun else {}
         changed = NOT_CHANGED if busy else self._changes.add(item)
         self._force(item)
+        # While a migration has to wait halfway, a monitor on its source would take the resource for failed.
+        is_halfway = item.migrating_to is not None and not self._situation.view.may_start
         if item.active or item.home is not None:
             course = self._course(item)
             if item.is_start_pending and item.home is not None:
@@ -85,7 +87,7 @@ class _Planner:
             course = None
         if busy:
             require_under_way(self._maker, item, busy)
-        else:
+        elif not is_halfway:
             self._recurring.add(item, changed)
         if course is not None and course.migrates and course.present is not None:
             add_migration(self._maker, item, course.present)

@@ -7,12 +7,12 @@ import pytest
 from hashelld.cib.change import rename
 from hashelld.cib.edit import Put
 from tests.build import configuration
-from tests.sim.scenarios.steps import other, pair, resource_of, settled
+from tests.sim.scenarios.steps import other, pair, resource_of, settled, starts
 from tests.sim.world import SimWorld
 
 
-def prefer(world: SimWorld, node: str) -> None:
-    text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
+def prefer(world: SimWorld, node: str, operations: str = "") -> None:
+    text = f"primitive vm ocf:heartbeat:Dummy {operations} meta allow-migrate=true\nlocation at vm 100: {node}"
     world.committed(world.dc(), *map(Put, configuration(text).objects))
 
 
@@ -33,6 +33,22 @@ def test_a_migration_arrives_on_a_node_that_is_lost_for_a_moment(stop_ms: int) -
     world.heal()
     world.run(8_000)
     assert world.active_on("vm") == [dc]
+
+
+def test_a_migration_goes_on_after_it_has_waited_for_a_third_node() -> None:
+    """Meanwhile, a monitor on the source would take the resource for failed."""
+    world = settled(4)
+    dc, source = pair(world)
+    target = other(world, dc, source)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_000
+    prefer(world, source, "op monitor interval=5s")
+    world.run(2_000)
+    began = world.timeline.now
+    prefer(world, target, "op monitor interval=5s")
+    world.host(other(world, dc, source, target)).crash_daemon(2_000)
+    world.run(6_000)
+    assert world.active_on("vm") == [target]
+    assert starts(world, "vm", began) == []
 
 
 def test_a_resource_that_is_deleted_while_starts_wait_for_a_node_is_stopped() -> None:
