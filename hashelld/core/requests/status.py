@@ -32,7 +32,7 @@ from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
 from hashelld.takeover.coverage import Coverage
-from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
+from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits_for_all
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
@@ -250,10 +250,16 @@ def _waits_for(machines: Machines) -> Iterator[str]:
     if not missing or machines.pills.is_awaited:
         return
     waiting = f"waiting for {' '.join(sorted(missing))}, not heard since this node started"
+    has_votes = state.has_quorum(frozenset({state.node, *state.membership.heard}) - without_vote(state))
     if role.heard is not None:
         span = format_duration(settings.initdead_ms)
         yield f"{waiting}: nothing starts before it has joined or counts as lost, after {span} (initdead)"
-    elif state.has_quorum(frozenset({state.node, *state.membership.heard}) - without_vote(state)):
+    elif has_votes and waits_for_all(state.electorate) and not machines.election.seen_all:
+        yield (
+            f"{waiting}: with wait_for_all, this node does not become DC without it; if it does not come back, and is"
+            " off: cluster quorum force-start"
+        )
+    elif has_votes:
         yield f"{waiting}: without it there is a DC after {format_duration(machines.election.start_wait_ms())}"
     else:
         yield (

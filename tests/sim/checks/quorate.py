@@ -50,7 +50,10 @@ def _has_quorum(world: SimWorld, names: Sequence[NodeId]) -> bool:
 
 
 def _waits_for_all(world: SimWorld, names: Sequence[NodeId], electorate: Electorate) -> bool:
-    has_seen_all = any(world.daemon(name).node.machines.election.seen_all for name in names if name != world.arbiter)
+    """Only a voter with the newest log can be elected, so it is one of these that must have seen all."""
+    versions = {name: world.hosts[name].disk.content.version for name in names}
+    able = (name for name in electorate.votes.keys() & versions.keys() if versions[name] == max(versions.values()))
+    has_seen_all = any(world.daemon(name).node.machines.election.seen_all for name in able if name != world.arbiter)
     return electorate.wait_for_all and not electorate.votes.keys() <= set(names) and not has_seen_all
 
 

@@ -381,6 +381,7 @@ def test_wfa_cold_start_waits_for_all() -> None:
     world.boot("n1", "n2", "n3")
     world.run(25_000)
     assert world.dcs() == []
+    assert any("waiting for n4" in text and "wait_for_all" in text for text in status_of(world, "n1").notices)
     world.boot("n4")
     world.until(lambda: len(world.dcs()) == 1, 15_000, "all four are there")
     finish(world)
