@@ -62,7 +62,7 @@ PROBED_MS: Final = 60_000
 """A node that returns has probed its resources within this time."""
 _STARTS: Final = frozenset({"start", "migrate_from"})
 _NO_CAUSES: Final = Causes()
-_MOVES: Final = frozenset({"start", "stop", "migrate_from", "migrate_to"})
+_MOVES: Final = frozenset({"start", "migrate_from", "migrate_to"})
 
 
 class Memory(msgspec.Struct, frozen=True):
@@ -334,7 +334,8 @@ class Recorder:
         is_heard = node == state.node or state.membership.is_heard(node)
         if name in state.log.cib.derived(migratable) and (table is None or not is_heard):
             return True
-        moves = [one for one in (table.of(ResourceId(name)) if table is not None else ()) if one.operation in _MOVES]
+        results = table.of(ResourceId(name)) if table is not None else ()
+        moves = [one for one in results if one.operation in _MOVES or (one.operation == "stop" and is_result(one))]
         return bool(moves) and moves[-1].operation == "migrate_to" and not moves[-1].is_failed
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
