@@ -6,6 +6,8 @@ source is off, when its daemon restarts, and with a cleanup. A copy that nobody 
 
 - When the record of an unfinished migration disappears, the target's report that the resource is stopped is outdated.
   The view says so, and the plan probes the resource there again.
+- The policy takes a target's "stopped" for true if its time is later than that of the migration. But clocks differ, and
+  may be set. So such a report is outdated once for each migration.
 - After an election, a join, a return or a confirmation that a node is off, the DC may have missed a migration. Each
   resource that may migrate, and that no online node reports as active, is then probed on all online nodes.
 """
@@ -42,6 +44,8 @@ class Arrivals:
 
         A doubt lasts while the target's newest result is that one, and says that the resource is stopped.
         """
+        self._unchecked: dict[NodeId, dict[ResourceId, ActionResult]] = {}
+        """By source: the unfinished migrations whose targets have not been doubted for their times yet."""
 
     def remember(self, picture: Iterable[NodeView]) -> None:
         """Keep the statuses that the last DC reported: a lost or restarted source cannot report its migrations."""
@@ -69,6 +73,7 @@ class Arrivals:
         online = [view for view in views if view.online]
         for view in online:
             self._follow(view.node, view.status)
+        self._compare_times({view.node: view.status for view in online})
         # Waiting for all reports saves probes, and is safe: nothing starts while a node is pending.
         if self._has_gap and not any(view.pending for view in views):
             self._has_gap = False
@@ -92,11 +97,29 @@ class Arrivals:
         A stop ends that, too: if the target was lost, nothing was stopped there first.
         """
         last, self._last[source] = self._last.get(source, status), status
-        if last is status:
+        if last is status and source in self._unchecked:
             return
-        for resource, target in _sent(last).items():
-            if _sent(status).get(resource) != target:
+        before, sending, unchecked = _sendings(last), _sendings(status), self._unchecked.get(source)
+        self._unchecked[source] = {
+            resource: result
+            for resource, result in sending.items()
+            if unchecked is None or resource in unchecked or before.get(resource) != result
+        }
+        for resource, target in _sent(last).items() if before else ():
+            if resource not in sending or sending[resource].migrate_target != target:
                 self._doubt(target, resource)
+
+    def _compare_times(self, statuses: Mapping[NodeId, NodeStatus]) -> None:
+        """Doubt each target whose report that a resource is stopped seems to be newer than its migration."""
+        for source in statuses:
+            for resource, sent in list(self._unchecked[source].items()):
+                target = sent.migrate_target
+                if target is None or target not in statuses or sent.status is OpStatus.PENDING:
+                    continue
+                told = (one for one in statuses[target].operations if one.resource == resource and _says_stopped(one))
+                if any(one.ended_ms > sent.ended_ms for one in told):
+                    del self._unchecked[source][resource]
+                    self._doubt(target, resource)
 
     def _look_everywhere(self, online: list[NodeView], resources: set[ResourceId]) -> None:
         """Doubt on all online nodes each of these resources that none of them reports as active."""
@@ -124,13 +147,19 @@ class Arrivals:
 
 
 def _sent(status: NodeStatus) -> dict[ResourceId, NodeId]:
-    """The targets of the migrations after which the source has neither stopped nor started the resource."""
+    """The targets of the unfinished migrations."""
+    found = _sendings(status).items()
+    return {resource: result.migrate_target for resource, result in found if result.migrate_target is not None}
+
+
+def _sendings(status: NodeStatus) -> dict[ResourceId, ActionResult]:
+    """The migrations after which the source has neither stopped nor started the resource."""
     sent = {result.resource: result for result in status.operations if result.operation == "migrate_to"}
     for result in status.operations if sent else ():
         is_later = result.resource in sent and result.call > sent[result.resource].call
         if is_later and result.operation != "monitor" and not (result.is_failed or result.status is OpStatus.PENDING):
             del sent[result.resource]
-    return {resource: result.migrate_target for resource, result in sent.items() if result.migrate_target is not None}
+    return sent
 
 
 def _newest(status: NodeStatus) -> dict[ResourceId, ActionResult]:

@@ -51,6 +51,20 @@ def test_a_migration_goes_on_after_it_has_waited_for_a_third_node() -> None:
     assert starts(world, "vm", began) == []
 
 
+@pytest.mark.parametrize("ahead_ms", [0, 3_600_000])
+def test_a_migration_is_found_although_the_clock_of_its_target_is_ahead(ahead_ms: int) -> None:
+    """The target's old probe seems to be newer than the migration, which a new plan gives up."""
+    world = settled(3)
+    dc, source = pair(world)
+    target = other(world, dc, source)
+    world.host(target).jump_wall(ahead_ms)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_000
+    for node, span_ms in ((source, 2_000), (target, 500), (dc, 6_000)):
+        prefer(world, node)
+        world.run(span_ms)
+    assert world.active_on("vm") == [dc]
+
+
 def test_a_resource_that_is_deleted_while_starts_wait_for_a_node_is_stopped() -> None:
     world = settled(3, stonith=False, timers={"takeover_delay_ms": 5_000})
     dc, member = pair(world)
