@@ -136,6 +136,9 @@ class Waits:
             return "its hashelld.toml makes it an arbiter; correct that"
         if not state.membership.is_heard(node):
             return f"{state.node} does not hear it; check that UDP and TCP get through between them, in both directions"
+        content = state.membership.content(node)
+        if content is not None and content.is_leaving and not content.is_voter:
+            return "its disk has failed, and its daemon has not stopped all resources; see its status"
         return "it does not answer the request; see its log, and check that TCP reaches it"
 
     def _operations(self, now: Millis) -> Iterator[Awaited]:

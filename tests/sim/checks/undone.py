@@ -81,6 +81,9 @@ class _Inspection:
             return "" if is_near else f"{node} counts as online, and is cut off"
         if self._is_told_of(node) or not (is_near or (view.pending and not self._is_paused(node))):
             return ""
+        if is_near and self._world.daemon(node).has_store_failed:
+            is_named = any(node in text and "its disk has failed" in text for text in self._status.notices)
+            return "" if is_named else f"{node} does not join, and the status does not say that its disk has failed"
         if is_near:
             return f"{node} is connected and does not join, and the status does not say why"
         return "" if self._awaits_user(node) else f"all starts wait for {node}, and the status does not say why"

@@ -7,10 +7,13 @@ import pytest
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import FenceNode
 from hashelld.wire.features import TICKETS
+from tests.sim.configuration import with_attribute
 from tests.sim.features.tickets.steps import owner
+from tests.sim.machines.disk import Trouble
 from tests.sim.machines.network import MESSAGES
 from tests.sim.plans.steps import put, rest
 from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, shots
+from tests.sim.scenarios.watchdog_steps import made
 from tests.sim.waits.steps import await_notice, notices, restart_with_other_timings
 from tests.sim.world import SimWorld
 
@@ -113,3 +116,15 @@ def test_a_dc_that_differs_from_all_others_fences_none() -> None:
         world.run(2_000)
     world.run(15_000)
     assert (world.dc(), shots(world)) == (dc, [])
+
+
+def test_a_node_that_cannot_join_because_its_disk_has_failed_is_named_with_that_cause() -> None:
+    """It cannot leave either: in its maintenance, nothing is stopped, and others rely on its watchdog."""
+    world = made()
+    dc, broken = pair(world)
+    world.committed(dc, with_attribute(world.known_cib, NodeId(broken), "maintenance", "on"))
+    world.run(500)
+    world.host(broken).disk.trouble = Trouble.UNWRITABLE
+    world.host(dc).crash_daemon(200)
+    world.until(lambda: world.daemon(broken).has_store_failed and bool(world.dcs()), 5_000, "a new DC")
+    await_notice(world, f"the DC waits for {broken} to join, and starts nothing meanwhile: its disk has failed")
