@@ -19,13 +19,13 @@ from tests.sim.world import SimWorld
 
 FOUND_BY: Final[dict[Guard, tuple[int, int, Mode, str]]] = {
     Guard.VOTE_PERSISTENCE: (64, 2, Mode.PLAIN, "are both DC"),
-    Guard.EPOCH_CHECK: (43, 4, Mode.SHRINKING, "its disk promises"),
+    Guard.EPOCH_CHECK: (68, 4, Mode.SHRINKING, "its disk promises"),
     Guard.FENCE_BEFORE_TAKEOVER: (5, 3, Mode.PLAIN, "which is active on"),
     Guard.QUORUM_GATE: (1, 5, Mode.PLAIN, "with copies on"),
     Guard.PERSIST_BEFORE_ACK: (1, 5, Mode.PLAIN, "with copies on"),
-    Guard.MESSAGE_DEADLINE: (1469, 3, Mode.PLAIN, "ms ago"),
+    Guard.MESSAGE_DEADLINE: (1628, 3, Mode.PLAIN, "ms ago"),
     Guard.DISK_MEMORY: (189, 4, Mode.DISK, "had been acknowledged"),
-    Guard.DISK_PROMISE: (117, 2, Mode.DISK, "are both DC with number"),
+    Guard.DISK_PROMISE: (123, 2, Mode.DISK, "are both DC with number"),
 }
 """Where to begin the search (seed, size, mode), and words of the failure (`python -m tests.sim --without GUARD`).
 
