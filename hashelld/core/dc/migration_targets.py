@@ -92,7 +92,9 @@ class MigrationTargets:
     def on_time(self, now: Millis) -> None:
         """Tell the nodes to which no migration can be under way any more, and repeat what was not answered."""
         for node in sorted(one for one in self._expecting if self._is_clear(now, one)):
-            self._tell(now, node, is_expected=False)
+            self._expecting.discard(node)
+            if self._is_told(node):  # Its daemon may be an older one by now.
+                self._tell(now, node, is_expected=False)
             if self._nodes.kept.pop(node, None) is not None:
                 self._nodes.replan(f"no migration can arrive on {node} any more", is_routine=True)
         for node in self._told:
@@ -106,7 +108,7 @@ class MigrationTargets:
         return min((told.due_ms for told in current if told is not None and told.due_ms is not None), default=None)
 
     def _is_told(self, node: NodeId) -> bool:
-        """The watchdog of an older daemon does not count while resources may migrate, so it need not know."""
+        """An older daemon cannot be told. Its watchdog does not count while resources may migrate."""
         state = self._state
         is_able = node == state.node or state.membership.shares(node, WATCHDOG_PROMISE)
         return WATCHDOG_PROMISE in state.settings.features and is_able

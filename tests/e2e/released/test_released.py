@@ -73,6 +73,8 @@ TO_NEWER_ONLY = frozenset(
         "status?",
         "picture-change",
         "picture?",
+        "expect",
+        "expect-heard",
     )
 )
 """Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
