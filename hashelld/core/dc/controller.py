@@ -28,7 +28,7 @@ from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered
 from hashelld.core.dc.pace import Pace
-from hashelld.core.dc.replanning import ReplacedPlans
+from hashelld.core.dc.replanning import ReplacedPlans, failure_reason
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Reports
 from hashelld.core.dc.takeovers import takeovers_of, unpromised_of
@@ -260,7 +260,7 @@ class Controller:
         if self._execution is None or probe.transition != self.transition_number:
             return False
         if self._execution.keep_probing(probe.index) and not self._disproof:
-            self._disproof = _failure_reason(probe.action)
+            self._disproof = failure_reason(probe.action)
         return bool(self._disproof)
 
     def on_own(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
@@ -380,7 +380,7 @@ class Controller:
         self._execution.on_done(index, is_ok)
         if not is_ok:
             failed = self._transition.actions[index]
-            self.nodes.replan(_failure_reason(failed), is_routine=failed.kind is not ActionKind.RESOURCE)
+            self.nodes.replan(failure_reason(failed), is_routine=failed.kind is not ActionKind.RESOURCE)
             self._give_up("an action failed")
 
     # -- actions
@@ -594,12 +594,3 @@ class Controller:
         """An older daemon has taken a refresh for a cleanup of what failed. It knows cleanups by name."""
         for resource in dict.fromkeys(result.resource for result in self.nodes.status_of(node).operations):
             self.clean_up(now, resource, (node,))
-
-
-def _failure_reason(action: Action) -> str:
-    """That an action has not ended as planned, for people."""
-    if action.kind is not ActionKind.RESOURCE:
-        return "an action failed"
-    if action.operation == "monitor" and not action.interval_ms:
-        return f"the probe of {action.resource} on {action.node} had an unexpected result"
-    return f"{action.operation} of {action.resource} failed on {action.node}"

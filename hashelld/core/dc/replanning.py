@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
+from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import Millis
 from hashelld.wire.work import Replanning
 
@@ -73,3 +74,12 @@ class ReplacedPlans:
             return None
         reasons = tuple(reason for reason, _ in self._reasons.most_common(REASONS_SHOWN))
         return Replanning(times=self._times, since_ms=self._first_ms + wall_offset_ms, reasons=reasons)
+
+
+def failure_reason(action: Action) -> str:
+    """That an action has not ended as planned, for people."""
+    if action.kind is not ActionKind.RESOURCE:
+        return "an action failed"
+    if action.operation == "monitor" and not action.interval_ms:
+        return f"the probe of {action.resource} on {action.node} had an unexpected result"
+    return f"{action.operation} of {action.resource} failed on {action.node}"
