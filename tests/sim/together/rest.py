@@ -17,6 +17,7 @@ from tests.sim.checks.shown import status_on
 from tests.sim.checks.undone import is_sent_by_lost, undone
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import mark
+from tests.sim.machines.disk import Trouble
 from tests.sim.world import BOOT_MS
 
 
@@ -156,6 +157,8 @@ def _commit(world: SimWorld, unrest: _Unrest) -> None:
     if not dcs or not able_voters(world):
         return
     dc, name = dcs[0], f"mark-at-rest{began_ms}"
+    if world.hosts[dc].disk.trouble is not Trouble.NONE:
+        return  # The DC has not noticed that yet, and rightly gives up its role at its next write.
     base = world.daemon(dc).node.state.log.acknowledged
     asked = world.ask(dc, MakeCommit(id=name, base=base, edits=(mark(name),), force=True))
     while asked.answer is None and world.timeline.now - began_ms < COMMIT_MS:
