@@ -136,7 +136,7 @@ class NodeState:
         tail = self.log.tail
         if tail is None or self.node in tail.off or self.node not in self.members or self.is_arbiter(self.node):
             return False
-        return bool(migratable(tail.cib))
+        return bool(tail.cib.derived(migratable))
 
     # -- who votes
 

@@ -115,10 +115,11 @@ class WatchdogPromises:
         for node, promise in self._promises.items():
             if promise.version == NO_VERSION:
                 continue
-            self._promises[node] = self._followed(node, promise)
+            followed = self._promises[node] = self._followed(node, promise)
+            if office is None or followed.version != NO_VERSION or self._membership.presence(node) not in _UNREACHABLE:
+                continue
             releases = self._releases(node, promise.version)
-            is_own = office is not None and releases and all(version.epoch == office for version in releases)
-            if office is not None and is_own and self._membership.presence(node) in _UNREACHABLE:
+            if releases and all(version.epoch == office for version in releases):
                 self._unaware[node] = (office, self._membership.since_ms(node))
 
     def _followed(self, node: NodeId, promise: WatchdogPromise) -> WatchdogPromise:
@@ -158,7 +159,7 @@ class WatchdogPromises:
     def is_too_old(self, node: NodeId) -> bool:
         """Does the promise of its daemon leave out what a live migration may bring?"""
         promise = self._promises.get(node)
-        return promise is not None and promise.is_older and bool(migratable(self._log.cib))
+        return promise is not None and promise.is_older and bool(self._log.cib.derived(migratable))
 
     def _is_unaware(self, node: NodeId, epoch: Epoch) -> bool:
         is_unreachable = self._membership.presence(node) in _UNREACHABLE

@@ -66,7 +66,7 @@ class Arrivals:
         sent = _sent(status or last)
         for resource, target in sent.items():
             self._doubt(target, resource)
-        return bool(sent or migratable(cib))
+        return bool(sent or cib.derived(migratable))
 
     def shown(self, views: list[NodeView], cib: Cib) -> list[NodeView]:
         """The views of all nodes, each with the resources whose state is out of date there."""
@@ -77,7 +77,7 @@ class Arrivals:
         # Waiting for all reports saves probes, and is safe: nothing starts while a node is pending.
         if self._has_gap and not any(view.pending for view in views):
             self._has_gap = False
-            self._look_everywhere(online, migratable(cib))
+            self._look_everywhere(online, cib.derived(migratable))
         return [self._marked(view) for view in views]
 
     def may_arrive(self, target: NodeId, statuses: Mapping[NodeId, NodeStatus]) -> bool:
@@ -105,8 +105,9 @@ class Arrivals:
             for resource, result in sending.items()
             if unchecked is None or resource in unchecked or before.get(resource) != result
         }
-        for resource, target in _sent(last).items() if before else ():
-            if resource not in sending or sending[resource].migrate_target != target:
+        for resource, sent in before.items():
+            target = sent.migrate_target
+            if target is not None and (resource not in sending or sending[resource].migrate_target != target):
                 self._doubt(target, resource)
 
     def _compare_times(self, statuses: Mapping[NodeId, NodeStatus]) -> None:

@@ -99,7 +99,7 @@ class Controller:
         self._has_news = False
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self.orders = cluster_nodes.orders
-        self.notifications = Notifications(self.orders, self._is_there, state.off_nodes.is_off)
+        self.notifications = Notifications(self.orders, cluster_nodes.is_there, state.off_nodes.is_off)
         self.reports = Reports(state.node, cluster_nodes, lrm, lambda: self._execution is not None)
         self._restarts = Restarts()
         self._entries: dict[int, tuple[int, int]] = {}
@@ -141,9 +141,6 @@ class Controller:
         """The actions of the transition that have begun and not ended; None between two transitions."""
         execution = self._execution
         return None if execution is None else [self._transition.actions[at] for at in sorted(execution.in_flight)]
-
-    def _is_there(self, node: NodeId) -> bool:
-        return node == self._state.node or self.nodes.is_joined(node)
 
     def _takeovers(self, now: Millis) -> tuple[Takeover, ...]:
         found = takeovers_of(now, self._state, self.nodes, self._fencer, self.dc_fencing.survivors)

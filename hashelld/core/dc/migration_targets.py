@@ -66,6 +66,7 @@ class MigrationTargets:
         target = _target_of(action)
         if target is None or not self._is_told(target):
             return False
+        self._expecting.add(target)
         self._tell(now, target, is_expected=True)
         if self._is_expecting(target):
             return False
@@ -115,24 +116,21 @@ class MigrationTargets:
 
     def _is_clear(self, now: Millis, node: NodeId) -> bool:
         state, cluster_nodes = self._state, self._nodes
-        if not self._is_there(node) or not cluster_nodes.replication.has_barrier:
+        if not cluster_nodes.is_there(node) or not cluster_nodes.replication.has_barrier:
             return False
-        others = (one for one in cluster_nodes.places if one in state.members and not self._is_there(one))
+        others = (one for one in cluster_nodes.places if one in state.members and not cluster_nodes.is_there(one))
         if not all(self._sends_nothing(now, one) for one in others):
             return False
         actions = (*self._held.values(), *(order.action for order in cluster_nodes.orders))
         if any(action.meta.get("migrate_target") == node for action in actions):
             return False
-        statuses = {one: cluster_nodes.status_of(one) for one in cluster_nodes.places if self._is_there(one)}
+        statuses = {one: cluster_nodes.status_of(one) for one in cluster_nodes.places if cluster_nodes.is_there(one)}
         return not cluster_nodes.arrivals.may_arrive(node, statuses)
 
     def _sends_nothing(self, now: Millis, absent: NodeId) -> bool:
         state = self._state
         has_ended = state.absences.left_running(absent) is not None
         return has_ended or state.off_nodes.is_off(absent) or self._nodes.is_left_out(now, absent)
-
-    def _is_there(self, node: NodeId) -> bool:
-        return node == self._state.node or self._nodes.is_joined(node)
 
     def _current(self, node: NodeId) -> _Told | None:
         told = self._told.get(node)
@@ -143,7 +141,6 @@ class MigrationTargets:
         return told is not None and told.message.is_expected and told.due_ms is None
 
     def _tell(self, now: Millis, node: NodeId, *, is_expected: bool) -> None:
-        self._expecting = self._expecting | {node} if is_expected else self._expecting - {node}
         told = self._current(node)
         if told is None or told.message.is_expected != is_expected:
             self._number += 1

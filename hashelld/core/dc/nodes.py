@@ -162,6 +162,10 @@ class ClusterNodes:
         token = self._state.membership.incarnation(node).token
         return self._joined.get(node) == token and self._state.membership.is_heard(node)
 
+    def is_there(self, node: NodeId) -> bool:
+        """Is it this DC's own node, or one that has joined?"""
+        return node == self._state.node or self.is_joined(node)
+
     def has_all(self, now: Millis) -> bool:
         """Have all connected nodes joined, or had enough time for it? Only the record of incidents waits for this."""
         joining = (node for node in self.places if node != self._state.node and self._state.membership.is_heard(node))

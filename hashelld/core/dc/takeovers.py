@@ -70,10 +70,10 @@ def _for_lost(
     now: Millis, node: NodeId, state: NodeState, cluster_nodes: ClusterNodes, fencer: Fencer, survivors: Survivors
 ) -> Waiting:
     cib = state.log.cib
-    has_device = properties(cib).has_fencing and levels_for(cib, node, fencer.agents.caller)
-    if not has_device and cluster_nodes.why_not_stopped(node):
+    has_fencing = properties(cib).has_fencing
+    if cluster_nodes.why_not_stopped(node) and not (has_fencing and levels_for(cib, node, fencer.agents.caller)):
         return CONFIRMATION, None
-    if properties(cib).has_fencing:
+    if has_fencing:
         return (CONFIRMATION, None) if survivors.has_given_up(node) else fencer.waiting(node)
     due_ms = cluster_nodes.takeover_ms(node)
     needs_disk = state.electorate.arbiter is not None and not state.has_quorum(state.reliable)

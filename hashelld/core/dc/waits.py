@@ -79,9 +79,6 @@ class Waits:
     def _awaited(self, key: tuple[object, ...], what: str, way_out: str, extra_ms: Millis = 0) -> Awaited:
         return Awaited(key, f"the DC waits for {what}; {way_out}", extra_ms + self._state.settings.initdead_ms)
 
-    def _is_there(self, node: NodeId | None) -> bool:
-        return node is not None and (node == self._state.node or self._nodes.is_joined(node))
-
     def _entries(self) -> Iterator[Awaited]:
         """Commits, confirmations, departures, returns and changes of votes all wait for an entry to be stored.
 
@@ -150,7 +147,7 @@ class Waits:
         for one in (*self._ordered(), *self._reported(now)):
             oldest.setdefault((one.node, one.resource), one)
         for one in oldest.values():
-            if self._is_there(one.node):
+            if self._nodes.is_there(one.node):
                 name = "probe" if one.operation == "monitor" and not one.interval_ms else one.operation
                 what = f"the {name}{f' of {one.resource}' if one.resource else ''} on {one.node}, which is overdue"
                 way_out = f"look for a process that hangs there; to go on without that node: node fence {one.node}"
@@ -181,9 +178,10 @@ class Waits:
     def _leaves(self) -> Iterator[Awaited]:
         """The status names a node that cannot leave because of its own resources. This is for all other causes."""
         state, nodes = self._state, self._nodes
-        if any(self._is_there(order.action.node) for order in self._controller.orders) or nodes.told_kept():
+        busy = (order.action.node for order in self._controller.orders)
+        if any(node is not None and nodes.is_there(node) for node in busy) or nodes.told_kept():
             return
-        for node in filter(self._is_there, sorted({*nodes.leaving, *([state.node] if state.is_leaving else [])})):
+        for node in filter(nodes.is_there, sorted({*nodes.leaving, *([state.node] if state.is_leaving else [])})):
             what = f"the resources of {node} to stop, so that it can leave, but cannot order that yet"
             yield self._awaited(("leave", node), what, "first resolve what else status names")
 
