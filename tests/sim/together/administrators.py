@@ -21,6 +21,7 @@ from hashelld.wire.client import CibIs, Cleanup, Committed, GetCib, MakeCommit, 
 from hashelld.wire.features import FEATURES
 from tests.sim.configuration import mark, properties, with_attribute
 from tests.sim.features.tickets.steps import GUARDED
+from tests.sim.machines.clients import Asked
 from tests.sim.machines.host import Host
 from tests.sim.together.cluster import places, policy_value
 from tests.sim.together.features import POLICIES, Feature, Setup, weighted
@@ -82,6 +83,12 @@ class Administrators:
         while not condition() and self._world.timeline.now < end_ms:
             yield LOOK_MS
 
+    def _until_answered(self, asked: Asked) -> Work:
+        return self._until(lambda: asked.answer is not None)
+
+    def _until_ended(self, hosts: list[Host]) -> Work:
+        return self._until(lambda: all(host.daemon is None for host in hosts))
+
     # -- commits
 
     def _commit(self, random: Random, feature: Feature, change: Change, name: str = "") -> Work:
@@ -95,7 +102,7 @@ class Administrators:
             node = random.choice(running)
             if request is None:
                 read = world.ask(node, GetCib())
-                yield from self._until(lambda: read.answer is not None)  # noqa: B023
+                yield from self._until_answered(read)
                 if not isinstance(read.answer, CibIs) or not read.answer.cib.resources:
                     continue
                 if not (edits := tuple(change(read.answer.cib))):
@@ -105,7 +112,7 @@ class Administrators:
                 )
             world.timeline.record(node, f"administrator: {feature.value}", request.edits)
             asked = world.ask(node, request)
-            yield from self._until(lambda: asked.answer is not None)  # noqa: B023
+            yield from self._until_answered(asked)
             if isinstance(asked.answer, Committed):
                 self._occurred.add(feature)
                 return
@@ -229,8 +236,8 @@ class Administrators:
                 self._world.timeline.record(host.name, "terminate")
                 host.daemon.take(Terminate())
             if not is_at_once:
-                yield from self._until(lambda: host.daemon is None)  # noqa: B023
-        yield from self._until(lambda: all(host.daemon is None for host in hosts))
+                yield from self._until_ended([host])
+        yield from self._until_ended(hosts)
         late = random.choice(hosts) if hosts and random.random() < 0.6 else None
         for host in hosts:
             delay_ms = self._schedule.fault_ms(0.8) if host is late else random.randint(1, 1_500)
