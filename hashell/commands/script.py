@@ -142,7 +142,8 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
         raise Incomplete(f"script run {name}", "each parameter with its value", "NAME=VALUE …")
     recipe, cib, status = _find(name), session.applied().cib, session.status()
     nodes = Coverage(cib, status).nodes
-    values = recipe.values(dict(word.partition("=")[::2] for word in words), nodes, address_agent(session))
+    given = dict(word.partition("=")[::2] for word in words)
+    values = recipe.values(given, nodes, address_agent(session), session.client.software)
     text = recipe.statements(values)
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))

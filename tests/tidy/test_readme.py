@@ -48,6 +48,8 @@ primitive db-ip ocf:heartbeat:IPaddr2
 primitive lb-ip ocf:heartbeat:IPaddr2
 group disk db-ip
 group nfs lb-ip
+primitive data-fs ocf:heartbeat:Filesystem
+group data data-fs
 """
 """Objects that the examples of the pages use."""
 

@@ -20,6 +20,7 @@ SSH_IN_SCRIPT = re.compile(rf"(^|[;&|({{]|\b(exec|then|do|if))\s*{SSH_PROGRAM.pa
 EXCEPTIONS = {
     ("hashell.api.host.link", "ssh"): "--host talks to a hashell over one lasting connection, and runs no script",
     ("hashell.cluster.init.steps", "ssh"): "ssh-copy-id asks for a password on the terminal, before any login works",
+    ("hashell.cluster.recipes.drbd", "frame"): "it reads the PATH of DRBD's handlers, and runs none of them",
     ("hashell.compat.install", "frame"): "a message tells the user to change the PATH",
 }
 

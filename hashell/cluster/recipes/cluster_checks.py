@@ -53,7 +53,7 @@ def address(cluster: Cluster, ip: str, bits: str) -> None:
     wanted = address_of(ip)
     if bits not in map(str, range(1, wanted.max_prefixlen + 1)):
         raise Unmet(f"'{bits}' is not the length of a netmask, from 1 to {wanted.max_prefixlen}")
-    for name, value in _given(cluster.before, "ip", "ipv6addr"):
+    for name, value in given(cluster.before, "ip", "ipv6addr"):
         other = None
         with suppress(Unmet):
             other = address_of(value.partition("/")[0])
@@ -63,7 +63,7 @@ def address(cluster: Cluster, ip: str, bits: str) -> None:
 
 def disk(cluster: Cluster, device: str, _fstype: str) -> None:
     """No resource has the device."""
-    for name, value in _given(cluster.before, "device"):
+    for name, value in given(cluster.before, "device"):
         if value == device:
             raise Unmet(f"{name} uses {device} already")
 
@@ -73,7 +73,7 @@ def by_hand(_cluster: Cluster, _text: str) -> None:
     raise Unknown("hashell cannot see everything that this script needs")
 
 
-def _given(cib: Cib, *parameters: str) -> Iterator[tuple[str, str]]:
+def given(cib: Cib, *parameters: str) -> Iterator[tuple[str, str]]:
     """The primitives that have one of these parameters, with its value."""
     for item in cib.resources:
         if isinstance(item, Primitive) and not is_device(cib, item):

@@ -19,7 +19,22 @@ BYTES_MAX: Final = 1024 * 1024
 """The longest configuration file that is read."""
 
 Topic = Literal[
-    "kind", "content", "names", "program", "driver", "unit", "addresses", "mounts", "fstab", "filesystem", "tickets"
+    "kind",
+    "content",
+    "names",
+    "program",
+    "driver",
+    "unit",
+    "addresses",
+    "mounts",
+    "fstab",
+    "fstab_at",
+    "filesystem",
+    "tickets",
+    "host_name",
+    "drbd_module",
+    "drbd_resource",
+    "drbd_disks",
 ]
 
 _SCRIPT: Final = Script.beside(__file__, "facts.sh").given(bytes_max=BYTES_MAX)

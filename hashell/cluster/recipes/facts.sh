@@ -49,6 +49,7 @@ of_unit() {
 of_addresses() { has ip; ip -o address show; }
 of_mounts() { has lsblk; lsblk -nro MOUNTPOINT "$1" || no "lsblk does not know $1"; }
 of_fstab() { has findmnt; findmnt --fstab --evaluate -nro OPTIONS --source "$1"; return 0; }
+of_fstab_at() { has findmnt; findmnt --fstab -nro OPTIONS --mountpoint "$1"; return 0; }
 of_filesystem() {
     has blkid
     [ -r "$1" ] || no "$(id -un) may not read $1"
@@ -63,6 +64,28 @@ of_tickets() {
     has "$tool"
     said=$(cd / && setpriv --reuid hacluster --regid haclient --clear-groups "$tool" --raw 2>&1) ||
         printf '%s\n' "${said:-it fails}"
+}
+of_host_name() { uname -n; }
+of_drbd_module() {
+    [ ! -e /proc/drbd ] || { sed -n 's/^version: \([^ ]*\).*/\1/p' /proc/drbd; return; }
+    has modinfo
+    modinfo -F version drbd
+    return 0
+}
+# With --dry-run, drbdadm adds the section common. Its errors are the answer if it fails.
+of_drbd_resource() {
+    has drbdadm
+    drbdadm --dry-run dump-xml "$1" || drbdadm --dry-run dump-xml "$1" 2>&1
+    return 0
+}
+# Without the module, only the metadata is read: drbdadm would load the module.
+of_drbd_disks() {
+    [ "$(id -u)" = 0 ] || no "only root can read the state of DRBD"
+    [ ! -e /proc/drbd ] || { drbdadm dstate "$1" 2>&1; return 0; }
+    drbdadm --dry-run dstate "$1" | while read -r program minor format disk index _; do
+        [ "$program" != drbdmeta ] || drbdmeta "$minor" "$format" "$disk" "$index" dstate </dev/null 2>&1
+    done
+    return 0
 }
 
 eval "set -- $questions"

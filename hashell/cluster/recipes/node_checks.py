@@ -6,7 +6,7 @@ A check raises `Unmet` or `Unknown`. Some return what they found, which is then 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_address, ip_interface
 
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
@@ -123,15 +123,25 @@ def disk(facts: Facts, device: str, fstype: str) -> str:
     facts.require(device, "device")
     if facts.kind(device) != "device":
         return ""  # Its kind is not known yet, and blkid would wait for ever at a FIFO.
-    mounts, entries = facts.lines("mounts", device), facts.lines("fstab", device)
-    if mounts:
-        raise Unmet(f"{device} is mounted at {listed(mounts)}")
-    if any("noauto" not in options.split(",") or "automount" in options for options in entries):
-        raise Unmet(f"/etc/fstab mounts {device}")
+    not_mounted(facts, device)
     tags = dict(line.partition("=")[::2] for line in facts.lines("filesystem", device))
     if tags.get("TYPE") != fstype:
         raise Unmet(f"{device} holds {tags.get('TYPE') or 'no file system'}, not {fstype}")
     return tags.get("UUID", "")
+
+
+def not_mounted(facts: Facts, device: str) -> None:
+    """The device is not mounted, and /etc/fstab does not mount it. It need not exist."""
+    entries = facts.lines("fstab", device)
+    if facts.kind(device) == "device" and (mounts := facts.lines("mounts", device)):
+        raise Unmet(f"{device} is mounted at {listed(mounts)}")
+    if mounts_at_boot(entries):
+        raise Unmet(f"/etc/fstab mounts {device}")
+
+
+def mounts_at_boot(entries: Sequence[str]) -> bool:
+    """Does one of these lists of options from /etc/fstab mount by itself?"""
+    return any("noauto" not in options.split(",") or "automount" in options for options in entries)
 
 
 def same_disk(found: Mapping[str, str | None], device: str, _fstype: str) -> None:

@@ -25,7 +25,9 @@ MARK: Final = "#:"
 THIS_NODE: Final = "this.node"
 """In a precondition: the node on which it is checked."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
-_PLACE: Final = re.compile(r"\{([a-z][a-z0-9_-]*|cluster\.(?:nodes|nodes-with-commas|size|address-agent)|this\.node)\}")
+_PLACE: Final = re.compile(
+    r"\{([a-z][a-z0-9_-]*|cluster\.(?:nodes|nodes-with-commas|size|address-agent|software)|this\.node)\}"
+)
 
 
 class Wanted(msgspec.Struct, frozen=True):
@@ -70,7 +72,9 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     """The statements."""
 
-    def values(self, given: Mapping[str, str], nodes: Sequence[str], address_agent: Agent = IPADDR2) -> dict[str, str]:
+    def values(
+        self, given: Mapping[str, str], nodes: Sequence[str], address_agent: Agent = IPADDR2, software: str = ""
+    ) -> dict[str, str]:
         """The value of each parameter in a cluster of these nodes; raises `Usage` for missing or unknown ones."""
         names = [one.name for one in self.parameters]
         for name in given:
@@ -84,6 +88,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
             "cluster.nodes-with-commas": ",".join(nodes),
             "cluster.size": str(len(nodes)),
             "cluster.address-agent": str(address_agent),
+            "cluster.software": software,
         }
         for one in self.parameters:
             values[one.name] = given[one.name] if one.name in given else filled(one.default or "", values)

@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.recipes import cluster_checks, node_checks, postgresql, setting_tests
+from hashell.cluster.recipes import cluster_checks, drbd, node_checks, postgresql, setting_tests
 from hashell.cluster.recipes.facts import Facts
 from hashelld.model.wording import stated
 
@@ -118,5 +118,42 @@ TERMS: Final = {
         "the pg_hba.conf of {0} rejects replication from {1} and from the node itself",
         "put 'host replication all ADDRESS/32 reject' before it, for {1} and for the node's own address",
         on_node=postgresql.not_from_itself,
+    ),
+    "drbd-module": Term(
+        "", "the kernel has DRBD 8.4 or 9", "boot a kernel that has it, or install the module", on_node=drbd.module
+    ),
+    "drbd-resource": Term(
+        "RESOURCE",
+        "the cluster has two nodes, and the DRBD resource {0} is configured alike on both",
+        "both nodes need the same file in /etc/drbd.d, with their names: see DRBD in man hashell-databases",
+        in_cluster=drbd.two_nodes,
+        on_node=drbd.resource,
+        between_nodes=drbd.same_resource,
+    ),
+    "drbd-synchronous": Term(
+        "RESOURCE",
+        "{0} uses protocol C, and allows only one primary",
+        "in its section net, set 'protocol C;' and remove allow-two-primaries; then run drbdadm adjust {0}",
+        on_node=drbd.synchronous,
+    ),
+    "drbd-fencing": Term(
+        "RESOURCE SOFTWARE",
+        "{0} has 'fencing resource-and-stonith', and the fence and unfence handlers for its kernel module",
+        "otherwise an outdated copy can be promoted: correct the file on both nodes, and run drbdadm adjust {0}",
+        on_node=drbd.fencing,
+    ),
+    "drbd-data": Term(
+        "RESOURCE",
+        "the disks of {0} have metadata, and one copy is up to date",
+        "create the metadata and make the first sync: see DRBD in man hashell-databases",
+        on_node=drbd.data,
+        between_nodes=drbd.one_good_copy,
+    ),
+    "drbd-device": Term(
+        "RESOURCE DEVICE FOLDER",
+        "{1} is a device of {0} and is not mounted, and /etc/fstab mounts neither it, nor its disk, nor {2}",
+        "name the device that drbdadm sh-dev {0} prints; unmount it, and take it out of /etc/fstab",
+        in_cluster=drbd.device_unused,
+        on_node=drbd.device,
     ),
 }
