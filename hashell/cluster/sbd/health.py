@@ -72,6 +72,13 @@ def _processes(cib: Cib, machines: Mapping[str, Machine], unit: str) -> Iterator
         yield _unsafe(f"sbd does not run on {listed(idle)}: a poison pill would not be read there", install, command)
     if loose := [node for node, one in machines.items() if unit not in one.before]:
         yield _weak(f"on {listed(loose)}, sbd will not start at boot before {unit.partition('.')[0]}", advice, command)
+    if bound := {node: one.part_of for node, one in machines.items() if one.part_of and unit == UNIT}:
+        others = listed(sorted({other for units in bound.values() for other in units}))
+        text = (
+            f"on {listed(bound)}, a stop or restart of {others} stops sbd, hashelld and the resources; so may an update"
+            " or removal of its package"
+        )
+        yield _weak(text, "it interrupts nothing; if you wrote sbd's unit yourself, take PartOf out of it", _SET_UP)
     settings = {node: one.settings for node, one in machines.items() if one.is_installed}
     if bare := [
         node for node, one in settings.items() if one.watchdog == NO_WATCHDOG or not machines[node].has_watchdog

@@ -26,6 +26,7 @@ grep -lsx sbd /proc/[0-9]*/comm | while read -r name; do
 done
 [ ! -e "$outdated" ] || say outdated
 say service "$(systemctl is-active "$sbd_unit" 2>/dev/null)"
+say part_of "$(systemctl show --value -p PartOf "$sbd_unit" 2>/dev/null)"
 
 eval "set -- $units"
 for unit; do

@@ -2,6 +2,9 @@
 
 hashelld requires sbd, but sbd is no part of hashelld: it goes on reading its slot while the daemon restarts, or is
 stopped in maintenance and leaves its resources running. A start of sbd clears the slot, so a restart could lose a pill.
+
+The packaged sbd.service is a part of corosync.service, even while corosync does not run: a stop or restart of that, as
+by its package's removal or update, would reach sbd and then hashelld. So a copy without that line takes its place.
 """
 
 from __future__ import annotations
@@ -20,6 +23,9 @@ MODE: Final = "sbd"
 SBD_UNIT: Final = "sbd.service"
 REQUIREMENT: Final = f"/etc/systemd/system/{UNIT}.d/hashell-sbd.conf"
 _ADAPTATION: Final = f"/etc/systemd/system/{SBD_UNIT}.d/hashell.conf"
+UNIT_COPY: Final = f"/etc/systemd/system/{SBD_UNIT}"
+_COPY_MARK: Final = "# Written by hashell: the packaged unit without PartOf. Put your own changes into a drop-in."
+"""The first line of the copy. The Debian package's postrm knows it, too."""
 _THIS_BOOT: Final = "/run/hashell-sbd.env"
 OUTDATED: Final = "/run/hashell-sbd.outdated"
 """While this file is there, the running sbd has other settings than its file."""
@@ -43,7 +49,9 @@ TimeoutStartSec=15min
 EnvironmentFile=-{_THIS_BOOT}
 """
 _WRITE_FILE: Final = Script.beside(__file__, "write_file.sh")
-_TIE: Final = Script.beside(__file__, "tie.sh").given(this_boot=_THIS_BOOT, outdated=OUTDATED, sbd_unit=SBD_UNIT)
+_TIE: Final = Script.beside(__file__, "tie.sh").given(
+    this_boot=_THIS_BOOT, outdated=OUTDATED, sbd_unit=SBD_UNIT, copy=UNIT_COPY, copy_mark=_COPY_MARK
+)
 
 
 def writing(path: str, text: str) -> Script:
@@ -55,16 +63,23 @@ def writing(path: str, text: str) -> Script:
 _DROP_INS: Final = writing(_ADAPTATION, _ADAPTATION_TEXT) + writing(REQUIREMENT, _REQUIREMENT_TEXT)
 MARK_OUTDATED: Final = Script.beside(__file__, "mark_outdated.sh").given(outdated=OUTDATED)
 TIE: Final = _DROP_INS + _TIE.given(renews=False)
-"""From now on, each start of hashelld starts sbd first."""
+"""From now on, each start of hashelld starts sbd first, and nothing else starts or stops it. A running sbd runs on."""
 RENEW: Final = _DROP_INS + _TIE.given(renews=True)
 """The same, and an outdated sbd is stopped. For a node whose daemon is stopped, in a cluster that fences nobody."""
 UNTIE: Final = Script.beside(__file__, "untie.sh").given(
-    requirement=REQUIREMENT, adaptation=_ADAPTATION, this_boot=_THIS_BOOT, outdated=OUTDATED, sbd_unit=SBD_UNIT
+    requirement=REQUIREMENT,
+    adaptation=_ADAPTATION,
+    this_boot=_THIS_BOOT,
+    outdated=OUTDATED,
+    sbd_unit=SBD_UNIT,
+    copy=UNIT_COPY,
+    copy_mark=_COPY_MARK,
 )
 """Stops sbd, and takes `TIE` back. It leaves an sbd alone that hashell has not set up."""
 FOR_PACEMAKER: Final = (
     f"sbd goes on with Pacemaker. On every node, after hashelld has stopped: systemctl stop sbd; rm {REQUIREMENT}"
-    f" {_ADAPTATION}; set SBD_PACEMAKER=yes and SBD_SYNC_RESOURCE_STARTUP=yes in sbd's file; systemctl enable sbd"
+    f" {_ADAPTATION}; rm {UNIT_COPY} if its first line says that hashell wrote it; set SBD_PACEMAKER=yes and"
+    " SBD_SYNC_RESOURCE_STARTUP=yes in sbd's file; systemctl enable sbd"
 )
 """The same by hand, for an export."""
 

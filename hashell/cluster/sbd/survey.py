@@ -64,6 +64,8 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     watchers: tuple[Watcher, ...] = ()
     before: tuple[str, ...] = ()
     """The units that start only after sbd has."""
+    part_of: tuple[str, ...] = ()
+    """The units whose stop or restart reaches sbd."""
     has_watchdog: bool = False
     """The watchdog device that was asked for exists."""
     disks: dict[str, Disk] = {}
@@ -101,6 +103,7 @@ def read_machine(answer: Answer) -> Machine:
             Watcher(path=one[1], slot=int(one[2]), uuid=one[3] or "") for one in map(_WATCHER.fullmatch, titles) if one
         ),
         before=tuple(answer.texts("before")),
+        part_of=tuple(answer.text("part_of").split()),
     )
 
 

@@ -31,6 +31,7 @@ SBD_SYNC_RESOURCE_STARTUP=yes
 SBD_WATCHDOG_DEV=/dev/null
 {OWN_LINES}"""
 WATCHERS = "ps -C sbd -o args="
+TIES = "systemctl show --value -p PartOf -p RequiredBy sbd"
 
 
 class WithSbd(PacemakerLab):
@@ -57,6 +58,7 @@ def test_to_hashelld_and_back(tmp_path: Path):
         assert "a node that loses its only disk resets itself" in ran.err
         assert answer(lab, "node2", "version")["data"]["cluster"] == "hashelld"
         assert "watcher: Pacemaker" not in sh(lab, "node2", WATCHERS)
+        assert sh(lab, "node2", TIES) == "hashelld.service"
         assert problems(lab) == []
         status = answer(lab, "node1", "status")
         assert (status["status"]["pills"], status["status"]["quorum"].get("unsafe", [])) == (
@@ -71,5 +73,6 @@ def test_to_hashelld_and_back(tmp_path: Path):
         for name in PAIR:
             assert "watcher: Pacemaker" in sh(lab, name, WATCHERS)
             assert lab[name].path(FILE).read_text() == TEXT
+            assert sorted(sh(lab, name, TIES).split()) == ["corosync.service", "corosync.service", "pacemaker.service"]
         assert problems(lab) == []
         assert (started(lab, "node2"), [lab[name].boots for name in PAIR]) == (before, [1, 1])

@@ -6,9 +6,11 @@ The tests are steps, in this order.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
+from hashell.cluster.sbd.service import UNIT_COPY
 from tests.labs.loopback import Ran
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S
 from tests.labs.waiting import wait_until
@@ -31,8 +33,9 @@ from tests.stacks.sbd.lab import (
 )
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs(*NewMachines.needs, *NEEDS, "mkfs.ext4")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs(*NewMachines.needs, *NEEDS, "mkfs.ext4", "corosync")]
 DISK, OTHER = "/dev/disk0", "/dev/disk1"
+DEBIAN = Path(__file__).parents[3] / "hashell/packaging/debian"
 TEXT = f"SBD_PACEMAKER=yes\n{OWN_LINES}"
 
 
@@ -98,6 +101,45 @@ def test_a_restart_of_the_daemons_and_a_second_set_up_leave_sbd_alone(lab: NewMa
     await_safe(lab)
     assert ([pid_of_sbd(lab, name) for name in PAIR], started(lab, "node2")) == before[:2]
     assert [lab[name].boots for name in PAIR] == [1, 1]
+
+
+def _running(lab: NewMachines) -> tuple[str, str]:
+    """What changes if sbd, hashelld or the resource on node2 is stopped, or is about to be."""
+    return sh(lab, "node2", "systemctl show -p MainPID -p ActiveState -p Job sbd hashelld"), started(lab, "node2")
+
+
+def test_an_sbd_that_is_a_part_of_corosync_is_a_warning_that_set_up_mends_without_a_stop(lab: NewMachines):
+    before = _running(lab)
+    sh(lab, "node2", f"rm {UNIT_COPY}; systemctl enable sbd")  # As earlier versions have left it.
+    (line,) = (line for line in lab.shell("node1", "cluster", "sbd").out.splitlines() if "corosync" in line)
+    assert "on node2, a stop or restart of corosync.service stops sbd" in line
+    rows = answer(lab, "node1", "cluster", "health")["rows"]
+    assert ["cluster sbd setup" in str(row) for row in rows if "corosync.service" in row["what"]] == [True]
+    assert "corosync" not in lab.shell("node1", "cluster", "sbd", "setup").ok().err
+    assert _running(lab) == before
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "systemctl stop corosync pacemaker",
+        "systemctl restart corosync || systemctl is-failed corosync",
+        "/var/lib/dpkg/info/sbd.postinst configure 1",
+        "dpkg --no-triggers --force-depends --remove pacemaker corosync",
+    ],
+)
+def test_nothing_that_is_done_to_other_units_and_packages_reaches_sbd(lab: NewMachines, line: str):
+    before = _running(lab)
+    sh(lab, "node2", f"rm -f /usr/sbin/policy-rc.d; {line}")
+    assert _running(lab) == before
+    ties = sh(lab, "node2", "systemctl show --value -p PartOf -p RequiredBy sbd; systemctl is-enabled sbd || true")
+    assert ties.split() == ["hashelld.service", "disabled"]
+
+
+def test_sbd_is_not_restarted_by_hand(lab: NewMachines):
+    before = _running(lab)
+    assert "refused" in lab.run("node2", "systemctl", "restart", "sbd").err
+    assert _running(lab) == before
 
 
 def test_a_node_without_sbd_is_a_problem_that_set_up_mends(lab: NewMachines):
@@ -166,4 +208,17 @@ def test_a_restore_brings_sbd_back_to_a_new_machine_and_a_new_disk(lab: NewMachi
     await_app(lab, "node2")
     await_safe(lab)
     assert "watchdog 8s, msgwait 16s" in lab.shell("node2", "cluster", "sbd").ok().out
+    assert lab["node1"].boots == 1
+
+
+def test_the_removal_of_the_debian_package_ends_sbd_for_good(lab: NewMachines):
+    for name in ("hashell-web", "hashell-sign-in", "hashelld@"):  # The lab has only the daemon's unit.
+        lab["node1"].write(f"/etc/systemd/system/{name}.service", "[Service]\nExecStart=/bin/true\n")
+    lab["node1"].write("/etc/systemd/system/hashell-sign-in.socket", "[Socket]\nListenStream=/run/sign-in\n")
+    sh(lab, "node1", f"mkdir -p /usr/lib/hashell; systemctl enable sbd; sh {DEBIAN}/prerm remove")
+    wait_until(lambda: lab.run("node1", "pgrep", "-x", "sbd").code == 1, LIMIT_S, "sbd has ended", LOOK_S)
+    assert not lab.is_running("node1")
+    assert sh(lab, "node1", "find /etc/systemd/system -path '*.requires/sbd*'") == ""
+    sh(lab, "node1", f"sh {DEBIAN}/postrm purge")
+    assert sh(lab, "node1", "systemctl show --value -p PartOf -p DropInPaths sbd") == "corosync.service"
     assert lab["node1"].boots == 1

@@ -17,6 +17,9 @@ PILL = (SLOTS[0], Slot(number=1, name="node2", message="reset", sender="node1"))
 FLAWS = {
     "critical: sbd does not run on node2": machine("node2", is_running=False, watchers=()),
     "warning: on node2, sbd will not start at boot before hashelld": machine("node2", before=("corosync.service",)),
+    "warning: on node2, a stop or restart of corosync.service stops sbd": machine(
+        "node2", part_of=("corosync.service",)
+    ),
     "warning: sbd has no watchdog device on node2": machine("node2", more="SBD_WATCHDOG_DEV=/dev/null\n"),
     "warning: sbd has no watchdog device on node2:": machine("node2", more='SBD_OPTS="-W -W"\n'),
     "critical: on node2, sbd is in the debug mode": machine("node2", more="SBD_OPTS=-ZZ\n"),
@@ -95,7 +98,8 @@ def test_one_disk_resets_all_nodes_unless_sbd_asks_pacemaker():
     device = "primitive pill stonith:external/sbd"
     alone = [machine(node, PATHS[:1]) for node in NODES]
     assert told(*alone, text=device) == ["note: SBD has one disk: losing /dev/a resets all nodes"]
-    asking = [machine(node, PATHS[:1], "SBD_PACEMAKER=yes", before=("corosync.service",)) for node in NODES]
+    tied = ("corosync.service",)
+    asking = [machine(node, PATHS[:1], "SBD_PACEMAKER=yes", before=tied, part_of=tied) for node in NODES]
     (line,) = told(*asking, text=device, unit="corosync.service")
     assert line == "note: SBD has one disk: if one is lost, it fences nobody"
 
