@@ -18,11 +18,40 @@ from hashelld.model.resource import Agent
 ADDRESS: Final = Agent("ocf", "hashell", "Address")
 IPADDR2: Final = Agent("ocf", "heartbeat", "IPaddr2")
 ONLY_IPADDR2: Final = frozenset(
-    {"arp_sender", "clusterip_hash", "lvs_support", "mac", "network_namespace", "send_arp_opts", "unique_clone_address"}
+    {"arp_sender", "lvs_support", "mac", "network_namespace", "send_arp_opts", "unique_clone_address"}
+    | {f"clusterip_{name}" for name in ("chain", "firewall", "hash", "hash_seed", "mac_mangle", "table")}
 )
 """The parameters of IPaddr2 that Address does not have."""
 WATCH_LINK: Final = "watch_link"
 """The only parameter of Address that IPaddr2 does not have."""
+CHECK_LINK_STATUS: Final = "check_link_status"
+"""IPaddr2's name for `WATCH_LINK`, since resource-agents 4.17."""
+KERNEL_PROTOCOL: Final = 2
+"""The protocol of the route that the kernel adds with an address."""
+_PROTOCOLS: Final = {
+    "redirect": 1,
+    "kernel": KERNEL_PROTOCOL,
+    "boot": 3,
+    "static": 4,
+    "gated": 8,
+    "ra": 9,
+    "mrt": 10,
+    "zebra": 11,
+    "bird": 12,
+    "dnrouted": 13,
+    "xorp": 14,
+    "ntk": 15,
+    "dhcp": 16,
+    "keepalived": 18,
+    "babel": 42,
+    "openr": 99,
+    "bgp": 186,
+    "isis": 187,
+    "ospf": 188,
+    "rip": 189,
+    "eigrp": 192,
+}
+"""Who has added a route, with the names of `ip route`."""
 FOR_EVER_S: Final = 0xFFFFFFFF
 """The kernel's lifetime without an end."""
 _SOURCE_LABEL: Final = 99
@@ -54,6 +83,8 @@ class Floating(msgspec.Struct, frozen=True, kw_only=True):
     """The parameters of an address."""
 
     identity: Identity
+    protocol: int | None
+    """A start looks only at the routes of this protocol; None: at all."""
     label: str
     """Without the name of the interface."""
     broadcast: str
@@ -106,6 +137,7 @@ def floating_of(values: Mapping[str, str]) -> Floating:
         raise BadParameter("ip", f"ip={identity.ip} is link-local, so it needs the parameter nic")
     return Floating(
         identity=identity,
+        protocol=_protocol(values.get("proto", "")),
         label=_label(values, identity.nic) if is_v4 else "",
         broadcast=_broadcast(values.get("broadcast", "")) if is_v4 else "",
         preferred_s=FOR_EVER_S if is_v4 else _lifetime(values),
@@ -116,7 +148,7 @@ def floating_of(values: Mapping[str, str]) -> Floating:
         refreshes=_number(values, "arp_count_refresh", 0, lowest=0),
         interval_ms=_number(values, "arp_interval", 200, lowest=1),
         is_background=is_set(values, "arp_bg", default=True),
-        watches_link=is_set(values, WATCH_LINK, default=True),
+        watches_link=_watches_link(values),
     )
 
 
@@ -145,6 +177,30 @@ def label_on(nic: str, label: str) -> str:
         problem = f"the label {nic}:{label} is longer than {_NAME_BYTES} characters, or has a space or a slash"
         raise BadParameter("iflabel", problem)
     return f"{nic}:{label}"
+
+
+def protocol_name(protocol: int) -> str:
+    """As `ip route` shows it."""
+    return next((name for name, number in _PROTOCOLS.items() if number == protocol), str(protocol))
+
+
+def _protocol(text: str) -> int | None:
+    if text in ("", "all"):
+        return None
+    if is_number(text) and int(text) <= 255:
+        return int(text)
+    if text not in _PROTOCOLS:
+        problem = f"proto={text}, but it expects a number up to 255, or a standard name such as kernel, static or dhcp"
+        raise BadParameter("proto", problem)
+    return _PROTOCOLS[text]
+
+
+def _watches_link(values: Mapping[str, str]) -> bool:
+    given = {is_set(values, name) for name in (WATCH_LINK, CHECK_LINK_STATUS) if values.get(name)}
+    if len(given) > 1:
+        problem = f"{CHECK_LINK_STATUS} is another name for {WATCH_LINK}, but their values differ: remove one"
+        raise BadParameter(CHECK_LINK_STATUS, problem)
+    return all(given)
 
 
 def _is_name(text: str) -> bool:

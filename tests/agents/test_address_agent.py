@@ -23,6 +23,8 @@ ADDRESS = ("/bin/sh", str(Path(hashelld.__file__).parent / "agents/ocf/hashell/A
 IPADDR2 = ("/usr/lib/ocf/resource.d/heartbeat/IPaddr2",)
 HARDWARE = "02:00:00:00:00:01"
 LIMIT_MS = 60_000
+DUMMY, VXLAN = "ifb", "vxlan id 3 dstport 4789"
+"""Kinds of interfaces. Not every kernel has `dummy`; an `ifb` has the same flags. A `vxlan` has ARP."""
 
 
 class Cable:
@@ -62,6 +64,15 @@ class Cable:
         """What `ip` says about each place of an address."""
         links = json.loads(ip(self.host, "-json address show"))
         return [one | {"on": link["ifname"]} for link in links for one in link["addr_info"] if one["local"] == address]
+
+    def places(self, address: str) -> list[str]:
+        """The interfaces that have an address."""
+        return sorted(one["on"] for one in self.shown(address))
+
+    def add_link(self, kind: str) -> None:
+        """Give the host the interface `other`, which is up."""
+        ip(self.host, "tuntap add other mode tun" if kind == "tun" else f"link add other type {kind}")
+        ip(self.host, "link set other up")
 
     def labels(self) -> dict[str, int]:
         """The labels of single addresses of the network."""
@@ -192,11 +203,176 @@ def test_the_copy_on_lo_of_a_server_behind_a_load_balancer_does_not_count(cable:
     assert [one["on"] for one in cable.shown("10.9.0.9")] == ["lo"]
 
 
+@pytest.mark.parametrize(
+    ("kind", "copy", "given"),
+    [
+        (DUMMY, "10.9.0.9/32", "cidr_netmask=32"),
+        (DUMMY, "10.9.0.9/24", ""),
+        (DUMMY, "10.9.0.9/24", "nic=eth0"),
+        (DUMMY, "fd09::9/128", "cidr_netmask=128"),
+        ("tun", "10.9.0.9/28", ""),
+        ("tun", "fd09::9/64", "cidr_netmask=64"),
+        (VXLAN, "10.9.0.9/32", "cidr_netmask=32"),
+        (VXLAN, "fd09::9/112", ""),
+        (VXLAN, "fd09::9/128", "nic=eth0 cidr_netmask=128"),
+    ],
+)
+def test_a_copy_on_another_interface_is_not_the_resource(cable: Cable, kind: str, copy: str, given: str):
+    address = copy.partition("/")[0]
+    given = f"ip={address} nodad=true {given}"
+    cable.add_link(kind)
+    ip(cable.host, f"address add {copy} dev other")
+    assert [cable.call(one, given)[0] for one in ("monitor", "start")] == [7, 0]
+    assert cable.places(address) == ["eth0", "other"]
+    ip(cable.host, "link set eth0 down")  # Now only the copy has a route.
+    assert [cable.call(one, given)[0] for one in ("stop", "start")] == [0, 1]
+    assert cable.places(address) == ["other"]
+
+
+@pytest.mark.needs("heartbeat:IPaddr2")
+def test_beside_a_copy_each_agent_stops_what_the_other_has_started(cable: Cable):
+    given = "ip=10.9.0.9 cidr_netmask=32"
+    cable.add_link(DUMMY)
+    ip(cable.host, "address add 10.9.0.9/32 dev other")
+    for starter, stopper in ((IPADDR2, ADDRESS), (ADDRESS, IPADDR2)):
+        assert [cable.call(one, given, starter)[0] for one in ("monitor", "start")] == [7, 0]
+        assert cable.places("10.9.0.9") == ["eth0", "other"]
+        assert cable.call("stop", given, stopper)[0] == 0
+        assert cable.places("10.9.0.9") == ["other"]
+
+
+def test_copies_do_not_vouch_for_each_other_and_stay_when_the_network_has_gone(cable: Cable):
+    cable.add_link(DUMMY)
+    for copy in ("10.9.0.8/24", "10.9.0.9/24"):
+        ip(cable.host, f"address add {copy} dev other")
+    ip(cable.host, "address add 10.9.0.9/24 dev lo")
+    ip(cable.host, "address add fd09::9/64 dev other")
+    ip(cable.host, "link set eth0 down")
+    for address, places in (("10.9.0.9", ["lo", "other"]), ("fd09::9", ["other"])):
+        assert [cable.call(one, f"ip={address}")[0] for one in ("start", "stop")] == [1, 0]
+        assert cable.places(address) == places
+
+
+def test_the_kind_of_an_interface_and_of_its_master_is_read(cable: Cable):
+    """That is how a VRF and its ports are known. Not every kernel has VRFs."""
+    cable.add_link("bridge")
+    ip(cable.host, "link set eth0 master other")
+    code = "from hashelld.io.addresses.netlink import link; print(link('eth0').driver, link('eth0').master_driver)"
+    assert command("ip", "netns", "exec", cable.host, sys.executable, "-c", code) == "veth bridge\n"
+
+
+def test_a_tunnel_into_the_network_gets_the_address(cable: Cable):
+    cable.add_link(DUMMY)
+    ip(cable.host, "address add 10.9.0.17/28 dev other")
+    assert cable.call("start", "ip=10.9.0.20")[0] == 0
+    assert cable.places("10.9.0.20") == ["other"]
+    ip(cable.host, "address add 10.9.0.21/28 dev other")  # As an older daemon does.
+    assert [cable.call("stop", f"ip={one}")[0] for one in ("10.9.0.20", "10.9.0.21")] == [0, 0]
+    assert cable.places("10.9.0.20") + cable.places("10.9.0.21") == []
+
+
+@pytest.mark.parametrize("first", ["start", "monitor"])
+@pytest.mark.parametrize(("address", "own", "prefix"), [("10.9.0.9", "10.9.0.1/24", 32), ("fd09::9", "fd09::1/64", 64)])
+def test_a_stop_finds_its_address_after_the_network_has_moved(
+    cable: Cable, first: str, address: str, own: str, prefix: int
+):
+    """With `monitor`, an older daemon has added the address, and a newer one has probed it."""
+    given = f"ip={address} cidr_netmask={prefix} nodad=true"
+    if first == "monitor":
+        ip(cable.host, f"address add {address}/{prefix} dev eth0")
+    assert cable.call(first, given)[0] == 0
+    cable.add_link(VXLAN)
+    ip(cable.host, f"address delete {own} dev eth0")
+    ip(cable.host, f"address add {own} dev other")
+    assert [cable.call(one, given)[0] for one in ("monitor", "stop")] == [0, 0]
+    assert cable.places(address) == []
+    assert (cable.folder / f"Address-{address}-{prefix}").read_text() == ""
+
+
+@pytest.mark.parametrize("change", ["link set eth0 down", "address delete 10.9.0.1/24 dev eth0"])
+def test_a_stop_finds_the_address_of_an_older_daemon_without_a_route(cable: Cable, change: str):
+    ip(cable.host, "address add 10.9.0.9/32 dev eth0")
+    ip(cable.host, change)
+    assert cable.call("stop", "ip=10.9.0.9 cidr_netmask=32")[0] == 0
+    assert cable.places("10.9.0.9") == []
+
+
+def test_a_stop_finds_its_address_on_a_renamed_interface(cable: Cable):
+    assert cable.call("start", "ip=10.9.0.9 nic=eth0")[0] == 0
+    ip(cable.host, "link set eth0 down")
+    ip(cable.host, "link set eth0 name lan")
+    assert cable.call("stop", "ip=10.9.0.9 nic=eth0")[0] == 0
+    assert cable.places("10.9.0.9") == []
+
+
+def test_it_starts_and_stops_if_its_place_cannot_be_recorded(cable: Cable):
+    (cable.folder / "Address-10.9.0.9").mkdir()
+    code, said = cable.call("start", "ip=10.9.0.9")
+    assert (code, "WARNING: cannot write" in said, cable.places("10.9.0.9")) == (0, True, ["eth0"])
+    assert (cable.call("stop", "ip=10.9.0.9")[0], cable.places("10.9.0.9")) == (0, [])
+
+
+def test_proto_chooses_among_the_routes(cable: Cable):
+    cable.add_link(VXLAN)
+    ip(cable.host, "address add 10.8.0.1/24 dev other")  # An interface loses its routes with its last address.
+    ip(cable.host, "route add 10.9.0.0/28 dev other proto static")
+    for proto, place in (("", "other"), ("kernel", "eth0"), ("4", "other")):
+        assert cable.call("start", f"ip=10.9.0.9 proto={proto}")[0] == 0
+        assert cable.places("10.9.0.9") == [place]
+        assert cable.call("stop", "ip=10.9.0.9 proto=mistake")[0] == 0
+    code, said = cable.call("start", "ip=10.9.0.9 proto=bgp")
+    assert (code, "no route with proto=bgp" in said, cable.places("10.9.0.9")) == (1, True, [])
+
+
+@pytest.mark.parametrize("given", ["nic=eth0 cidr_netmask=64", "nic=eth0"])
+def test_a_start_says_that_ipv6_is_disabled(cable: Cable, given: str):
+    given = f"ip=fd09::9 {given}"
+    cable.setting("ipv6/conf/eth0/disable_ipv6", "1")
+    code, said = cable.call("start", given)
+    assert (code, "IPv6 is disabled on eth0" in said) == (1, True)
+    assert cable.call("stop", given) == (0, "")
+
+
+def test_a_start_says_that_the_mtu_is_too_small_for_ipv6(cable: Cable):
+    ip(cable.host, "link set eth0 mtu 1000")
+    code, said = cable.call("start", "ip=fd09::9 nic=eth0 cidr_netmask=64")
+    assert (code, "eth0 has no IPv6: its MTU is below 1280" in said) == (1, True)
+
+
+def test_a_start_says_that_the_interface_has_the_address_with_another_prefix(cable: Cable):
+    ip(cable.host, "address add fd09::9/128 dev eth0")
+    code, said = cable.call("start", "ip=fd09::9")
+    assert (code, "cannot add fd09::9/64 to eth0: it already has fd09::9/128" in said) == (1, True)
+
+
+def test_a_refusal_has_the_step_and_the_kernels_own_words(cable: Cable):
+    ip(cable.host, "link add other type vxlan id 3 dstport 4789")
+    ip(cable.host, "link add rival type vxlan id 4 dstport 4789 gbp")
+    ip(cable.host, "link set rival up")
+    code, said = cable.call("start", "ip=10.8.0.9 nic=other cidr_netmask=24 watch_link=false")
+    assert (code, said) == (1, "ocf-exit-reason:cannot set other up: Address already in use\n")
+    code, said = cable.call("start", "ip=::1 nic=eth0 cidr_netmask=128")
+    assert (code, "cannot add ::1/128 to eth0: " in said) == (1, True)
+    by_ip = subprocess.run(
+        ["ip", "-n", cable.host, "address", "add", "::1/128", "dev", "eth0"],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert said.rpartition("eth0: ")[2].strip() in by_ip.stderr
+
+
+def test_only_a_lack_of_rights_is_called_so(cable: Cable):
+    code, said = cable.call("start", "ip=10.9.0.9", ("setpriv", "--bounding-set=-net_admin", *ADDRESS))
+    assert (code, "needs root" in said) == (4, True)
+
+
 def test_without_a_carrier_it_fails_but_can_be_stopped(cable: Cable):
     assert cable.call("start", "ip=10.9.0.9")[0] == 0
     ip(cable.neighbour, "link set eth0 down")
     assert cable.call("monitor", "ip=10.9.0.9") == (1, "ocf-exit-reason:eth0 has no carrier\n")
     assert cable.call("monitor", "ip=10.9.0.9 watch_link=false")[0] == 0
+    assert [cable.call("monitor", f"ip=10.9.0.9 check_link_status={one}")[0] for one in ("true", "false")] == [1, 0]
     assert [cable.call(one, "ip=10.9.0.9")[0] for one in ("stop", "monitor", "start")] == [0, 7, 1]
     assert not cable.shown("10.9.0.9")
 

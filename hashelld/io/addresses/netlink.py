@@ -1,4 +1,5 @@
-"""Reads and changes the kernel's addresses, interfaces and routes by netlink. Failures are `OSError`s.
+"""Reads and changes the kernel's addresses, interfaces and routes by netlink. Failures are `OSError`s,
+with the kernel's own explanation if it gives one.
 
 A request can wait for a lock in the kernel, which a driver holds while it resets its device.
 """
@@ -25,7 +26,7 @@ NO_DAD, DAD_FAILED, TENTATIVE, NO_PREFIX_ROUTE = 0x02, 0x08, 0x40, 0x200
 SECONDARY: Final = 0x01
 """Flags of an address."""
 _ETHERNET, _INFINIBAND = 1, 32
-_UP, _LOOPBACK, _CARRIER, _DORMANT = 0x01, 0x08, 0x10000, 0x20000
+_UP, _LOOPBACK, _NO_ARP, _CARRIER, _DORMANT = 0x01, 0x08, 0x80, 0x10000, 0x20000
 _ERROR, _DONE = 2, 3
 _NEW_LINK, _DELETE_LINK, _GET_LINK = 16, 17, 18
 _NEW_ADDRESS, _DELETE_ADDRESS, _GET_ADDRESS, _GET_ROUTE = 20, 21, 22, 26
@@ -33,7 +34,12 @@ _NEW_LABEL, _DELETE_LABEL, _GET_LABEL = 72, 73, 74
 _REQUEST, _ACKNOWLEDGE, _INTERRUPTED, _DUMP, _CREATE_NEW = 0x01, 0x04, 0x10, 0x300, 0x600
 _IFA_ADDRESS, _IFA_LOCAL, _IFA_LABEL, _IFA_BROADCAST, _IFA_CACHEINFO, _IFA_FLAGS = 1, 2, 3, 4, 6, 8
 _IFAL_ADDRESS, _IFAL_LABEL = 1, 2
-_IFLA_ADDRESS, _IFLA_NAME = 1, 3
+_IFLA_ADDRESS, _IFLA_NAME, _IFLA_MTU, _IFLA_INFO, _IFLA_FAMILIES = 1, 3, 4, 18, 26
+_INFO_KIND, _INFO_MASTER_KIND = 1, 4
+_INET6_SETTINGS, _DISABLE_IPV6, _IPV6_SMALLEST_MTU = 2, 26, 1280
+_SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, _EXTENDED_ACKNOWLEDGEMENT = 270, 10, 11
+_IS_SHORT, _IS_EXTENDED, _EXPLANATION = 0x100, 0x200, 1
+_KIND_MASK: Final = 0x3FFF
 _RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY = 1, 4, 5, 6
 _MAIN_TABLE, _UNICAST, _LOCAL, _SCOPE_LINK, _SCOPE_HOST = 254, 1, 2, 253, 254
 _LINKS_AND_ADDRESSES: Final = 0x01 | 0x10 | 0x100
@@ -55,6 +61,10 @@ class Link(msgspec.Struct, frozen=True):
     kind: int
     flags: int
     hardware: bytes
+    driver: str = ""
+    """Of a virtual interface: `veth`, `bridge`, `vrf` and so on."""
+    master_driver: str = ""
+    """That of the interface that this one is a port of."""
 
     @property
     def is_up(self) -> bool:
@@ -72,6 +82,16 @@ class Link(msgspec.Struct, frozen=True):
     def is_loopback(self) -> bool:
         """Is it `lo`?"""
         return bool(self.flags & _LOOPBACK)
+
+    @property
+    def has_arp(self) -> bool:
+        """Does it answer neighbours that ask for an address? A dummy and most tunnels do not."""
+        return not self.flags & (_NO_ARP | _LOOPBACK)
+
+    @property
+    def is_in_vrf(self) -> bool:
+        """Is it a VRF, or a port of one? Then its addresses have nothing to do with the main table."""
+        return "vrf" in (self.driver, self.master_driver)
 
     @property
     def is_ethernet(self) -> bool:
@@ -92,6 +112,15 @@ class Assigned(msgspec.Struct, frozen=True):
     index: int
     flags: int = 0
     broadcast: bytes = b""
+
+
+class Route(msgspec.Struct, frozen=True):
+    """A route to a network without a gateway."""
+
+    prefix: int
+    index: int
+    protocol: int
+    metric: int
 
 
 class Changes(msgspec.Struct):
@@ -127,19 +156,34 @@ def link(which: int | str) -> Link | None:
         return None
 
 
-def direct_routes(ip: Ip) -> list[tuple[int, int]]:
-    """Prefix and interface of the main table's routes that reach the address without a gateway, the best first."""
+def ipv6_flaw(index: int) -> str:
+    """Why an interface takes no IPv6 address; empty if it does. Linux 6.1 refuses one without an explanation."""
+    for _, body in list(_ask(_GET_LINK, _ACKNOWLEDGE, _LINK.pack(0, 0, index, 0, 0))):
+        name, parts = _link(body).name, _attributes(body, _LINK.size)
+        if _number(parts[_IFLA_MTU]) < _IPV6_SMALLEST_MTU:
+            return f"{name} has no IPv6: its MTU is below {_IPV6_SMALLEST_MTU}"
+        ipv6 = _attributes(parts.get(_IFLA_FAMILIES, b""), 0).get(socket.AF_INET6)
+        if ipv6 is None:
+            return f"{name} has no IPv6: see whether the kernel was booted with ipv6.disable=1"
+        if any(_attributes(ipv6, 0).get(_INET6_SETTINGS, b"")[4 * _DISABLE_IPV6 :][:4]):
+            return f"IPv6 is disabled on {name}: set net.ipv6.conf.{name.replace('.', '/')}.disable_ipv6 to 0"
+    return ""
+
+
+def direct_routes(ip: Ip) -> list[Route]:
+    """The main table's routes that reach the address without a gateway, the best first."""
     found = []
     for _, body in _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(ip.version), 0, 0, 0, 0, 0, 0, 0, 0)):
-        family, prefix, _, _, table, _, scope, kind, _ = _ROUTE.unpack_from(body)
+        family, prefix, _, _, table, protocol, scope, kind, _ = _ROUTE.unpack_from(body)
         is_direct = (family, table, kind) == (_family(ip.version), _MAIN_TABLE, _UNICAST)
         if not is_direct or not 0 < prefix < ip.max_prefixlen or (ip.version == 4 and scope != _SCOPE_LINK):
             continue
         parts = _attributes(body, _ROUTE.size)
         is_around = is_in_network(ip, ip_address(parts[_RTA_DESTINATION]), prefix)
         if is_around and _RTA_INTERFACE in parts and _RTA_GATEWAY not in parts:
-            found.append((-prefix, _number(parts.get(_RTA_PRIORITY, bytes(4))), _number(parts[_RTA_INTERFACE])))
-    return [(-shortness, index) for shortness, _, index in sorted(found)]
+            metric = _number(parts.get(_RTA_PRIORITY, bytes(4)))
+            found.append(Route(prefix, _number(parts[_RTA_INTERFACE]), protocol, metric))
+    return sorted(found, key=lambda one: (-one.prefix, one.metric, one.index))
 
 
 def is_local(ip: Ip) -> bool:
@@ -171,7 +215,7 @@ def delete(address: Assigned) -> None:
     try:
         list(_ask(_DELETE_ADDRESS, _ACKNOWLEDGE, _named(address)))
     except OSError as failure:
-        if failure.errno not in (errno.EADDRNOTAVAIL, errno.ENODEV):
+        if failure.errno not in (errno.EADDRNOTAVAIL, errno.ENODEV, errno.ENXIO):  # ENXIO: it has lost IPv6.
             raise
 
 
@@ -244,6 +288,9 @@ def _dump(kind: int, request: bytes) -> list[bytes]:
 def _ask(kind: int, flags: int, request: bytes) -> Iterator[tuple[int, bytes]]:
     """The flags and the body of each answer."""
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as kernel:
+        with suppress(OSError):  # Linux has both since 4.12.
+            kernel.setsockopt(_SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, 1)
+            kernel.setsockopt(_SOL_NETLINK, _EXTENDED_ACKNOWLEDGEMENT, 1)
         kernel.send(_HEADER.pack(_HEADER.size + len(request), kind, _REQUEST | flags, 1, 0) + request)
         while True:
             for answer, marks, body in _messages(kernel.recv(_BUFFER_BYTES)):
@@ -251,10 +298,17 @@ def _ask(kind: int, flags: int, request: bytes) -> Iterator[tuple[int, bytes]]:
                     yield marks, body
                     continue
                 if code := -struct.unpack_from("=i", body)[0]:
-                    raise OSError(code, os.strerror(code))
+                    raise OSError(code, _explanation(answer, marks, body) or os.strerror(code))
                 if marks & _INTERRUPTED and kind == _GET_ADDRESS:  # Only the end may have this mark.
                     yield marks, b""
                 return
+
+
+def _explanation(answer: int, marks: int, body: bytes) -> str:
+    """The text of an extended acknowledgement. It follows the code and, in an error, the header of the request."""
+    if not marks & _IS_EXTENDED or (answer == _ERROR and not marks & _IS_SHORT):
+        return ""
+    return _text(_attributes(body, 4 + (_HEADER.size if answer == _ERROR else 0)).get(_EXPLANATION, b""))
 
 
 def _messages(data: bytes) -> Iterator[tuple[int, int, bytes]]:
@@ -269,7 +323,7 @@ def _attributes(body: bytes, at: int) -> dict[int, bytes]:
     found = {}
     while at + 4 <= len(body):
         length, kind = struct.unpack_from("=HH", body, at)
-        found[kind] = body[at + 4 : at + length]
+        found[kind & _KIND_MASK] = body[at + 4 : at + length]
         at += max(4, (length + 3) & ~3)
     return found
 
@@ -302,8 +356,13 @@ def _assigned(body: bytes) -> Assigned | None:
 def _link(body: bytes) -> Link:
     _, kind, index, flags, _ = _LINK.unpack_from(body)
     parts = _attributes(body, _LINK.size)
-    name = os.fsdecode(parts.get(_IFLA_NAME, b"").rstrip(b"\0"))
-    return Link(index, name, kind, flags, parts.get(_IFLA_ADDRESS, b""))
+    info = _attributes(parts.get(_IFLA_INFO, b""), 0)
+    drivers = _text(info.get(_INFO_KIND, b"")), _text(info.get(_INFO_MASTER_KIND, b""))
+    return Link(index, _text(parts.get(_IFLA_NAME, b"")), kind, flags, parts.get(_IFLA_ADDRESS, b""), *drivers)
+
+
+def _text(value: bytes) -> str:
+    return os.fsdecode(value.rstrip(b"\0"))
 
 
 def _number(value: bytes) -> int:

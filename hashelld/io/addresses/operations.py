@@ -6,9 +6,10 @@ and an operation can be given up at each wait.
 
 from __future__ import annotations
 
+import errno
 import socket
-from collections.abc import Generator, Iterator, Mapping
-from contextlib import ExitStack, suppress
+from collections.abc import Collection, Generator, Iterable, Iterator, Mapping
+from contextlib import ExitStack, contextmanager, suppress
 from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 from typing import Final
@@ -22,14 +23,16 @@ from hashelld.config.reading import text_in
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.announce import ETHERTYPE_ARP, announce_on, probe
 from hashelld.io.addresses.netlink import Assigned, Link
+from hashelld.io.addresses.places import Network, Record, own_networks, places_of, routed_networks
+from hashelld.io.agents.state_folder import SYSTEM
 from hashelld.model.floating import (
     IPADDR2,
     BadParameter,
     Floating,
-    Identity,
     floating_of,
     identity_of,
     label_on,
+    protocol_name,
     source_label_of,
 )
 from hashelld.model.history import (
@@ -84,6 +87,7 @@ class Operation:
         self._values = {
             key.removeprefix(_PARAMETER): value for key, value in environment.items() if key.startswith(_PARAMETER)
         }
+        self._records = Path(environment.get("HA_RSCTMP") or SYSTEM)
         self.rc = OCF_OK
         self._said: list[str] = []
         self.stdout = ""
@@ -96,15 +100,12 @@ class Operation:
     def steps(self) -> Steps:
         """Carry it out."""
         try:
-            yield from self._steps()
+            with _trying(f"{self.name} {self._values.get('ip')}"):
+                yield from self._steps()
         except BadParameter as flaw:
             self.fail(OCF_ERR_CONFIGURED, str(flaw))
         except Failed as failure:
             self.fail(failure.rc, str(failure))
-        except PermissionError:
-            self.fail(_OCF_ERR_PERM, "changing addresses needs root, or CAP_NET_ADMIN and CAP_NET_RAW")
-        except OSError as failure:
-            self.fail(OCF_ERR_GENERIC, f"{self.name} of {self._values.get('ip')}: {failure.strerror}")
         self._trace()
 
     def fail(self, rc: int, reason: str) -> None:
@@ -134,35 +135,49 @@ class Operation:
     def _start(self, wanted: Floating) -> Steps:
         if self._values.get("CRM_meta_clone_max", "1") != "1" and wanted.identity.nic != "lo":
             raise Failed(OCF_ERR_CONFIGURED, "a clone would give the same address to several nodes")
+        record = Record(self._records, wanted.identity)
         try:
-            address, link = place(wanted, needs_link=wanted.watches_link)
+            address, link = place(wanted, record.places, needs_link=wanted.watches_link)
         except NoLink:
             if self._values.get("CRM_meta_on_fail", "restart") == "restart":  # Other reactions wait for a person.
                 self.stranded = wanted
             raise
         if not link.is_up:
-            netlink.switch_on(link.index)
+            with _trying(f"set {link.name} up"):
+                netlink.switch_on(link.index)
+        self._keep(record, [address])  # First, so that a stop finds the address however the start ends.
         self._label(wanted)  # First, or a connection could still get the address as its source.
         if not _is_there(address):
             if address.ip.version == 4 and wanted.has_dad and link.is_ethernet:
-                yield from _ask_neighbours(link, address.ip)
-            netlink.add(address, label_on(link.name, wanted.label) if wanted.label else "", wanted.preferred_s)
+                with _trying(f"ask on {link.name} whether another host has {address.ip}"):
+                    yield from _ask_neighbours(link, address.ip)
+            _add(address, link, wanted)
             self._say(f"INFO: added {address.ip}/{address.prefix} to {link.name}")
         if address.ip.version == 6 and not link.flaw:
             yield from _await_dad(address)
         yield from self._hold(Held(wanted, address), link, wanted.announcements)
 
     def _stop(self) -> None:
-        for address, link in self._places():
-            with ExitStack() as undo:
+        places, record = self._places()
+        for address, link in places:
+            with _trying(f"remove {address.ip}/{address.prefix} from {link.name}"), ExitStack() as undo:
                 if address.ip.version == 4 and not address.flags & netlink.SECONDARY:
                     _keep_secondaries(link, undo)
                 netlink.delete(address)
             self._say(f"INFO: removed {address.ip}/{address.prefix} from {link.name}")
+        if record is not None:
+            record.clear()
         self._unlabel()
         if parse_boolean(self._values.get("flush_routes", "")):
             with suppress(OSError):
                 Path("/proc/sys/net/ipv4/route/flush").write_text("1")
+
+    def _keep(self, record: Record, addresses: Iterable[Assigned]) -> None:
+        """The routes tell the place as well while they stay as they are, so the operation does not fail for it."""
+        try:
+            record.keep(addresses)
+        except OSError as failure:
+            self._say(f"WARNING: cannot write {record.file}: {failure.strerror}")
 
     def _label(self, wanted: Floating) -> None:
         """The service works without the label, so the start does not fail for it."""
@@ -186,9 +201,12 @@ class Operation:
             self._say(f"WARNING: cannot remove the label of {self._values['ip']}: {failure.strerror}")
 
     def _monitor(self) -> Steps:
-        places = self._places()
-        if not places:
+        places, record = self._places()
+        if record is not None and not places:
+            record.clear()
+        if record is None or not places:
             raise Failed(OCF_NOT_RUNNING, f"{self._values.get('ip', 'the address')} is not on this node")
+        self._keep(record, (address for address, _ in places))
         address, link = places[0]
         try:
             wanted = floating_of(self._values)
@@ -201,12 +219,14 @@ class Operation:
         is_probe = self._values.get("CRM_meta_interval", "0") == "0"
         yield from self._hold(Held(wanted, address), link, 0 if is_probe else wanted.refreshes)
 
-    def _places(self) -> list[tuple[Assigned, Link]]:
+    def _places(self) -> tuple[list[tuple[Assigned, Link]], Record | None]:
         """Other parameters do not count: a mistake in them must not make a stop fail, for which a node is fenced."""
         try:
-            return places_of(identity_of(self._values))
+            identity = identity_of(self._values)
         except BadParameter:
-            return []
+            return [], None
+        record = Record(self._records, identity)
+        return places_of(identity, record.places), record
 
     def _hold(self, held: Held, link: Link, announcements: int) -> Steps:
         if announcements and link.is_ethernet:
@@ -244,26 +264,11 @@ class Operation:
             self._say(f"WARNING: cannot write the trace {file}: {failure.strerror}")
 
 
-def places_of(identity: Identity) -> list[tuple[Assigned, Link]]:
-    """Where this node has the address.
-
-    Without `nic`, the address does not count on `lo`; without `cidr_netmask`, not as a network of its own. A start
-    never puts it there, and the servers behind a load balancer have it like that.
-    """
-    ip, found = identity.ip, []
-    for address in netlink.addresses(ip.version, ip):
-        is_meant = address.prefix == identity.prefix if identity.prefix else address.prefix < ip.max_prefixlen
-        link = netlink.link(address.index) if is_meant else None
-        if link is not None and _may_have(link, identity):
-            found.append((address, link))
-    return found
-
-
-def place(wanted: Floating, *, needs_link: bool) -> tuple[Assigned, Link]:
+def place(wanted: Floating, recorded: Collection[str] | None = (), *, needs_link: bool) -> tuple[Assigned, Link]:
     """Where the address belongs on this node. Raises `Failed`."""
     identity = wanted.identity
-    there = places_of(identity)
-    prefix, link = (there[0][0].prefix, there[0][1]) if there else _network_of(identity, needs_link=needs_link)
+    there = places_of(identity, recorded)
+    prefix, link = (there[0][0].prefix, there[0][1]) if there else _network_of(wanted, needs_link=needs_link)
     if needs_link and link.flaw:
         raise NoLink(OCF_ERR_GENERIC, link.flaw)
     if link.is_infiniband:
@@ -279,17 +284,40 @@ def place(wanted: Floating, *, needs_link: bool) -> tuple[Assigned, Link]:
     return Assigned(identity.ip, prefix, link.index, flags | (0 if wanted.has_dad else netlink.NO_DAD)), link
 
 
-def _may_have(link: Link, identity: Identity) -> bool:
-    if not identity.nic:
-        return link.is_loopback == identity.ip.is_loopback
-    if link.name == identity.nic:
-        return True
-    named = netlink.link(identity.nic)  # An interface can have further names.
-    return named is not None and named.index == link.index
+@contextmanager
+def _trying(step: str) -> Iterator[None]:
+    """Turn an error of the kernel into `Failed`. Only EPERM is a lack of rights: EACCES has many causes."""
+    try:
+        yield
+    except OSError as failure:
+        reason = f"cannot {step}: {failure.strerror}"
+        if failure.errno == errno.EPERM:
+            raise Failed(_OCF_ERR_PERM, f"{reason}; this needs root, or CAP_NET_ADMIN and CAP_NET_RAW") from None
+        is_lacking = failure.errno in (errno.EAFNOSUPPORT, errno.EOPNOTSUPP, errno.EPROTONOSUPPORT)
+        raise Failed(OCF_ERR_INSTALLED if is_lacking else OCF_ERR_GENERIC, reason) from None
 
 
-def _network_of(identity: Identity, *, needs_link: bool) -> tuple[int, Link]:
+def _add(address: Assigned, link: Link, wanted: Floating) -> None:
+    with _trying(f"add {address.ip}/{address.prefix} to {link.name}"):
+        try:
+            netlink.add(address, label_on(link.name, wanted.label) if wanted.label else "", wanted.preferred_s)
+        except OSError as failure:
+            if failure.errno != errno.EPERM and (cause := _obstacle(address)):
+                raise OSError(failure.errno, cause) from None
+            raise
+
+
+def _obstacle(address: Assigned) -> str:
+    """Why the kernel has refused an IPv6 address, in the cases that older kernels do not explain; else empty."""
+    if address.ip.version == 4:
+        return ""
+    same = [one for one in netlink.addresses(6, address.ip) if one.index == address.index]
+    return f"it already has {address.ip}/{same[0].prefix}" if same else netlink.ipv6_flaw(address.index)
+
+
+def _network_of(wanted: Floating, *, needs_link: bool) -> tuple[int, Link]:
     """The prefix and the interface. What is not given comes from the most specific route to the address."""
+    identity = wanted.identity
     ip, nic = identity.ip, identity.nic or ("lo" if identity.ip.is_loopback else "")
     named = netlink.link(nic) if nic else None
     if nic and named is None:
@@ -298,14 +326,31 @@ def _network_of(identity: Identity, *, needs_link: bool) -> tuple[int, Link]:
         return identity.prefix or 8, named
     if named is not None and needs_link and named.flaw:
         raise NoLink(OCF_ERR_GENERIC, named.flaw)
-    routes = [one for one in netlink.direct_routes(ip) if one[0] <= (identity.prefix or ip.max_prefixlen)]
-    links = ((prefix, netlink.link(index)) for prefix, index in routes)
-    found = [(prefix, link) for prefix, link in links if link is not None and _may_have(link, identity)]
+    found = routed_networks(identity, wanted.protocol)
     if not found:
-        where = f"{nic} is not" if nic else "no interface of this node is up and"
-        raise NoLink(OCF_ERR_GENERIC, f"{where} in the network of {ip}: set it up, or give nic and cidr_netmask")
-    prefix, link = next((one for one in found if one[0] == found[0][0] and not one[1].flaw), found[0])
+        raise NoLink(OCF_ERR_GENERIC, _why_unrouted(wanted, named))
+    best = [one for one in found if one.rank == found[0].rank]
+    if named is None and not best[0].link.has_arp:
+        _refuse_stand_in(best[0], own_networks(identity))
+    prefix, link = next((one for one in best if not one.link.flaw), best[0])
     return identity.prefix or prefix, link
+
+
+def _refuse_stand_in(routed: Network, networks: Iterable[Network]) -> None:
+    """A dummy or a tunnel does not get the address only because the real interface of its network is down."""
+    for one in networks:
+        if one.rank > routed.rank and not one.link.is_up:
+            raise NoLink(OCF_ERR_GENERIC, one.link.flaw)
+
+
+def _why_unrouted(wanted: Floating, named: Link | None) -> str:
+    ip = wanted.identity.ip
+    if named is not None and ip.version == 6 and (flaw := netlink.ipv6_flaw(named.index)):
+        return flaw
+    if wanted.protocol is not None and routed_networks(wanted.identity):
+        return f"no route with proto={protocol_name(wanted.protocol)} leads to the network of {ip}"
+    where = f"{named.name} is not" if named else "no interface of this node is up and"
+    return f"{where} in the network of {ip}: set it up, or give nic and cidr_netmask"
 
 
 def _broadcast(wanted: Floating, ip: IPv4Address, prefix: int, link: Link) -> bytes:

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import re
+from pathlib import Path
+
 import pytest
 
+import hashelld
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
@@ -11,6 +15,13 @@ from hashelld.cib.verify.configuration import verify
 
 VIP = "primitive vip ocf:hashell:Address"
 ON_A = "params rule #uname eq a"
+OF_IPADDR2 = """
+    ip nic cidr_netmask broadcast proto iflabel lvs_support lvs_ipv6_addrlabel lvs_ipv6_addrlabel_value mac
+    clusterip_firewall clusterip_hash_seed clusterip_table clusterip_chain clusterip_mac_mangle unique_clone_address
+    arp_interval arp_count arp_count_refresh arp_bg arp_sender send_arp_opts flush_routes run_arping nodad noprefixroute
+    preferred_lft network_namespace check_link_status clusterip_hash
+"""
+"""The parameters that IPaddr2 has had from resource-agents 4.12 to June 2026."""
 
 
 def refusals(text: str) -> list[str]:
@@ -27,6 +38,8 @@ def refusals(text: str) -> list[str]:
         f"{VIP} params ip=fd00::9 lvs_ipv6_addrlabel=true lvs_ipv6_addrlabel_value=7",
         f"{VIP} params ip=10.0.0.9 lvs_ipv6_addrlabel=true",
         f"{VIP} {ON_A} ip=10.0.0.9 params rule #uname eq b ip=10.0.1.9",
+        f"{VIP} params ip=10.0.0.9 proto=kernel check_link_status=false",
+        f"{VIP} params ip=10.0.0.9 proto=77 check_link_status=yes watch_link=true",
         f"{VIP} params ip=secret://address",
         f"{VIP}\ngroup web vip params ip=10.0.0.9",
         "rsc_template any ocf:hashell:Address params nic=eth0\nprimitive vip @any params ip=fe80::9",
@@ -54,6 +67,10 @@ def test_what_can_start_is_accepted(text: str):
         (f"{VIP} params ip=fd00::9 preferred_lft=never", "whole number from 0"),
         (f"{VIP} params ip=fd00::9 lvs_ipv6_addrlabel_value=-1", "whole number from 0"),
         (f"{VIP} params ip=10.0.0.9 watch_link=maybe", "true or false"),
+        (f"{VIP} params ip=10.0.0.9 check_link_status=maybe", "true or false"),
+        (f"{VIP} params ip=10.0.0.9 check_link_status=true watch_link=false", "their values differ"),
+        (f"{VIP} params ip=10.0.0.9 proto=mine", "a standard name"),
+        (f"{VIP} params ip=10.0.0.9 proto=256", "up to 255"),
         (f"{VIP} params ip=10.0.0.9 lvs_support=true", "use ocf:heartbeat:IPaddr2"),
         (f"{VIP} params ip=10.0.0.9 {ON_A} network_namespace=blue", "use ocf:heartbeat:IPaddr2"),
         ("rsc_template any ocf:hashell:Address params arp_sender=x\nprimitive vip @any params ip=::9", "arp_sender"),
@@ -63,3 +80,12 @@ def test_what_can_start_is_accepted(text: str):
 def test_what_cannot_work_is_refused(text: str, words: str):
     (found,) = refusals(text)
     assert words in found
+
+
+def test_each_parameter_of_ipaddr2_is_offered_or_refused():
+    agent = (Path(hashelld.__file__).parent / "agents/ocf/hashell/Address").read_text()
+    offered = set(re.findall(r'<parameter name="(\w+)"', agent))
+    assert offered - set(OF_IPADDR2.split()) == {"watch_link"}
+    for name in set(OF_IPADDR2.split()) - offered:
+        (found,) = refusals(f"{VIP} params ip=10.0.0.9 {name}=1")
+        assert f"what {name} asks for: use ocf:heartbeat:IPaddr2" in found
