@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import os
 import signal
+import socket
+import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -98,6 +101,18 @@ def sources(host: Host, kinds: str = "tu") -> set[str]:
     return {line.split()[-2].rpartition(":")[0].strip("[]").removeprefix("::ffff:") for line in lines}
 
 
+def socket_of(host: Host) -> socket.socket:
+    """A TCP socket for IPv6 in the host's network."""
+    code = "import socket as s; made = s.socket(s.AF_INET6); s.send_fds(s.socket(fileno=0), [b'.'], [made.fileno()])"
+    here, there = socket.socketpair()
+    with here, there:
+        inside = ["ip", "netns", "exec", host.namespace, sys.executable, "-c", code]
+        subprocess.run(inside, stdin=there, check=True, timeout=LIMIT_S)
+        made = socket.socket(fileno=socket.recv_fds(here, 1, 1)[1][0])
+    made.settimeout(LIMIT_S)
+    return made
+
+
 def test_the_old_address_can_be_removed_after_a_change(lab: Lab):
     """The daemons start as `cluster reconfigure` leaves them: node2 has the new address beside the old one."""
     ip(lab.two.namespace, f"address add {CHANGED}/24 dev eth0")
@@ -127,8 +142,18 @@ def test_a_floating_ipv6_address_is_not_the_source_after_a_restart(lab: Lab, giv
     await_log(lab.two, "peer.restarted")
     lab.commit()
     assert sources(lab.one) == {ONE6}
-    lab.commit("location l vip 1000: node2")
-    wait_until(lambda: has_it(lab.two), LIMIT_S, "node2 has the address")
+    with socket_of(lab.two) as server, socket_of(lab.one) as replica:
+        server.bind((TWO6, 0))
+        server.listen()
+        replica.connect(server.getsockname())
+        with server.accept()[0] as accepted:
+            assert accepted.getpeername()[0] == others
+            lab.commit("location l vip 1000: node2")
+            wait_until(lambda: has_it(lab.two), LIMIT_S, "node2 has the address")
+            if others == ONE6:
+                accepted.settimeout(LIMIT_S)
+                accepted.sendall(b"!")
+                assert replica.recv(1) == b"!", "the connection of another program outlives the move"
     assert FLOATING6 not in ip(lab.one.namespace, "addrlabel list")
     assert lab.has_lost_nobody()
 
