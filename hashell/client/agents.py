@@ -30,7 +30,9 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import USELESS_PLUGINS
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.metadata import METADATA_LENGTH_MAX, Metadata, MetadataRefused, Parameter, parse_metadata
+from hashelld.model.names import FILE
 from hashelld.model.resource import Agent
+from hashelld.model.units import UNIT_SUFFIXES, is_listed, short_name, unit_name
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -45,6 +47,8 @@ PROVIDER_ORDER: Final = ("heartbeat", "pacemaker", OWN_PROVIDER)
 UNIT_FOLDERS: Final = (
     Path("/etc/systemd/system"),
     Path("/run/systemd/system"),
+    Path("/run/systemd/generator.early"),
+    Path("/run/systemd/generator"),
     Path("/run/systemd/generator.late"),
     Path("/usr/local/lib/systemd/system"),
     Path("/usr/lib/systemd/system"),
@@ -172,11 +176,7 @@ class InstalledAgents:
     def is_installed(self, agent: Agent) -> bool:
         """Is this agent installed on this machine?"""
         if agent.standard in ("systemd", "service"):
-            name = agent.type.removesuffix(".service")
-            pattern = f"{name.partition('@')[0]}@.service"
-            return name in self.types(agent.standard) or (
-                "@" in name and any((folder / pattern).exists() for folder in self._places.unit_folders)
-            )
+            return is_listed(agent.type, self.types(agent.standard))
         return self._is_here(agent)
 
     def offered(self) -> Iterator[tuple[str, str]]:
@@ -188,7 +188,7 @@ class InstalledAgents:
         path = self._path(agent)
         known = self._metadata.get(agent)
         if known is None and agent.standard in ("systemd", "service"):
-            files = (folder / f"{agent.type}.service" for folder in self._places.unit_folders)
+            files = (folder / unit_name(agent.type) for folder in self._places.unit_folders)
             return title_in(next((one for one in files if one.exists()), self._places.init_scripts / agent.type))
         written = title_in(path) if known is None and path is not None else ""
         if not written and known is None and path is not None:
@@ -332,14 +332,13 @@ class InstalledAgents:
         return self._places.ocf_root / "resource.d" / provider
 
     def _units(self) -> Iterator[str]:
-        """The names of the installed services; empty if there is no systemctl."""
+        """The names of the installed units, and of templates as `name@`; empty if there is no systemctl."""
         if not _is_program(self._places.systemctl):
             return
         for folder in self._places.unit_folders:
             for entry in _entries(folder):
-                # `name@.service` is a template, not a service.
-                if entry.name.endswith(".service") and not entry.name.endswith("@.service"):
-                    yield entry.name.removesuffix(".service")
+                if entry.name.endswith(UNIT_SUFFIXES) and FILE.accepts(entry.name):
+                    yield short_name(entry.name)
 
     def _cache_file(self, path: Path) -> Path | None:
         """The cache file of an agent's metadata; its name changes when the agent changes."""

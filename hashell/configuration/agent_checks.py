@@ -13,6 +13,7 @@ from hashelld.cib.resources import effective_agent, members_of
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent, Primitive, Template
+from hashelld.model.units import is_listed
 
 
 DESCRIBED = ("ocf", "stonith")
@@ -44,5 +45,6 @@ def _without_metadata(agent: Agent, types_of: Callable[[str], frozenset[str]]) -
     if agent.standard in DESCRIBED:
         return None
     listed = types_of(agent.standard)
-    is_there = not listed or agent.type in listed or agent.type.removesuffix(".service") in listed
+    is_unit = agent.standard in ("systemd", "service")
+    is_there = not listed or (is_listed(agent.type, listed) if is_unit else agent.type in listed)
     return Metadata(agent=agent.type) if is_there else None

@@ -53,7 +53,7 @@ state=$HA_RSCTMP/stand-in-$(echo "$name" | cksum | tr ' ' -)
 case $verb in
 start) : >"$state" ;;
 stop) rm -f "$state" ;;
-show) [ -e "$state" ] && echo ActiveState=active || echo ActiveState=inactive ;;
+monitor) [ -e "$state" ] && echo ActiveState=active || echo ActiveState=inactive ;;
 status) [ -e "$state" ] && echo running || {{ echo stopped; exit 3; }} ;;
 esac
 """

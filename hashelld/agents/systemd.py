@@ -1,13 +1,17 @@
 """systemd units (`systemd:UNIT`), controlled through systemctl.
 
-While the cluster runs a unit, a drop-in tells systemd not to restart it, and to stop it after hashelld when the machine
+While the cluster runs a unit, drop-ins tell systemd not to restart it, and to stop it after hashelld when the machine
 shuts down: only the cluster knows the order in which resources move away.
+
+The exit code of systemctl only says that a job is done. A start is done when the program was forked, or when a
+condition was not met; a stop is done when systemd has given up. So the state of the unit afterwards decides.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+from hashelld.agents import systemd_scripts
 from hashelld.agents.kinds import (
     AgentRefused,
     Invocation,
@@ -27,90 +31,110 @@ from hashelld.model.history import (
     OCF_OK,
 )
 from hashelld.model.ids import NodeId
+from hashelld.model.units import unit_name
 
 
 SYSTEMCTL: Final = "/usr/bin/systemctl"
-UNIT_SUFFIXES: Final = (".service", ".socket", ".target", ".mount", ".timer", ".path", ".device", ".slice")
 PID_PREFIX: Final = "MainPID="
 _NO_SUCH_UNIT: Final = 5
 _SHELL: Final = "/bin/sh"
-_START: Final = """\
-folder=/run/systemd/system/$1.d
-dropin=$folder/50-hashelld.conf
-if [ ! -e "$dropin" ]; then
-	mkdir -p "$folder" && printf '%s' "$2" >"$dropin" && systemctl daemon-reload
-fi
-systemctl start "$1"
-rc=$?
-if [ $rc -ne 0 ]; then
-	rm -f "$dropin" && systemctl daemon-reload
-fi
-exit $rc
-"""
-_STOP: Final = """\
-dropin=/run/systemd/system/$1.d/50-hashelld.conf
-# With the drop-in, systemd would stop the unit only after hashelld, which waits for it.
-if [ -e "$dropin" ]; then
-	rm -f "$dropin" && systemctl daemon-reload
-fi
-exec systemctl stop "$1"
-"""
-_DROPIN: Final = "# Written by hashelld while the cluster runs this unit.\n[Unit]\nBefore=hashelld.service\n"
-_DROPIN_OF_SERVICE: Final = f"{_DROPIN}[Service]\nRestart=no\n"
 _ALIVE: Final = frozenset({"active", "reloading", "refreshing"})
+_MONITORS: Final = ("monitor", "status")
 
 
 def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation:
-    """`systemctl start|stop|reload UNIT`, with a drop-in from start to stop, and `systemctl show` for monitor."""
+    """A script for start, stop and monitor, and `systemctl reload UNIT`."""
     unit = unit_name(file_name(agent_type(action), "unit"))
     argv: tuple[str, ...]
-    if action.operation == "start":
-        dropin = _DROPIN_OF_SERVICE if unit.endswith(".service") else _DROPIN
-        argv = (_SHELL, "-c", _START, "start", unit, dropin)
-    elif action.operation == "stop":
-        argv = (_SHELL, "-c", _STOP, "stop", unit)
-    elif action.operation == "reload":
+    if action.operation == "reload":
         argv = (SYSTEMCTL, action.operation, unit)
-    elif action.operation in ("monitor", "status"):
-        argv = (SYSTEMCTL, "show", "-p", "ActiveState,SubState,LoadState,MainPID", unit)
     else:
-        raise AgentRefused(f"systemd units do not support the operation {action.operation!r}", rc=OCF_ERR_UNIMPLEMENTED)
+        argv = (_SHELL, "-c", _script(action), action.operation, unit, str(action.timeout_ms))
     return Invocation(
         argv=argv, environment=checked_environment(base_environment(node, around)), timeout_ms=action.timeout_ms
     )
 
 
-def unit_name(name: str) -> str:
-    """The unit's full name: `nginx` becomes `nginx.service`."""
-    return name if name.endswith(UNIT_SUFFIXES) else f"{name}.service"
-
-
 def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, str]:
     """Translate the unit's state into an OCF code. Stopping a unit that does not exist succeeds."""
-    if action.operation in ("monitor", "status"):
-        return _interpret_state(action, rc, stdout, stderr)
-    if rc == 0 or (action.operation == "stop" and rc == _NO_SUCH_UNIT):
+    unit = unit_name(agent_type(action))
+    shown = dict(line.split("=", 1) for line in stdout.splitlines() if "=" in line)
+    if action.operation in _MONITORS:
+        if rc != 0 or not shown.get("ActiveState"):
+            return OCF_ERR_GENERIC, tail(stderr) or "systemctl did not report the unit's state"
+        return _interpret_state(action, unit, shown)
+    if rc == 0:
         return OCF_OK, ""
-    return (OCF_ERR_INSTALLED if rc == _NO_SUCH_UNIT else OCF_ERR_GENERIC), tail(stderr) or tail(stdout)
+    if action.operation == "start" and shown.get("ActiveState"):
+        return _failed_start(unit, shown, _complaint(stderr))
+    if action.operation == "stop" and (remains := _remains(shown)):
+        return OCF_ERR_GENERIC, tail(f"{remains} after the stop. {_complaint(stderr)}")
+    return (OCF_ERR_INSTALLED if rc == _NO_SUCH_UNIT else OCF_ERR_GENERIC), _complaint(stderr)
 
 
-def _interpret_state(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, str]:
-    properties = dict(line.split("=", 1) for line in stdout.splitlines() if "=" in line)
-    active, sub, load = (properties.get(name, "") for name in ("ActiveState", "SubState", "LoadState"))
-    if rc != 0 or not active:
-        return OCF_ERR_GENERIC, tail(stderr) or "systemctl did not report the unit's state"
-    if load == "not-found":
-        return OCF_ERR_INSTALLED, f"unit {unit_name(agent_type(action))} does not exist"
+def _script(action: Action) -> str:
+    if action.operation == "start":
+        return systemd_scripts.START
+    if action.operation == "stop":
+        return systemd_scripts.STOP
+    if action.operation not in _MONITORS:
+        raise AgentRefused(f"systemd units do not support the operation {action.operation!r}", rc=OCF_ERR_UNIMPLEMENTED)
+    is_run_by_cluster = action.interval_ms > 0 and action.expected_rc == OCF_OK
+    return systemd_scripts.MONITOR if is_run_by_cluster else systemd_scripts.PROBE
+
+
+def _failed_start(unit: str, shown: dict[str, str], complaint: str) -> tuple[int, str]:
+    if shown.get("LoadState") == "not-found":
+        return OCF_ERR_INSTALLED, f"unit {unit} does not exist"
+    if shown.get("LoadState") == "masked":
+        return OCF_ERR_INSTALLED, f"unit {unit} is masked: run systemctl unmask {unit}"
+    if complaint:
+        return OCF_ERR_GENERIC, complaint
+    if (result := shown.get("Result", "success")) != "success":
+        status = f" {shown.get('ExecMainStatus')}" if result in ("exit-code", "signal") else ""
+        what = f"has failed right after its start ({result}{status})"
+    elif shown.get("Type") == "oneshot":
+        what = "is not active after its start: it needs RemainAfterExit=yes, and its conditions must be met"
+    elif unit.endswith(".service"):
+        what = "is not active after its start: its program has ended, or a condition is not met"
+    else:
+        what = "is not active after its start: a condition may not be met"
+    return OCF_ERR_GENERIC, f"{unit} {what}. See journalctl -u {unit}"
+
+
+def _interpret_state(action: Action, unit: str, shown: dict[str, str]) -> tuple[int, str]:
+    active, sub = shown["ActiveState"], shown.get("SubState", "")
     if active in _ALIVE:
-        return OCF_OK, ""
+        return OCF_OK, ""  # Also if its file has been removed.
     is_probe = action.interval_ms == 0
     state = f"{active} ({sub})"
-    if active == "activating" and sub != "auto-restart":
+    if active == "activating" and not sub.startswith("auto-restart"):
         return OCF_OK, state
     if active in ("activating", "deactivating"):
         # It still runs, or systemd is about to start it again: a probe must not call this stopped. For a recurring
         # monitor it is a failure.
         return (OCF_OK if is_probe else OCF_ERR_GENERIC), state
-    if active == "failed" and not is_probe:
-        return OCF_ERR_GENERIC, state
-    return OCF_NOT_RUNNING, state if action.expected_rc != OCF_NOT_RUNNING else ""
+    if is_probe and shown.get("Job", "") not in ("", "0"):
+        return OCF_OK, f"{state}, but systemd is about to start it"
+    if remains := _remains(shown):
+        return OCF_ERR_GENERIC, tail(f"{state}, but {remains}")
+    if shown.get("LoadState") == "not-found":
+        return OCF_ERR_INSTALLED, f"unit {unit} does not exist"
+    if action.expected_rc == OCF_NOT_RUNNING:
+        return OCF_NOT_RUNNING, ""
+    return (OCF_ERR_GENERIC if active == "failed" and not is_probe else OCF_NOT_RUNNING), state
+
+
+def _remains(shown: dict[str, str]) -> str:
+    """What still runs of a unit that should not; empty if nothing does."""
+    if running := shown.get("Running", "").split():
+        return f"systemd still runs {', '.join(running)}"
+    if left := shown.get("Left", "").split():
+        return f"processes of {', '.join(left)} still run"
+    return ""
+
+
+def _complaint(stderr: str) -> str:
+    """What systemctl says about a failure. Its further lines only tell where to read more."""
+    lines = (tail(line) for line in stderr.splitlines() if not line.startswith("Warning: "))
+    return next(filter(None, lines), "")

@@ -33,19 +33,18 @@ def test_unsupported_operations_are_reported_as_unimplemented(name):
     assert refusal.value.rc == 3
 
 
-def test_units_are_controlled_with_systemctl():
-    *_, unit, dropin = invocation(action("systemd:nginx"), NODE, Around()).argv
-    assert (unit, "Restart=no" in dropin) == ("nginx.service", True)
-    *_, unit, dropin = invocation(action("systemd:a.socket"), NODE, Around()).argv
-    assert (unit, "Restart=no" in dropin) == ("a.socket", False)
-    assert invocation(action("systemd:pg@14-main", "monitor"), NODE, Around()).argv == (
-        "/usr/bin/systemctl",
-        "show",
-        "-p",
-        "ActiveState,SubState,LoadState,MainPID",
-        "pg@14-main.service",
-    )
-    assert invocation(action("systemd:a.socket", "stop"), NODE, Around()).argv[-1] == "a.socket"
+@pytest.mark.parametrize("operation", ["start", "stop", "monitor"])
+@pytest.mark.parametrize(
+    ("name", "unit"),
+    [
+        ("pg@14-main", "pg@14-main.service"),
+        ("php8.2", "php8.2.service"),
+        ("a.socket", "a.socket"),
+        ("a.swap", "a.swap"),
+    ],
+)
+def test_the_scripts_get_the_full_name_of_the_unit(operation, name, unit):
+    assert invocation(action(f"systemd:{name}", operation), NODE, Around()).argv[-3:] == (operation, unit, "7000")
 
 
 @pytest.mark.parametrize(
@@ -71,11 +70,7 @@ def test_states_of_units(state, probe, recurring):
 def test_a_unit_that_does_not_exist():
     shown = "LoadState=not-found\nActiveState=inactive\nSubState=dead\n"
     assert interpret(action("systemd:x", "monitor"), 0, shown, "") == (5, "unit x.service does not exist")
-    assert interpret(action("systemd:x", "start"), 5, "", "Unit x.service not found.") == (
-        5,
-        "Unit x.service not found.",
-    )
-    assert interpret(action("systemd:x", "stop"), 5, "", "Unit x.service not loaded.") == (0, "")
+    assert interpret(action("systemd:x", "start"), 1, shown, "Not found.") == (5, "unit x.service does not exist")
 
 
 @pytest.mark.parametrize(("rc", "shown"), [(1, "ActiveState=active\n"), (0, ""), (0, "nonsense")])

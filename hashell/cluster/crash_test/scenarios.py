@@ -13,6 +13,7 @@ from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of, perform
 from hashell.errors import Refused
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.units import unit_name
 from hashelld.wire.client import Cleanup, Done, Fenced, FenceNode, Isolate, StatusIs
 
 
@@ -166,9 +167,7 @@ def _break(watch: Watch, task: Task) -> None:
     agent, parameters = made_of(watch.session.applied().cib, name)
     if agent.standard == "systemd" and not task.is_demo:
         watch.begin(f"systemctl kill {agent.type} on {task.node}")
-        ended = programs.run(
-            ("systemctl", "kill", "--signal=SIGKILL", "--", f"{agent.type.removesuffix('.service')}.service")
-        )
+        ended = programs.run(("systemctl", "kill", "--signal=SIGKILL", "--", unit_name(agent.type)))
         if ended.code != 0:
             raise Refused(f"{name} was not killed: {ended.err.strip() or 'systemctl failed'}.")
         return

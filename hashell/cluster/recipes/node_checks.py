@@ -11,6 +11,7 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip
 
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
 from hashell.settings import SOCKET_DEFAULT
+from hashelld.model.units import unit_files
 from hashelld.model.wording import listed, stated
 
 
@@ -19,7 +20,7 @@ def agent(facts: Facts, name: str) -> None:
     from hashell.client.agents import OWN_PROVIDER, default_places
 
     places = default_places()
-    match name.split(":"):
+    match name.split(":", 1 if name.startswith("systemd:") else -1):
         case ["ocf", provider, _] if provider == OWN_PROVIDER:
             return
         case ["ocf", provider, type_]:
@@ -27,8 +28,7 @@ def agent(facts: Facts, name: str) -> None:
         case ["lsb", type_]:
             paths = [f"{places.init_scripts}/{type_}"]
         case ["systemd", type_]:
-            unit = re.sub(r"@[^.]*", "@", type_.removesuffix(".service"))
-            paths = [f"{folder}/{unit}.service" for folder in places.unit_folders]
+            paths = [f"{folder}/{file}" for folder in places.unit_folders for file in unit_files(type_)]
         case _:
             raise Unknown("only agents of the classes ocf, lsb and systemd are looked for")
     if "file" not in [facts.kind(path) for path in paths]:

@@ -135,7 +135,11 @@ class SystemdHost:
 
     def status(self) -> dict:
         """The status according to this host's daemon; empty while it does not answer."""
-        return status_at(Path(f"/proc/{self.pid}/root{SOCKET_DEFAULT}"))
+        return status_at(self.path(SOCKET_DEFAULT))
+
+    def path(self, path: str) -> Path:
+        """Where the test finds a file of the running host."""
+        return Path(f"/proc/{self.pid}/root{path}")
 
     def write(self, path: str, text: str, mode: int = 0o644) -> None:
         """Write a file on this host."""

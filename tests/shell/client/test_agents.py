@@ -84,8 +84,8 @@ def test_installed_agents_are_listed(places):
     assert here.types("lsb") == ("httpd",)
     assert here.types("heartbeat") == ("IPaddr",)
     assert here.types("stonith") == ("external/ipmi", "fence_x")
-    assert here.types("systemd") == ("web",)
-    assert here.types("service") == ("httpd", "web")
+    assert here.types("systemd") == ("a.socket", "pg@", "web")
+    assert here.types("service") == ("a.socket", "httpd", "pg@", "web")
     assert here.types("upstart") == ()
     assert Agent("ocf", "acme", "Rocket") in here.agents()
     assert all(a.standard == "lsb" for a in here.agents("lsb"))
@@ -157,6 +157,12 @@ def test_unknown_names_are_not_resolved(places, text):
         ("systemd:web", True),
         ("systemd:web.service", True),
         ("systemd:pg@14", True),
+        ("systemd:pg@14.1.service", True),
+        ("systemd:pg@", False),
+        ("systemd:pg@14.socket", False),
+        ("systemd:a.socket", True),
+        ("service:a.socket", True),
+        ("systemd:a", False),
         ("systemd:nope", False),
         ("service:httpd", True),
         ("lsb:httpd", True),
@@ -325,7 +331,7 @@ def test_agents_of_other_classes_are_called_by_hand_as_the_daemon_calls_them(pla
     assert old.command == (str(places.heartbeat_scripts / "IPaddr"), "10.0.0.9", "eth0", "start")
     unit = here.call(agent("systemd:web"), "monitor", "x", {})
     assert unit is not None
-    assert unit.command[-1] == "web.service"
+    assert "web.service" in unit.command
     assert here.call(agent("lsb:httpd"), "promote", "x", {}) is None
     assert here.call(agent("systemd:nope"), "start", "x", {}) is None
 

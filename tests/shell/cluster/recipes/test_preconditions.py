@@ -56,6 +56,15 @@ def test_the_user_of_booth_must_be_able_to_call_crm_ticket(nodes: Nodes, tool: s
         assert nodes.findings("needs booth-user", nodes=ONE) == expected
 
 
+@pytest.mark.needs("systemctl")
+@pytest.mark.parametrize(
+    ("unit", "is_there"),
+    [("systemd-journald.socket", True), ("getty@a.b:c", True), ("getty@", False), ("getty@a.timer", False)],
+)
+def test_units_of_any_type_and_instances_are_agents(nodes: Nodes, unit: str, is_there: bool) -> None:
+    assert (nodes.findings(f"needs agent systemd:{unit}", nodes=ONE) == []) is is_there
+
+
 def test_nodes_are_counted(nodes: Nodes) -> None:
     assert nodes.findings("needs nodes 3", "needs nodes 4") == ["the cluster has 3 nodes, not 4 or more"]
 

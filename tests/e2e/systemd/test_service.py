@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 import sys
 from collections.abc import Iterator
@@ -69,6 +70,30 @@ def test_a_shutdown_stops_resources_before_what_they_need_and_a_boot_starts_them
     order = [name for name in stops if name in ("web.service", "hashelld.service", "storage.service")]
     assert order == ["web.service", "hashelld.service", "storage.service"]
     assert not any("Killing" in line or "timed out" in line for line in lines)
+
+
+def test_a_shutdown_does_not_hang_on_units_of_the_early_boot(host: SystemdHost):
+    """systemd stops mounts, sockets and paths only after all ordinary services, and hashelld is one."""
+    host.write("/etc/fstab", "tmpfs /srv/my-data tmpfs noauto\n")
+    host.write("/etc/systemd/system/srv-more.mount", "[Mount]\nWhat=tmpfs\nWhere=/srv/more\nType=tmpfs\n")
+    host.write("/etc/systemd/system/door@.socket", "[Socket]\nListenStream=/run/door-%i\n")
+    host.write("/etc/systemd/system/door@.service", WEB)
+    host.run("systemctl", "daemon-reload").ok()
+    units = {"data": r"srv-my\x2ddata.mount", "more": "srv-more.mount", "door": "door@1.socket"}
+    assert {"systemd:srv-more.mount", "systemd:door@.socket"} < set(host.shell("ra", "list", "systemd").out.split())
+    lines = [f"primitive {name} 'systemd:{unit}' op stop timeout=10min" for name, unit in units.items()]
+    text = "\n".join([*lines, "group early data more door", ""])
+    host.shell("--wait", "configure", "load", "update", "-", text=text).ok()
+    wait_until(lambda: places_of(host.status(), "door") == ["node1"], LIMIT_S, "the group runs", 0.2)
+    host.run("systemctl", "start", "door@1.service").ok()
+    host.shut_down()
+    host.boot()
+    log = host.journal("-b", "-1", "HASHELL_EVENT=agent.done")
+    assert re.findall(r"action=(door|more|data)_stop_0\S* .*rc=0", log) == ["door", "more", "data"]
+    host.shell("cluster", "wait_for_startup").ok()
+    host.shell("--wait", "resource", "stop", "early").ok()
+    host.shell("configure", "delete", "early", *units).ok()
+    await_web(host)
 
 
 def test_systemd_leaves_a_unit_alone_while_the_cluster_runs_it(host: SystemdHost):

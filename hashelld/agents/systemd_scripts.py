@@ -1,0 +1,259 @@
+"""The shell scripts that start, stop and look at a systemd unit. Each gets the unit and the timeout in milliseconds.
+
+They print the unit's properties as `systemctl show` does. On a slow machine, each call of systemctl takes a second, and
+a reload several. So they reload only if systemd keeps the unit in memory: otherwise it reads the unit's files anyway.
+
+There are two drop-ins. `50-hashelld.conf` has the order at shutdown. It keeps that name because older daemons remove
+only this file, and their stop would wait for their own end if the order stayed. `~hashelld.conf` forbids restarts: of
+all drop-ins, the one whose name sorts last wins.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+
+_COMMON: Final = r"""
+set -f
+unit=$1 timeout_ms=$2 nl='
+'
+note='# Written by hashelld while the cluster runs this unit.'
+folder=/run/systemd/system/$unit.d
+order=$folder/50-hashelld.conf
+last=$order
+case $unit in *.service) last=$folder/~hashelld.conf ;; esac
+properties=Id,LoadState,ActiveState,SubState,Job,Result,Type,MainPID,ExecMainStatus,KillMode,ControlGroup
+properties=$properties,DropInPaths,NeedDaemonReload,Triggers,ConsistsOf,Accept
+
+# Sets `now`, in milliseconds since the boot.
+clock() {
+	read -r now _ </proc/uptime
+	now=$((${now%.*} * 1000 + 1${now#*.}0 - 1000))
+}
+# Sets `daemon` to the service that this script runs in.
+find_daemon() {
+	daemon=hashelld.service
+	while read -r line; do
+		case $line in 0::*.service | *:name=systemd:*.service) daemon=${line##*/} ;; esac
+	done </proc/self/cgroup
+}
+# Asks for the properties of units, and sets a variable for each property of the first one.
+show() {
+	rest=$(systemctl show -p "$properties" -- "$@")$nl$nl || exit 1
+	next_unit
+}
+next_unit() {
+	shown=${rest%%"$nl$nl"*} rest=${rest#*"$nl$nl"}
+	IFS=,
+	for name in $properties; do eval "$name="; done
+	IFS=$nl
+	for line in $shown; do
+		case ,$properties, in *,"${line%%=*}",*) eval "${line%%=*}=\${line#*=}" ;; esac
+	done
+	unset IFS
+}
+# Does the process run? Sets `state` to its letter in ps.
+lives() {
+	{ read -r line <"/proc/$1/stat"; } 2>/dev/null || return 1
+	state=${line##*) }
+	state=${state%% *}
+	[ "$state" != Z ]
+}
+write_order() {
+	find_daemon
+	[ "$daemon" = hashelld.service ] || daemon="hashelld.service $daemon"
+	{ [ -d "$folder" ] || mkdir -p "$folder"; } && printf '%s\n' "$note" '[Unit]' "Before=$daemon" >"$order"
+}
+"""
+
+_SURVEY: Final = r"""
+# Adds the shown unit to `running`, or to `left` if systemd has given up on its processes.
+classify() {
+	case $ActiveState:${Job#0}:$Id:$KillMode in
+	inactive::*.service:control-group | inactive::*.service:mixed | \
+	failed::*.service:control-group | failed::*.service:mixed)
+		if [ -n "$ControlGroup" ] && grep -qsx 'populated 1' \
+			"/sys/fs/cgroup$ControlGroup/cgroup.events" "/sys/fs/cgroup/unified$ControlGroup/cgroup.events"; then
+			left="$left $Id"
+		fi ;;
+	inactive::* | failed::*) ;;
+	*) running="$running $Id" ;;
+	esac
+}
+# Sets `parts` to the units that the shown one starts on demand, quoted for the shell as systemctl prints them.
+find_parts() {
+	parts=$Triggers
+	[ "$Accept" != yes ] || parts="'${Id%.socket}@*.service'"
+}
+# One with a drop-in is a resource itself.
+classify_parts() {
+	[ -n "${parts# }" ] || return 0
+	eval "show $parts"
+	while [ -n "$Id" ]; do
+		case $DropInPaths in */50-hashelld.conf*) ;; *) classify ;; esac
+		next_unit
+	done
+}
+report() { printf '%s\n' "$own" "Running=$running" "Left=$left"; }
+"""
+
+START: Final = (
+    _COMMON
+    + r"""
+# Is it too early to tell whether the program stays? While it computes or reads the disk, it is still starting.
+is_early() {
+	clock
+	[ "$MainPID" = 0 ] || lives "$MainPID" || return 1
+	case $MainPID:$state in 0:*) ;; *:[RD]) [ $now -lt $latest ] && return 0 ;; esac
+	[ $now -lt $earliest ] && [ $now -lt $latest ]
+}
+
+[ -s "$order" ] || write_order
+if [ "$last" != "$order" ] && [ ! -s "$last" ]; then
+	printf '%s\n' "$note" '[Service]' Restart=no RestartForceExitStatus= >"$last"
+fi
+clock
+began=$now
+show "$unit"
+clock
+# On a machine that is slow to answer, programs are also slow to fail.
+wait_ms=$(((now - began) * 4))
+case $LoadState:$NeedDaemonReload:$DropInPaths in
+masked:no:* | loaded:no:*"/${last##*/}"*) ;;
+*) systemctl daemon-reload ;;
+esac
+systemctl start -- "$unit"
+code=$?
+clock
+earliest=$((now + (wait_ms > 200 ? wait_ms : 200)))
+latest=$((now + (timeout_ms < 8000 ? timeout_ms / 4 : 2000)))
+show "$unit"
+while [ $code = 0 ]; do
+	# A program of another type has told systemd that it is ready, or has done its work.
+	case $Type:$SubState in simple:running | exec:running | idle:running | forking:running) ;; *) break ;; esac
+	while is_early; do sleep 0.04; done
+	lives "$MainPID" && break
+	ended=$MainPID
+	show "$unit"
+	if [ "$MainPID" = "$ended" ]; then
+		[ "$ended" != 0 ] && [ $now -lt $((latest + timeout_ms / 4)) ] || break
+		sleep 0.04 # systemd has not noticed the end yet.
+	elif [ $now -ge $latest ]; then
+		break
+	fi
+done
+printf '%s\n' "$shown"
+case $code:$ActiveState in 0:active | 0:reloading | 0:refreshing) ;; *) exit 1 ;; esac
+"""
+)
+"""Ends with 0 if the unit is active, and its program has outlived its start. The stop removes the drop-ins.
+
+The program has to live for 0.2 seconds, as that of `ocf:hashell:Process`. On a slow machine, or while the program is
+busy, that becomes up to 2 seconds, which is what Pacemaker 2.1 waits.
+"""
+
+STOP: Final = (
+    _COMMON
+    + _SURVEY
+    + r"""
+survey() {
+	running= left=
+	show "$unit" "$daemon"
+	own=$shown loaded=$DropInPaths main=${main:-$MainPID}
+	classify
+	if [ -z "$running$left" ] && lives "${main:-0}"; then left=" $Id"; fi
+	find_parts
+	parts="$parts $ConsistsOf"
+	next_unit
+	daemon_job=${Job#0}
+	classify_parts
+}
+forget_dropins() {
+	case $loaded in *hashelld.conf*) systemctl daemon-reload ;; esac
+	loaded=
+}
+# Does a stop wait for something else than the daemon's end? At a shutdown, that gets half of the timeout.
+waits_for_others() {
+	jobs=$(systemctl list-jobs --no-legend --full) || return 1
+	is_waiting= is_busy= is_shutdown=
+	IFS=$nl
+	for line in $jobs; do
+		unset IFS
+		set -- $line
+		case "$running " in *" $2 "*) [ "$4" != waiting ] || is_waiting=1 ;; esac
+		[ "$4" != running ] || [ "$2" = "$daemon" ] || is_busy=1
+		[ "$2" != shutdown.target ] || is_shutdown=1
+	done
+	unset IFS
+	clock
+	[ -n "$is_waiting" ] && [ -n "$is_busy" ] && { [ -z "$is_shutdown" ] || [ $now -lt $((began + timeout_ms / 2)) ]; }
+}
+# The daemon waits for this stop, so the stop must not wait for the daemon. But the drop-in orders it so, and at a
+# shutdown the targets of the early boot do, for mounts and sockets.
+stop_before_daemon() {
+	forget_dropins
+	said=$(systemctl stop --no-block -- $running 2>&1)
+	while waits_for_others; do sleep 0.2; done
+	said=$(systemctl stop --job-mode=ignore-dependencies -- $running 2>&1)
+}
+
+clock
+began=$now main= said=
+find_daemon
+if [ -e "$order" ] || [ -e "$last" ]; then rm -f "$order" "$last"; fi
+survey
+for _ in 1 2 3; do
+	[ -n "$running" ] || break
+	if [ -n "$daemon_job" ]; then
+		stop_before_daemon
+	else
+		# This only ends the waiting, to see whether the daemon has been told to stop meanwhile.
+		said=$(timeout --foreground $((timeout_ms / 3000 + 1)) systemctl stop -- $running 2>&1)
+	fi
+	survey
+done
+while [ -z "$running" ] && [ -n "$left" ] && clock && [ $now -lt $((began + timeout_ms * 4 / 5)) ]; do
+	sleep 0.2
+	survey
+done
+forget_dropins
+report
+[ -z "$running$left" ] && exit 0
+printf '%s\n' "$said" >&2
+exit 1
+"""
+)
+"""Ends with 0 if nothing runs any more: not the unit, what it has triggered, or what is `PartOf` it."""
+
+PROBE: Final = (
+    _COMMON
+    + _SURVEY
+    + r"""
+running= left=
+show "$unit"
+own=$shown
+case $ActiveState in inactive | failed)
+	classify
+	find_parts
+	classify_parts ;;
+esac
+report
+"""
+)
+"""Changes nothing. If the unit is not active, `Running` and `Left` name what runs all the same."""
+
+MONITOR: Final = (
+    _COMMON
+    + r"""
+if [ -e "$order" ] || [ ! -w /run/systemd/system ]; then
+	exec systemctl show -p LoadState,ActiveState,SubState,MainPID -- "$unit"
+fi
+show "$unit"
+if [ "$ActiveState" = active ]; then write_order && systemctl daemon-reload; fi
+printf '%s\n' "$shown"
+"""
+)
+"""For a unit that the cluster runs. One that was found running, and so never started, gets the order at shutdown here.
+
+It keeps its `Restart=`: the resource may be unmanaged, and then nobody else would restart it.
+"""

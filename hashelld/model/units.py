@@ -1,0 +1,38 @@
+"""The names of systemd units."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Final
+
+
+UNIT_SUFFIXES: Final = (
+    ".service", ".socket", ".target", ".mount", ".automount", ".swap", ".timer", ".path", ".device", ".slice",
+)  # fmt: skip
+"""All types but `.scope`, which systemd cannot start."""
+
+
+def unit_name(name: str) -> str:
+    """The unit's full name: `nginx` becomes `nginx.service`."""
+    return name if name.endswith(UNIT_SUFFIXES) else f"{name}.service"
+
+
+def short_name(unit: str) -> str:
+    """The shortest name that means this unit: `nginx.service` becomes `nginx`."""
+    short = unit.removesuffix(".service")
+    return short if unit_name(short) == unit else unit
+
+
+def unit_files(name: str) -> tuple[str, ...]:
+    """The files of which one defines the unit: its own, and for an instance its template. A template is no unit."""
+    unit = unit_name(name)
+    stem, _, suffix = unit.rpartition(".")
+    template, at, instance = stem.partition("@")
+    if not at:
+        return (unit,)
+    return (unit, f"{template}@.{suffix}") if instance else ()
+
+
+def is_listed(name: str, listed: Collection[str]) -> bool:
+    """Is the unit, or its template, among these short names?"""
+    return any(short_name(file) in listed for file in unit_files(name))

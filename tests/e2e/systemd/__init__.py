@@ -1,0 +1,1 @@
+"""hashelld and its resources under a real systemd."""

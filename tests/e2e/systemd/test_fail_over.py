@@ -1,0 +1,54 @@
+"""A unit that cannot run on one node moves to the other."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.labs.hosts.netns import FLOATING, Host
+from tests.labs.hosts.server import UNITS
+from tests.labs.stacks.servers import HashelldLab
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.waiting import wait_until
+from tests.services.address import await_address
+
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs)]
+
+DIES = '[Service]\nExecStart=/bin/sh -c "test -e /etc/app.conf || exit 1; exec sleep 10000"\n'
+CONDITIONAL = "[Unit]\nConditionPathExists=/etc/app.conf\n[Service]\nExecStart=/bin/sleep 10000\n"
+
+
+def prepare(host: Host) -> None:
+    host.write(f"{UNITS}/app.service", DIES)
+    host.write(f"{UNITS}/shop@.service", CONDITIONAL)
+    if host.name == "node2":
+        host.write("/etc/app.conf", "")
+
+
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[HashelldLab]:
+    setup = Setup(names=("node1", "node2"), deadtime_s=20, prepare=prepare)
+    with HashelldLab(tmp_path_factory.mktemp("lab"), setup) as made:
+        yield made
+
+
+def await_on_node2(lab: HashelldLab, unit: str) -> None:
+    wait_until(lambda: lab.run("node2", "systemctl", "is-active", unit).code == 0, LIMIT_S, f"{unit} has moved", LOOK_S)
+    lab.await_idle()
+
+
+def test_a_unit_that_dies_at_its_start_moves(lab: HashelldLab):
+    lab.configure("primitive app systemd:app op monitor interval=20s\nlocation l app 100: node1\n")
+    await_on_node2(lab, "app")
+    assert "app.service has failed right after its start (exit-code 1)" in lab.shell("node1", "status").out
+
+
+def test_the_address_of_the_recipe_follows_a_unit_whose_condition_is_not_met(lab: HashelldLab):
+    lab.shell("node1", "node", "standby", "node2").ok()
+    lab.shell("node1", "script", "run", "service", "id=shop", "unit=shop@1", f"ip={FLOATING}")
+    wait_until(lambda: "a condition is not met" in lab.shell("node1", "status").out, LIMIT_S, "a failed start", LOOK_S)
+    lab.shell("node1", "node", "online", "node2").ok()
+    await_on_node2(lab, "shop@1")
+    assert await_address(lab, not_on="node1") == "node2"
