@@ -6,6 +6,7 @@ from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import NOT_CONNECTED, Answer, ToolFailed
+from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import (
     NOT_READ,
@@ -14,8 +15,11 @@ from hashelld.agents.shims.options import (
     Options,
 )
 from hashelld.cib.numbers import node_numbers
+from hashelld.wire.client import StatusIs
 
 
+_REPLY_S: Final = 30.0
+"""The longest wait for a node, as in Pacemaker."""
 OPTIONS: Final = Known(
     flags=WITH_H | {"dc": "--dc_lookup -D", "quiet": "--quiet -q", "shell": "--bash-export -B"},
     valued={"status": "--status -S", "timeout": "--timeout -t"},
@@ -25,7 +29,7 @@ OPTIONS: Final = Known(
         "dc": Command(("quiet",), {"shell": NOT_READ}),
         "nodes": Command(("quiet", "shell")),
     },
-    harmless=VERBOSE | {"timeout": "this node answers at once, also for the others"},
+    harmless=VERBOSE | {"timeout": "the answer comes with the next heartbeat, or when the node is lost"},
     not_offered={
         "--pacemakerd -P --ipc-name -i": "use --status NODE",
         "--output-as --output-to --text-fancy": "use hashell cluster status --json",
@@ -43,10 +47,38 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         return Answer(f"{status.dc}\n" if is_quiet else f"Designated Controller is: {status.dc or 'not yet elected'}\n")
     if "nodes" in options:
         return Answer(_nodes(cluster, options))
-    if not any(node.node == name and node.online for node in status.nodes):
+    if not _is_heard_now(cluster, name) or not (state := _state(cluster.status() or status, name)):
         raise ToolFailed(NOT_CONNECTED, f"No reply received from controller of {name}")
-    state = "S_NOT_DC" if name != status.dc else "S_IDLE" if status.phase == "idle" else "S_TRANSITION_ENGINE"
     return Answer(f"{state}\n" if is_quiet else f"Controller on {name} in state {state}: ok\n")
+
+
+def _is_heard_now(cluster: Cluster, name: str | None) -> bool:
+    """Wait for a heartbeat of a peer, or until it is lost. True for a node that is no peer.
+
+    A dead node counts as online until `deadtime` has passed. DRBD's fence handler would then not wait for its fencing,
+    fail to commit its constraint without it, and leave the disk frozen for ever.
+    """
+    clock = Clock()
+    asked_s = clock.now()
+
+    def look() -> bool | NotYet:
+        cluster.forget()
+        waited_ms, status = (clock.now() - asked_s) * 1000, cluster.status()
+        link = next((link for link in status.links if link.node == name), None) if status else None
+        if link is None or link.presence not in ("alive", "suspect"):
+            return link is None
+        return True if (link.silence_ms or 0) <= waited_ms else NotYet()
+
+    return wait_until(look, _REPLY_S, clock) is True
+
+
+def _state(status: StatusIs, name: str | None) -> str:
+    """Pacemaker's word for what a node's daemon does; empty if it is neither in the cluster nor joining it."""
+    node = next((node for node in status.nodes if node.node == name), None)
+    if node is None or not node.online:
+        is_peer = any(link.node == name for link in status.links)
+        return "S_PENDING" if node is not None and node.pending and (is_peer or name == status.node) else ""
+    return "S_NOT_DC" if name != status.dc else "S_IDLE" if status.phase == "idle" else "S_TRANSITION_ENGINE"
 
 
 def _nodes(cluster: Cluster, options: Options) -> str:
