@@ -17,6 +17,7 @@ import msgspec
 
 from hashell.planning.activity import under_way
 from hashell.planning.readiness.voters import Voters
+from hashell.planning.stale_copies import stale_copies
 from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
@@ -47,6 +48,8 @@ class Concern(enum.Enum):
     OFFLINE = enum.auto()
     FAILURE = enum.auto()
     """A resource has failed, and nobody has cleaned up."""
+    STALE_COPY = enum.auto()
+    """A node's copy of a DRBD disk is not up to date, so another node may have the only good one."""
     UNPLANNED = enum.auto()
     BUSY = enum.auto()
     FENCING = enum.auto()
@@ -72,7 +75,7 @@ class Snapshot:
     """The cluster at one moment, as hashelld or Pacemaker reports it."""
 
     def __init__(self, status: StatusIs, cib: Cib) -> None:
-        """`cib` is the applied configuration. With an empty one, MAINTENANCE and ROLLING cannot be found."""
+        """`cib` is the applied configuration. An empty one hides STALE_COPY, MAINTENANCE and ROLLING."""
         self.status = status
         self.cib = cib
 
@@ -139,6 +142,8 @@ class Snapshot:
         for (node, name), count in sorted(self.failures.items()):
             text = f"{name} has failed on {node}: mend that, then run resource cleanup {name}"
             yield Objection(Concern.FAILURE, text, node, count)
+        for copy in stale_copies(self.cib, self.status.nodes):
+            yield Objection(Concern.STALE_COPY, copy.text, copy.node)
 
     def _of_work(self) -> Iterator[Objection]:
         status = self.status

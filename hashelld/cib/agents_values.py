@@ -22,7 +22,7 @@ from hashelld.model.pattern import pattern
 REMEMBERED_MAX: Final = 2_000
 _ATTRIBUTE: Final = pattern(r"master-(.+)|(.+)-data-status|((?:hana|lpa)_[a-z0-9]{3})_.+")
 _PROPERTY: Final = pattern(r"(.+)_REPL_INFO|(hana_[a-z0-9]{3})_.+")
-_DRBD_BAN: Final = "drbd-fence-by-handler-"
+DRBD_BAN: Final = "drbd-fence-by-handler-"
 """Begins the id of the constraint with which DRBD keeps an outdated copy from being promoted."""
 
 
@@ -120,7 +120,7 @@ def _with_kept(item: Object, other: Object, values: dict[Name, str | None]) -> O
 
 
 def _is_ban_in(wanted: Cib, item: Object) -> bool:
-    return isinstance(item, Location) and item.id.startswith(_DRBD_BAN) and wanted.find(item.resource or "") is not None
+    return isinstance(item, Location) and item.id.startswith(DRBD_BAN) and wanted.find(item.resource or "") is not None
 
 
 def _key(item: Object, name: Name) -> str:

@@ -8,6 +8,7 @@ from typing import Final
 from hashell.errors import HashellError
 from hashell.planning.consequences import Forecast
 from hashell.planning.engine import briefly
+from hashell.planning.stale_copies import left_with_stale_copies
 from hashell.session.session import Session
 from hashelld.model.unplannable import Unplannable
 
@@ -20,6 +21,11 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if session.options.stages_failure:
         return ()
+    return (*left_with_stale_copies(found.before, found.after), *_exposed(session, found))
+
+
+def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
+    """The services that would not survive the loss of a node any more."""
     if session.meant_to_stop:
         return ()  # What needs a stopped resource stops with it, and is told; all others only get more room.
     if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:

@@ -77,8 +77,10 @@ class Gate:
         if found is None:
             return intent.question
         from hashell.configuration.gate.sentences import groups_of, losses
+        from hashell.planning.stale_copies import left_with_stale_copies
 
-        lost = losses(found.planned, "would", groups_of(found))
+        stale = (f"{text[:1].upper()}{text[1:]}." for text in left_with_stale_copies(found.before, found.after))
+        lost = " ".join((*stale, losses(found.planned, "would", groups_of(found)))).strip()
         return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:

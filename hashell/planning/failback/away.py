@@ -14,6 +14,7 @@ import msgspec
 from hashell.planning.failback.at_home import has_preferences
 from hashell.planning.failback.failovers import Failovers, Past
 from hashell.planning.failback.homes import Homes, dependents_of, leaders_of, primaries_of, seats
+from hashell.planning.stale_copies import stale_copies, without_handler_bans
 from hashelld.cib import moves
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
@@ -79,14 +80,15 @@ def away_from_home(view: ClusterView, past: Past, at_home: Mapping[str, Resting]
     if not view.has_quorum or len(view.nodes) < 2 or not any(node.status.operations for node in view.nodes):
         return ()
     failovers = Failovers(view, past)
-    wanted = Homes(view, failovers, at_home)
+    synced = without_handler_bans(view)
+    wanted = Homes(synced, failovers, at_home)
     if not (wanted.origins or wanted.role_origins or has_preferences(wanted.situation)):
         return ()
     resting = [top for top in wanted.situation.top if _is_at_rest(wanted.situation, top)]
     wanted.place(is_all_ready=True)
     returns = [(top, role, *move) for top in resting for role in (False, True) for move in _moves(top, is_role=role)]
     possible = wanted
-    if returns and wanted.has_assumed:
+    if returns and (wanted.has_assumed or synced is not view):
         possible = Homes(view, failovers, at_home)
         possible.place(is_all_ready=False)
     found = []
@@ -160,6 +162,10 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     """What keeps a resource from going home now; empty if nothing does."""
     situation = possible.situation
     node = situation.nodes[home]
+    needed = {one.id for one in (*([top] if is_role else ()), *all_primaries(top))}
+    for copy in stale_copies(situation.cib, situation.view.nodes):
+        if copy.node == node.id and copy.clone in needed:
+            return copy.text, f"on {node.id}: drbdadm status"
     if home in planned_nodes(top, is_role=is_role) and not (is_role and _forbidden_promotion(possible, top, node)):
         if stranded := [one.id for one in dependents_of(top) if _is_stranded(one)]:
             return f"{listed(stranded)} would then run nowhere", f"resource why {stranded[0]} {node.id}"

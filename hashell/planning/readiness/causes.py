@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterator
 
 from hashell.planning.readiness.recovery import Recovery
+from hashell.planning.stale_copies import StaleCopy
 from hashelld.cib.moves import is_move
 from hashelld.model.constraint import Location, Order
 from hashelld.model.ids import NodeId
@@ -22,12 +23,13 @@ from hashelld.policy.state.stages import Stage
 class Causes:
     """Explains the last plan of a recovery."""
 
-    def __init__(self, recovery: Recovery, lost: Collection[NodeId]) -> None:
+    def __init__(self, recovery: Recovery, lost: Collection[NodeId], stale: Collection[StaleCopy]) -> None:
         assert recovery.plan is not None
         self._situation = recovery.plan.situation
         self._blocked = {str(one.resource): one.reason for one in reversed(recovery.blocked)}
         self._others = [node for node in self._situation.nodes if node.id not in lost]
         self._lost = lost
+        self._stale = [one for one in stale if one.node not in lost]
 
     def of_stopped(self, service: str, part: str) -> tuple[str, str]:
         """Why a resource of a service runs nowhere, and what to do."""
@@ -37,6 +39,8 @@ class Causes:
             return "the cluster is in maintenance", "run maintenance off when the work is done"
         if not item.is_managed and not item.is_blocked:
             return f"{part} is not managed", f"run resource manage {service}, or end its maintenance"
+        if stale := self._stale_for(top):
+            return stale.text, stale.advice
         why = self._blocked.get(item.history_id) or Objections(self._situation).why_nowhere(item)
         for node in self._lost:  # That goes without saying.
             offline = f"{re.escape(node)} is offline"
@@ -50,12 +54,20 @@ class Causes:
         placed = [one for one in top.primitives() if one.home is not None and one.next is not Stage.STOPPED]
         if not placed or placed[0].next is Stage.PROMOTED or not placed[0].is_managed:
             return self.of_stopped(service, next(top.primitives()).base_id)
+        if stale := self._stale_for(top):
+            return stale.text, stale.advice
         reasons: dict[str, dict[str, None]] = {}
         for one in placed:
             assert one.home is not None
             reasons.setdefault(why_unpromoted(self._situation, one), {})[self._situation.node_id(one.home)] = None
         why = "; ".join(f"on {', '.join(nodes)}, {reason}" for reason, nodes in reasons.items())
         return why, f"make another instance fit for promotion; resource why {service} shows the scores"
+
+    def _stale_for(self, top: Item) -> StaleCopy | None:
+        """A stale copy of a disk that the service needs, if no instance of that is promoted."""
+        needed = _needed(self._situation, top) if self._stale else ()
+        unserved = {one.base_id for one in needed} - {one.base_id for one in needed if one.next is Stage.PROMOTED}
+        return next((one for one in self._stale if one.primitive in unserved), None)
 
     def _advice(self, top: Item) -> str:
         """The first remedy that would open a node: for the service itself, or for what it has to run with."""

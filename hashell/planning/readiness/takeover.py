@@ -14,6 +14,7 @@ from hashell.planning.readiness.durations import Durations
 from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
+from hashell.planning.stale_copies import mirrored, stale_copies, with_stale_unpromotable
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
@@ -66,7 +67,8 @@ class Cluster:
         self.durations = Durations(view, status)
         self._is_quick = is_quick
         self._timers = Timers() if status.setup is None else status.setup.timers
-        self._scored = scored_by_agents(view)
+        self._scored = scored_by_agents(view).difference(one.id for one in view.cib.derived(mirrored))
+        """A copy of DRBD that only starts may be far behind."""
         self.view = _joined(view, status)
         if idle is not None and self.view is view:
             self.running = running_of(idle)
@@ -75,6 +77,9 @@ class Cluster:
             self.view = recover(self.view, self.durations, covers, scored=self._scored).view
             self.durations.assumed.clear()
             self.running = running_in(self.view)
+        self.stale = stale_copies(self.view.cib, self.view.nodes)
+        """The copies of DRBD that cannot take over, whatever their scores say."""
+        self.view = with_stale_unpromotable(self.view, self.stale)
         self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
         """The nodes that are online."""
         self.full_nodes = tuple(name for name in self.nodes if not _is_remote(self.view, name))
@@ -237,7 +242,7 @@ class Cluster:
     ) -> Takeover:
         """The fates of the services. Those that stay down get their own reason, unless there is one for all."""
         after = after or running_in(recovery.view).without(lost)
-        causes = Causes(recovery, lost) if obstacle is None else None
+        causes = Causes(recovery, lost, self.stale) if obstacle is None else None
         found = []
         for fate in fates(self.running, after, recovery.up_ms):
             why = advice = ""

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from hashell.outcomes import Finding
-from hashell.status.findings import away, cluster, fencing, nodes, past, protection, resources, tickets
+from hashell.status.findings import away, cluster, copies, fencing, nodes, past, protection, resources, tickets
 from hashell.status.findings.facts import Facts
 from hashell.status.findings.labels import LABELS
 from hashelld.model.unplannable import Unplannable
@@ -41,6 +41,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.unpromoted,
     resources.held_back,
     tickets.tickets,
+    copies.stale,
     protection.used_up,
     protection.unprotected,
     away.away,
