@@ -8,6 +8,7 @@ from hashell.planning.interruptions import interrupted
 from hashell.planning.preview import active
 from hashell.session.intent import Intent
 from hashell.session.session import Session
+from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_device
 from hashelld.model.ids import without_number
 from hashelld.model.wording import listed
@@ -21,10 +22,10 @@ def status_now(session: Session) -> StatusIs:
 
 
 def places_of(session: Session) -> Placement:
-    """The resource, node and role of all that runs. A fencing device runs nothing."""
+    """The resource, node and role of all that has to run on."""
     view = session.applied_view()
     places = ((without_number(resource), node, role) for resource, node, role in active(view))
-    return tuple(sorted({one for one in places if not is_device(view.cib, view.cib.find(one[0]))}))
+    return tuple(sorted({one for one in places if _has_to_run_on(view.cib, one[0])}))
 
 
 def missing(wanted: Placement, found: Placement) -> str:
@@ -37,6 +38,12 @@ def interruptions(session: Session, intent: Intent) -> str:
     """What the cluster would interrupt after a change, such as `move web`; empty if nothing."""
     view = session.applied_view()
     changes = forecast(view, intent).planned.changes
-    names = {name for name in interrupted(changes) if not is_device(view.cib, view.cib.find(without_number(name)))}
+    names = {name for name in interrupted(changes) if _has_to_run_on(view.cib, without_number(name))}
     told = (one for one in changes if one.resource in names or one.verb == "fence")
     return listed(dict.fromkeys(f"{one.verb} {one.resource or listed(one.nodes)}" for one in told))
+
+
+def _has_to_run_on(cib: Cib, resource: str) -> bool:
+    """A fencing device runs nothing, and what was deleted only waits for its stop. The last device waits for ever."""
+    found = cib.find(resource)
+    return found is not None and not is_device(cib, found)

@@ -14,6 +14,7 @@ from hashell.cluster.reconfigure.record import Before
 from hashell.cluster.reconfigure.texts import config_of, differences, for_nodes, with_timers, written_out
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
+from hashell.planning.preview import active
 from hashell.session.intent import Intent
 from hashell.status.findings.nodes import ROLLING
 from hashelld.config.file import to_settings
@@ -194,6 +195,16 @@ def test_a_floating_address_is_no_address_of_a_node() -> None:
 def test_a_watchdog_that_would_reset_the_node_is_noticed() -> None:
     checked = Ended(code=0, out="x: valid\nwatchdog: device; WARNING: the watchdog cannot be stopped (nowayout)\n")
     assert list(checks.warnings_in("node1", checked)) == ["node1: the watchdog cannot be stopped (nowayout)"]
+
+
+@pytest.mark.parametrize("agent", ["stonith:fence_dummy", "ocf:test:Dummy"])
+def test_what_was_deleted_and_is_not_stopped_yet_does_not_have_to_run_on(agent: str) -> None:
+    kept = "primitive web ocf:test:Dummy\nproperty stonith-enabled=false\n"
+    shell = Shell(f"{kept}primitive power {agent}\n")
+    shell.client.by_somebody_else(Shell(kept).client.cib)
+    assert "power" in [resource for resource, _, _ in active(shell.session.applied_view())]
+    assert [resource for resource, _, _ in places_of(shell.session)] == ["web"]
+    assert interruptions(shell.session, Intent()) == ""
 
 
 def test_a_resource_that_only_its_failures_keep_away_would_move() -> None:
