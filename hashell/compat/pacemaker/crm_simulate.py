@@ -26,9 +26,11 @@ from hashelld.answers.crm_mon_text import Display, as_text
 from hashelld.answers.results import score_text
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.tree import text_of
+from hashelld.model.action import ActionKind
 from hashelld.model.ids import without_number
 from hashelld.policy import whatif
 from hashelld.policy.active import observed
+from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
 
@@ -79,6 +81,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         because = f"  due to {change.reason}" if change.reason else ""
         lines.append(f"  * {change.verb.capitalize():<10} {change.resource or 'node'} ( {where} ){because}")
     if "simulate" in options:
+        lines += ["", "Executing Cluster Transition:", *_executed(plan.transition)]
         view = carry_out(view, plan.transition)
         lines += ["", "Revised Cluster Status:", *_state(view, options)]
         lines += _for_booth(view) if HANDLER_VARIABLE in os.environ else ()
@@ -87,6 +90,16 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         section(root, "status").children = section(document_of(view, 0), "status").children
         write_output(saved, text_of(root))
     return Answer("\n".join([*lines, ""]))
+
+
+def _executed(transition: Transition) -> Iterator[str]:
+    """The operations of agents, and fencing. Pacemaker also lists its pseudo actions."""
+    for action in transition.actions:
+        if action.kind is ActionKind.FENCE:
+            yield f"  * Fencing {action.node} ({action.operation})"
+        elif action.kind is ActionKind.RESOURCE and action.resource is not None:
+            operation = action.operation + (f"={action.interval_ms}" if action.interval_ms else "")
+            yield f"  * Resource action: {without_number(action.resource):<15} {operation} on {action.node}"
 
 
 def _for_booth(view: ClusterView) -> Iterator[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 from pathlib import Path
 from xml.etree import ElementTree as ET
@@ -109,6 +110,18 @@ def theirs(file: Path, *words: str) -> Answer:
 def test_crm_mon_prints_the_same(file: Path, options: str):
     found, wanted = (tool(file, "crm_mon", *options.split()) for tool in (ours, theirs))
     assert (shown(found.out), found.code) == (shown(wanted.out), wanted.code)
+
+
+@pytest.mark.parametrize(("text", "has_work"), [(CALM, True), ("cluster nodes=n1 fencing=no", False)])
+def test_crm_simulate_has_the_same_headings_and_actions(tmp_path: Path, text: str, has_work: bool):
+    """azure-events-az takes the lines between the second and the third heading for pending actions."""
+    file = tmp_path / "cib.xml"
+    file.write_text(text_of(written_view(view_of(text), 7)))
+    found, wanted = (tool(file, "crm_simulate", "-S", "-x", str(file)).out for tool in (ours, theirs))
+    assert re.findall(r"(?m)^\w.*:$", found) == re.findall(r"(?m)^\w.*:$", wanted)
+    summary = found.partition("Transition Summary:")[2].partition("Executing Cluster Transition:")[0]
+    assert bool(summary.strip()) is has_work
+    assert sorted(re.findall(".*Resource action.*", found)) == sorted(re.findall(".*Resource action.*", wanted))
 
 
 @pytest.mark.parametrize(
