@@ -16,6 +16,7 @@ import pytest
 
 import hashelld
 from hashelld.agents.classes import invocation
+from hashelld.io.process import BASE_ENVIRONMENT
 from hashelld.model.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
 from tests.labs.waiting import wait_until
@@ -31,6 +32,7 @@ class Agent:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.parameters = {"command": SLEEP, "start_wait": "0", "directory": str(folder)}
+        self.variables = {"PATH": os.defpath}
         self.said = ""
 
     def run(self, operation: str, interval_ms: int = 0, timeout_ms: int = 200_000) -> int:
@@ -38,7 +40,7 @@ class Agent:
         wanted = msgspec.structs.replace(wanted, interval_ms=interval_ms, timeout_ms=timeout_ms)
         around = Around(own_ocf_root=str(Path(hashelld.__file__).parent / "agents/ocf"), state_dir=str(self.folder))
         called = invocation(wanted, NODE, around)
-        environment = called.environment | {"PATH": os.defpath}
+        environment = BASE_ENVIRONMENT | called.environment | self.variables
         ended = subprocess.run(
             called.argv, env=environment, capture_output=True, text=True, timeout=LIMIT_S, check=False
         )
@@ -91,6 +93,18 @@ def test_a_second_start_or_stop_changes_nothing(agent: Agent):
     assert Path(f"/proc/{pid}/cmdline").read_bytes() == b"sleep\x001000\x00"
     assert b"OCF_RESKEY_" not in Path(f"/proc/{pid}/environ").read_bytes()
     assert (agent.run("stop"), lives(pid), agent.run("stop"), agent.run("monitor")) == (0, False, 0, 7)
+
+
+@pytest.mark.parametrize(
+    ("variables", "before", "expected"),
+    [({}, "", "UTF-8"), ({}, "env LANG=POSIX", "ANSI_X3.4-1968"), ({"LANG": "POSIX"}, "", "ANSI_X3.4-1968")],
+)
+def test_file_names_are_utf_8_unless_a_locale_is_chosen(
+    agent: Agent, variables: dict[str, str], before: str, expected: str
+):
+    agent.variables |= variables
+    agent.start(command=f"{before} sh -c 'locale charmap >charmap; exec {SLEEP}'")
+    assert agent.line_in("charmap") == expected
 
 
 def test_a_program_that_was_killed_has_failed(agent: Agent):
