@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from hashell.cluster.sbd.device import enough_s, is_covered, pill_devices, short_timeouts, slot_name
@@ -141,7 +142,8 @@ def _sameness(cib: Cib, machines: Mapping[str, Machine]) -> Iterator[Finding]:
             yield _unsafe(text, "compare their UUIDs", "cluster sbd")
 
 
-def _slots(cib: Cib, path: str, disk: Disk, nodes: Sequence[str], online: Collection[str]) -> Iterator[Finding]:
+def _slots(cib: Cib, path: str, disk: Disk, nodes: Sequence[str], online: Mapping[str, Machine]) -> Iterator[Finding]:
+    """A node that is away cannot show its file, so it is taken to be like those of the others."""
     slots = {node: disk.slot_of(slot_name(cib, node)) for node in nodes}
     if lacking := [node for node, slot in slots.items() if slot is None]:
         yield _no_fence(f"{stated(lacking, 'has no slot')} on {path}, so no pill can be written", command=_SET_UP)
@@ -150,8 +152,12 @@ def _slots(cib: Cib, path: str, disk: Disk, nodes: Sequence[str], online: Collec
             text = f"a pill for {node} waits on {path} ({slot.message}, from {slot.sender})"
             if node in online:
                 yield _unsafe(f"{text}, but {node} is online", "it is being fenced, or its sbd does not read the slot")
-            else:
+            elif all(one.settings.clears_pill for one in online.values()):
                 yield Finding(NOTE, "risk", "RISK", text, node=node, advice="sbd clears it when it starts there")
+            else:
+                clear = shlex.join(("sbd", "-d", path, "message", slot.name, "clear"))
+                advice = f"with SBD_STARTMODE=clean, {node} cannot return before you clear it; after its reset: {clear}"
+                yield Finding(NOTE, "risk", "RISK", text, node=node, advice=advice)
 
 
 def _timeouts(found: Mapping[str, Timeouts]) -> Iterator[Finding]:

@@ -36,6 +36,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     """The name of its slot, if that is not the name of the machine."""
     watches_pacemaker: bool = True
     delays_start: bool = False
+    clears_pill: bool = True
+    """False with the start mode `clean`, in which it does not start while a pill waits."""
     resets: bool = True
     """False in the debug mode in which it only ends."""
 
@@ -53,6 +55,7 @@ def settings_of(text: str) -> Settings:
         return bool(flags.count(letter) % 2 if letter in flags else parse_boolean(found.get(key) or "yes"))
 
     delay = found.get("SBD_DELAY_START", "")
+    start_mode = value("S") or ("1" if found.get("SBD_STARTMODE") == "clean" else "0")
     return Settings(
         disks=file.disks,
         watchdog=(value("w", "SBD_WATCHDOG_DEV") or WATCHDOG) if is_on("W", "SBD_WATCHDOG") else NO_WATCHDOG,
@@ -60,6 +63,7 @@ def settings_of(text: str) -> Settings:
         name=value("n"),
         watches_pacemaker=is_on("P", "SBD_PACEMAKER"),
         delays_start=bool(parse_boolean(delay) or parse_duration(delay)),
+        clears_pill=start_mode == "0",
         resets=flags.count("Z") != 2,
     )
 

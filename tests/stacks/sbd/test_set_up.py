@@ -199,6 +199,19 @@ def test_a_new_machine_gets_sbd_with_the_token(lab: NewMachines):
     await_safe(lab)
 
 
+def test_with_the_start_mode_clean_a_node_returns_once_its_pill_is_cleared_as_advised(lab: NewMachines):
+    (disk,) = answer(lab, "node1", "cluster", "sbd")["data"]["nodes"]["node1"]["disks"]
+    for name in PAIR:
+        sh(lab, name, f"echo SBD_STARTMODE=clean >>{FILE}")
+    sh(lab, "node2", "systemctl stop sbd")
+    sh(lab, "node1", f"sbd -d {disk} message node2 reset")
+    assert lab.run("node2", "systemctl", "start", "hashelld").code != 0
+    (advice,) = (row["advice"] for row in answer(lab, "node1", "cluster", "health")["rows"] if "waits" in row["what"])
+    sh(lab, "node1", advice.rpartition(": ")[2])
+    lab.start("node2")
+    await_safe(lab)
+
+
 def test_a_restore_brings_sbd_back_to_a_new_machine_and_a_new_disk(lab: NewMachines):
     for name in PAIR:
         sh(lab, name, "systemctl stop sbd")

@@ -111,3 +111,19 @@ def test_readiness_agrees():
         after = with_sbd(ready, found)
         assert after.is_ready is not expected.startswith("critical")
         assert expected.partition(": ")[2] in after.notes[0]
+
+
+@pytest.mark.parametrize(
+    ("more", "stays"),
+    [
+        ("", False),
+        ("SBD_STARTMODE=always", False),
+        ("SBD_STARTMODE=clean", True),
+        ('SBD_OPTS="-S 1"', True),
+        ("SBD_STARTMODE=clean\nSBD_OPTS=-S0", False),
+    ],
+)
+def test_with_the_start_mode_clean_a_pill_has_to_be_cleared_by_hand(more: str, stays: bool):
+    alone = machine("node1", more=more, disks=disks_with(a=disk("/dev/a", slots=PILL)))
+    (found,) = findings(cib_of(), {"node1": alone}, NODES, "hashelld.service")
+    assert ("sbd -d /dev/a message node2 clear" in found.advice, "clears it" in found.advice) == (stays, not stays)
