@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -24,6 +26,7 @@ from hashelld.wire.client import AgentAsk, AgentTold, Answer, Committed, Conflic
 from hashelld.wire.log import Author
 from tests.agents.build import NODE, Around, action
 from tests.io.build import until
+from tests.labs.loopback import environment
 
 
 OWN: Final = Path(hashelld.__file__).parent / "agents" / "ocf"
@@ -214,3 +217,24 @@ def test_a_probe_sets_the_score_again_but_a_recurring_monitor_does_not(desk, tmp
     assert score_of(desk, "ocf:hashell:Stateful", "start", tmp_path, **scores) == [("crm_attribute", "-v", "7")]
     assert score_of(desk, "ocf:hashell:Stateful", "promote", tmp_path, **scores) == [("crm_attribute", "-v", "70")]
     assert score_of(desk, "ocf:hashell:Stateful", "monitor", tmp_path, **scores) == [("crm_attribute", "-v", "70")]
+
+
+WITH_NOEXEC = """
+mount -t tmpfs -o noexec tmpfs "$1"
+"$2" -c 'import pathlib, sys; from hashelld.io.agents.shims import write_shims
+for socket in ("old", sys.argv[2]): write_shims(pathlib.Path(sys.argv[1]), socket)' "$1/it's" "$3"
+ln -s "../var/it's/crm_node" "$1/../run/relative"
+ln -s relative "$1/../run/link"
+PATH="$1/it's:$PATH" crm_node -n
+env -i "$1/../run/link" -n
+bash -c '. "$0"; /usr/sbin/crm_error --exit 7' "$1/it's/called-by-path.bash"
+"""
+
+
+@pytest.mark.needs("root", "bash")
+def test_they_run_on_a_file_system_that_is_mounted_with_noexec(desk: Desk, tmp_path: Path) -> None:
+    (tmp_path / "var").mkdir()
+    words = ("sh", "-ec", WITH_NOEXEC, "sh", str(tmp_path / "var"), sys.executable, str(tmp_path / "run" / "s"))
+    answers = (AgentTold(out="n\n"),) * 2
+    found = desk.call(shutil.which("unshare") or "", "--mount", *words, answers=answers, **environment())
+    assert found == (0, "n\nn\nNot running\n", "")

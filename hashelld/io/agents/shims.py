@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import stat
 import sys
@@ -19,13 +20,18 @@ _PACKAGES: Final = str(Path(shims.__file__).parents[3])
 def write_shims(folder: Path, socket: str) -> None:
     """Write the scripts into a folder that is used for nothing else. `OSError` if that is not possible.
 
-    They contain the paths of this interpreter and this daemon's socket, and do not depend on the environment. The
-    folder must not be on a file system mounted with noexec, as /run is on many machines.
+    They contain the paths of this interpreter and this daemon's socket, and do not depend on the environment.
+
+    On a file system mounted with noexec, a search of the PATH would pass over them, and find Pacemaker's commands. But
+    the kernel only asks where a link leads: so there each command is a link to a script of this package.
     """
     folder.mkdir(mode=0o755, exist_ok=True)
     installed = Installed(sys.executable, _PACKAGES)
+    is_noexec = bool(os.statvfs(folder).f_flag & os.ST_NOEXEC)
     for name in shims.NAMES:
-        _write(folder / name, body_of(name, installed, shlex.quote(socket)))
+        _write(folder / (f".{name}.sh" if is_noexec else name), body_of(name, installed, shlex.quote(socket)))
+        if is_noexec:
+            _link(folder / name, Path(shims.__file__).with_name("launch").resolve())
     _write(folder / shims.BY_PATH, "".join(_function(folder, name) for name in shims.NAMES))
 
 
@@ -39,6 +45,14 @@ def _write(path: Path, body: str) -> None:
         fresh.replace(path)
     elif stat.S_IMODE(path.stat().st_mode) != 0o755:
         path.chmod(0o755)
+
+
+def _link(path: Path, target: Path) -> None:
+    if not path.is_symlink() or path.readlink() != target:
+        fresh = path.with_name(f".{path.name}.new")
+        fresh.unlink(missing_ok=True)
+        fresh.symlink_to(target)
+        fresh.replace(path)
 
 
 def _function(folder: Path, name: str) -> str:
