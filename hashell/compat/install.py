@@ -8,9 +8,9 @@ from enum import Enum
 from pathlib import Path
 from typing import Final
 
-from hashell.compat.programs import MARK
 from hashell.errors import Refused
 from hashell.files import install_file, make_folder
+from hashelld.agents.shims.scripts import MARK
 from hashelld.config.reading import content_of
 
 

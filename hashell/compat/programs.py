@@ -8,13 +8,11 @@ import msgspec
 
 from hashell.settings import HOST
 from hashelld.agents.shims import ASKED, SHOWN
-from hashelld.agents.shims.scripts import Installed, body_of, module_call
+from hashelld.agents.shims.scripts import MARK, Installed, body_of, module_call
 
 
 PACEMAKER: Final = "Pacemaker"
 COROSYNC: Final = "Corosync"
-MARK: Final = "# Written by: hashell tools install"
-"""The second line of each script, by which it is recognized."""
 
 
 class Program(msgspec.Struct, frozen=True):

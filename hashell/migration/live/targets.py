@@ -34,6 +34,8 @@ from hashell.migration.membership import Membership, add_remotes, complete, memb
 from hashell.migration.notices import Messages
 from hashell.migration.sbd import keep_sbd
 from hashell.session.session import Session
+from hashelld.agents.shims import ASKED, SHOWN
+from hashelld.agents.shims.scripts import MARK
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.unsupported import unsupported, unsupported_diagnostics
@@ -50,6 +52,7 @@ KEY: Final = Path("/etc/corosync/authkey")
 REMOTE_KEY: Final = Path("/etc/pacemaker/authkey")
 KEY_BYTES: Final = 256
 _FIND_PROGRAMS: Final = Script.beside(__file__, "find_programs.sh")
+_FIND_REPLACEMENTS: Final = Script.beside(__file__, "find_replacements.sh").given(programs=(*ASKED, *SHOWN), mark=MARK)
 _WRITE_FILE: Final = Script.beside(__file__, "write_file.sh")
 _WITHOUT_IT: Final = (
     "\nSet up a login there. Or move without it: put the node in standby, delete its connection resource, stop"
@@ -226,6 +229,7 @@ class ToPacemaker:
             advice = "Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
             if lacking := lack_on(nodes, name, ("corosync", "pacemakerd", "cibadmin"), advice):
                 yield lacking
+            yield from replacements_on(nodes, name)
 
     def prepare(self, nodes: Nodes) -> None:
         """The same corosync.conf and authkey on every full node, and the key for remote nodes on all."""
@@ -265,6 +269,13 @@ def lack_on(nodes: Nodes, name: str, programs: tuple[str, ...], advice: str) -> 
     answer = nodes.on(name, _FIND_PROGRAMS.given(programs=programs))
     reason = answer.error or (advice if answer.has("missing") else "")
     return reason and f"{name}: {reason}"
+
+
+def replacements_on(nodes: Nodes, name: str) -> Iterator[str]:
+    """The move, and then the agents, would call these in place of Pacemaker's commands, and find no hashelld."""
+    for folder in dict.fromkeys(nodes.on(name, _FIND_REPLACEMENTS).texts("folder")):
+        more = ', and undo the diversions: see "Calls by full path" in hashelld-agents(7)' * (folder == "/usr/sbin")
+        yield f"{name}: programs of hashell hide Pacemaker's commands: use hashell tools remove {folder} there{more}"
 
 
 def _key_in(path: Path) -> bytes:

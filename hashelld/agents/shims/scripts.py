@@ -14,6 +14,8 @@ from hashelld.agents import shims
 from hashelld.agents.shims.parse import VERSION
 
 
+MARK: Final = "# Written by: hashell tools install"
+"""The second line of each script of `tools install`, by which it is recognized; also by the Debian package's postrm."""
 _LOGGER: Final = """while getopts t:D: option; do
 	:
 done

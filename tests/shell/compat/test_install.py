@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from hashell.compat.install import path_advice
-from hashell.compat.programs import MARK, PROGRAMS
+from hashell.compat.programs import PROGRAMS
+from hashelld.agents.shims.scripts import MARK
 from tests.shell.conftest import Run
 
 

@@ -11,7 +11,8 @@ from hashell.cluster.config_files import Member
 from hashell.errors import Refused
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
-from hashell.migration.live.targets import lack_on
+from hashell.migration.live.targets import lack_on, replacements_on
+from hashelld.agents.shims.scripts import MARK
 from tests.shell.cluster.ssh.logins import FISH, TCSH, Login
 from tests.shell.memory import Shell
 
@@ -57,3 +58,15 @@ def test_only_a_node_that_says_so_lacks_a_program(tmp_path: Path) -> None:
     assert lack_on(nodes, "node2", ("sh", "no-such-program"), "install it") == "node2: install it"
     nodes = node_behind(Login(tmp_path), has_sudo=False)
     assert lack_on(nodes, "node2", ("sh",), "install it").startswith("node2: ops is not root, and may not use sudo")
+
+
+def test_programs_of_hashell_that_hide_those_of_pacemaker_are_in_the_way_back(tmp_path: Path) -> None:
+    login = Login(tmp_path)
+    nodes = node_behind(login)
+    login.install("clustat", MARK)
+    login.install("crm_mon", "echo of Pacemaker")
+    assert list(replacements_on(nodes, "node2")) == []
+    for program in ("cibadmin", "crm_node"):
+        login.install(program, MARK)
+    (told,) = replacements_on(nodes, "node2")
+    assert told.startswith(f"node2: programs of hashell hide Pacemaker's commands: use hashell tools remove {tmp_path}")
