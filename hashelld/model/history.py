@@ -142,6 +142,10 @@ class FailureCount(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     count: int = 1
     last_ms: int = 0
     """Wall-clock milliseconds of the last failure."""
+    in_a_row: int = 0
+    """How often in a row the resource has failed soon after its start, last in this operation; 0 if not repeatedly."""
+    pause_ms: int = 0
+    """The length of the pause before its next start on this node; 0 when that is over."""
 
 
 def fail_count_name(resource: str, operation: str, interval_ms: int) -> str:

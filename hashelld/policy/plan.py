@@ -15,6 +15,7 @@ from hashelld.policy.actions.migration import broken_migrations
 from hashelld.policy.actions.notifications import add_notifications, complete_notifications
 from hashelld.policy.actions.start_stop import add_actions
 from hashelld.policy.active import observed
+from hashelld.policy.crash_loops import keep_seats
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.ordering.between_items import add_orderings
@@ -82,6 +83,7 @@ class Plan:
         situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
         resume_restarts(situation)
+        keep_seats(situation)
         for name in broken:
             situation.by_id[name].allows_migration = False
         for name, reason in held.items():

@@ -82,6 +82,7 @@ class Bench:
         self._host.shell("configure", "load", "update", "-", text=line).ok()
         for number in range(1, runs + 1):
             wait_until(partial(self._is_watched, name, mark), LIMIT_S, f"{name} runs, and is monitored", 0.1)
+            self._host.shell("--wait", "resource", "cleanup", name).ok()  # Failures in a row would bring pauses.
             let_pass(case.rest_s)
             mark = self._log.stat().st_size
             with self._harming(case) as harm:

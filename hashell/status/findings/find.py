@@ -34,6 +34,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     fencing.devices,
     resources.doubles,
     resources.failures,
+    resources.crash_loops,
     resources.ignored_failures,
     resources.not_running,
     resources.idle_bundles,

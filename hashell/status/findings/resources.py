@@ -12,6 +12,7 @@ from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.cib.unsupported import unsupported
+from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.option import parse_boolean
@@ -96,6 +97,24 @@ def failures(facts: Facts) -> Iterator[Finding]:
 
 def _failed(name: str, text: str) -> Finding:
     return Finding(WARNING, "failure", "FAILED", f"{name}: {text}", name, command=f"resource cleanup {name}")
+
+
+def crash_loops(facts: Facts) -> Iterator[Finding]:
+    """Resources that fail again soon after each start. This lasts through the moments in which they run."""
+    loops = [(view.node, one) for view in facts.status.nodes for one in view.status.failures if one.in_a_row]
+    if not loops:
+        return
+    limits = {(one.resource, one.node) for one in facts.prospects.limits()}
+    for node, count in loops:
+        name = without_number(count.resource)
+        parts = [one for one in facts.instances if one.resource == name and not (one.is_to_stop or one.is_removed)]
+        is_tried_there = any(one.clone or not one.nodes or node in one.nodes for one in parts)
+        if is_tried_there and (name, node) not in limits and facts.states.get(node) == "online":
+            text = f"{name} has failed {times(count.in_a_row)} in a row on {node}, each time soon after its start"
+            if count.pause_ms:
+                text += f"; the next try comes after a pause of {format_duration(count.pause_ms)}"
+            text += f". Mend the cause and run resource cleanup {name}, or set migration-threshold to let it move"
+            yield Finding(WARNING, "looping", "LOOPING", text, name, node, command=f"resource why {name}")
 
 
 def ignored_failures(facts: Facts) -> Iterator[Finding]:

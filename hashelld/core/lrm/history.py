@@ -125,6 +125,17 @@ class OperationHistory:
         if count or self._failures.drop(operation):
             self._changed()
 
+    def set_loop(self, resource: ResourceId, operation: Operation | None, times: int, pause_ms: int) -> None:
+        """Tell of a crash loop in the fail count of this operation, and in no other one of the resource."""
+        for key in self._failures.keys_of(resource):
+            known, is_meant = self._failures.items[key], key == operation
+            told = msgspec.structs.replace(
+                known, in_a_row=times if is_meant else 0, pause_ms=pause_ms if is_meant else 0
+            )
+            if told != known:
+                self._failures.put(key, told)
+                self._changed()
+
     def _add_failure(self, operation: Operation, wall_ms: int, weight: int) -> None:
         before = self._failures.items.get(operation)
         self.set_failures(operation, add(0 if before is None else before.count, weight), wall_ms)

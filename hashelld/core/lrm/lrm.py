@@ -17,6 +17,7 @@ from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
+from hashelld.core.lrm.crash_loops import CrashLoops
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.first_run import AWAITED_MAX_MS, first_delay_ms
 from hashelld.core.lrm.history import OperationHistory
@@ -90,6 +91,7 @@ class Lrm:
         self._calls = 0
         self._wakes = Wakes()
         self._watches = Watches()
+        self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._out: list[LrmOutput] = []
         self._reported_serial = 0
         self.last_words = LastWords(settings.node)
@@ -141,7 +143,7 @@ class Lrm:
             queue.jobs.appendleft(run.job)
         else:
             result = result_of_agent(run.began, wall_ms, event, self._exists)
-            self._finish(run, wall_ms, with_reloadable(result, run.job.action, self._settings, self._read))
+            self._finish(now, run, wall_ms, with_reloadable(result, run.job.action, self._settings, self._read))
             if run.job.recurring is not None:
                 sign = sign_of(run.job.action, result, event.stdout, self._exists)
                 self._out += self._watches.on_monitored(now, run, sign)
@@ -163,8 +165,9 @@ class Lrm:
         return [Note("watch.noticed", {"resource": event.resource, "reason": event.reason})]
 
     def on_deadline(self, now: Millis, wall_ms: int) -> list[LrmOutput]:
-        """Begin the monitors that are due, and set the attributes whose delay is over."""
+        """Begin the monitors that are due, set the attributes whose delay is over, and end pauses."""
         self.transient.on_time(now)
+        self._loops.on_time(now)
         for wake in self._wakes.take(now):
             recurring = wake.recurring
             if recurring is not None:
@@ -175,8 +178,8 @@ class Lrm:
 
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
-        one, other = self.transient.deadline(), self._wakes.deadline()
-        return other if one is None else one if other is None else min(one, other)
+        moments = self.transient.deadline(), self._wakes.deadline(), self._loops.deadline()
+        return min([at for at in moments if at is not None], default=None)
 
     def drop_queued(self) -> None:
         """Forget the orders that were not begun, because a new epoch was joined; recurring monitors continue."""
@@ -301,14 +304,14 @@ class Lrm:
         run = Run(job, Began(action, self._calls, wall_ms), now)
         is_running = action.resource in self._history.running or action.resource in self._devices
         if (local := rc_without_agent(action, is_running=is_running)) is not None:
-            self._finish(run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, local))
+            self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, local))
             return
         try:
             told = msgspec.structs.replace(action, operation=job.word) if job.word else action
             called = invocation(told, self._settings.node, self._settings, self._exists)
         except AgentRefused as refusal:
             self._note("agent.refused", action, {"reason": str(refusal)})
-            self._finish(run, wall_ms, result_of(run.began, wall_ms, OpStatus.ERROR, refusal.rc, str(refusal)))
+            self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.ERROR, refusal.rc, str(refusal)))
             self._schedule_next(now, run)
             return
         queue.run = self._next_run()
@@ -321,19 +324,26 @@ class Lrm:
 
     # Results.
 
-    def _finish(self, run: Run, wall_ms: int, result: ActionResult) -> None:
+    def _finish(self, now: Millis, run: Run, wall_ms: int, result: ActionResult) -> None:
         """Record a result and answer its order."""
         job = run.job
         result = job.with_last_good(result)
         self._out += self._devices.on_result(job.action, result)
+        self._loops.on_result(now, job.action, result)
         if not self._is_repeated(job, result):
             self._record(job, wall_ms, result)
         elif job.key is not None:
             self._history.put(result)  # It has the digest of the new order.
+        self._loops.report(result.resource)
         if job.action.operation in MERELY_TOLD:
             result = as_heard(result)
         if job.key is not None:
             self._answer(job.key, result)
+
+    def _is_in_doubt(self, resource: ResourceId) -> bool:
+        """Is an agent at work, or could the resource have died without that being noticed before its next monitor?"""
+        is_monitored = bool(self._recurring.of(resource))
+        return resource in self._queues or (is_monitored and not self._watches.has_sign(resource))
 
     def _is_repeated(self, job: Job, result: ActionResult) -> bool:
         """Does a recurring monitor give the result that is on record?

@@ -72,6 +72,11 @@ class Watches:
         known.alarms = known.alarms + 1 if now - known.since < STEADY_MS else 1
         return known
 
+    def has_sign(self, resource: ResourceId) -> bool:
+        """Is a sign of this resource watched, and still there?"""
+        known = self._watched.get(resource)
+        return known is not None and known.sign is not None
+
     def end(self, monitor: Recurring) -> list[Watch]:
         """End the watch that belongs to this monitor, if there is one."""
         resource = resource_of(monitor.action)

@@ -7,6 +7,7 @@ from typing import Final
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OpStatus
+from hashelld.policy.crash_loops import why_paused
 from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, PSEUDO, RUNNABLE, Graph, Step
 from hashelld.policy.state.items import Item
@@ -84,6 +85,8 @@ class Maker:
                 at.condemn(f"{at.id} may be running {item.called}")
             return False
         if at.is_pending and not at.is_awaited:
+            return False
+        if at.pauses and why_paused(self.situation, item, task, node):
             return False
         if task in UPWARD and item.needs > Needs.NOTHING:
             return self.has_right(item)

@@ -10,6 +10,7 @@ from hashelld.model.action import ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import OpStatus
 from hashelld.model.ids import ResourceId
+from hashelld.policy.crash_loops import why_paused
 from hashelld.policy.graph import Blocked
 from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, RUNNABLE, Graph, Step
@@ -83,6 +84,8 @@ class Obstacles:
         lacks_quorum = not situation.view.has_quorum and situation.settings.no_quorum is not NoQuorum.IGNORE
         if step.task in _UP and lacks_quorum and item is not None and item.needs > Needs.NOTHING:
             return "no quorum"
+        if node is not None and item is not None and (paused := why_paused(situation, item, step.task, node.index)):
+            return paused
         for first, _edge in step.before:
             if first.item is item and self._is_unasked(first):
                 return self._unknown_at(first)

@@ -33,6 +33,7 @@ class Node:
         "load",
         "needs_reset",
         "number",
+        "pauses",
         "standby_reason",
         "utilization",
         "view",
@@ -48,6 +49,8 @@ class Node:
         """The permanent attributes, overlaid with the transient ones and with `#uname` and the like."""
         self.utilization: dict[str, int] = {}
         """Free capacity; placement subtracts what it assigns."""
+        self.pauses = {str(one.resource): one for one in (view.status.failures if view else ()) if one.pause_ms}
+        """The resources whose next start here has to wait, because they keep failing; by their names in the history."""
         self.is_dc = False
         self.is_online = view is not None and view.online and not view.pending
         self.is_unclean = view is not None and (view.unclean or view.fence_requested)

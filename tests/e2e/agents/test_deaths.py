@@ -62,3 +62,22 @@ def test_a_killed_process_is_recovered_also_by_the_next_daemon_and_a_restart_is_
         assert pid_of(daemon) == pid
         kill_and_await_recovery(daemon)
         assert (count(daemon, "watch.noticed resource=app"), count(daemon, "agent.failed")) == (2, 2)
+
+
+@pytest.mark.slow
+def test_a_program_that_keeps_dying_is_a_finding_and_is_restarted_after_pauses(tmp_path: Path):
+    mended, starts, program = tmp_path / "mended", tmp_path / "starts", tmp_path / "app"
+    program.write_text(f"#!/bin/sh\ndate +%s >>{starts}\ntest -e {mended} && exec sleep 1000\nexec sleep 0.3\n")
+    program.chmod(0o755)
+    with LoopbackCluster(tmp_path, ("node1",), timers=SLOW) as cluster:
+        cluster.start()
+        daemon = cluster["node1"]
+        daemon.shell("-f", "-", text=CONFIGURATION.replace("sleep 1000", str(program))).ok()
+        wait_until(lambda: count(daemon, "agent.failed action=app_monitor") >= 4, LIMIT_S, "app has failed four times")
+        first, _, _, fourth, *_ = map(int, starts.read_text().split())
+        assert fourth - first >= 1 + 2
+        assert "in a row on node1" in daemon.shell("status").out
+
+        mended.touch()
+        daemon.shell("resource", "cleanup", "app").ok()
+        wait_until(lambda: "LOOPING" not in daemon.shell("status").out, LIMIT_S, "the finding is gone")

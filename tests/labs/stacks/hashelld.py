@@ -100,6 +100,8 @@ class Hashelld(Stack):
             return False
         if office.phase != "idle" or office.in_flight or office.pending or office.fencing or office.takeovers:
             return False
+        if any(one.pause_ms for view in office.nodes for one in view.status.failures):
+            return False  # A start follows by itself.
         # A node whose daemon has ended in maintenance stays pending.
         is_clean = not any(view.unclean or (view.pending and view.node not in self._ended) for view in office.nodes)
         return is_clean and {view.node for view in office.nodes if view.online} == set(online)

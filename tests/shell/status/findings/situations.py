@@ -128,6 +128,11 @@ def used_up() -> Scene:
     return Scene().run("resource meta alpha set migration-threshold 1").crash()
 
 
+def crash_loop() -> Scene:
+    """A resource has died twice soon after its start, and runs again for the moment."""
+    return Scene().crash().crash()
+
+
 def ignored_failure() -> Scene:
     return Scene().configure(f"primitive cache {DUMMY} op monitor interval=1s on-fail=ignore").crash("cache")
 
@@ -278,6 +283,7 @@ SITUATIONS: dict[str, Situation] = {
     "a takeover waits": Situation(waiting_takeover, 2, "LOST,UNKNOWN"),
     "there is no quorum": Situation(_without_quorum, 2, "QUORUM"),
     "a resource has used up a node": Situation(used_up, 1, "LIMIT"),
+    "a resource keeps failing": Situation(crash_loop, 1, "LOOPING"),
     "a failure is ignored": Situation(ignored_failure, 1, "IGNORED"),
     "a start failed on one node": Situation(_start_fails_here, 1, "LIMIT"),
     "a start fails everywhere": Situation(lambda: Scene().breaks("alpha", "start").crash(), 2, "DOWN,FAILED"),
