@@ -117,6 +117,10 @@ class HashelldPair(Pair, Hashelld):
     def set_standby(self, *, is_standby: bool) -> None:
         self.shell("node2", "node", "standby" if is_standby else "online", "node1").ok()
 
+    def repair(self) -> None:
+        """Each run is to measure a first failure. Further ones would bring pauses."""
+        self.shell("node2", "--wait", "resource", "cleanup").ok()
+
     def _timers(self) -> dict[str, str]:
         return dict(self.settings.timers)
 

@@ -183,16 +183,18 @@ def test_plans_that_are_replaced_again_and_again_are_told_with_what_changes() ->
     assert status_of(world, member).replanning is None
 
 
-def test_a_start_that_fails_for_ever_is_told_as_plans_that_are_replaced() -> None:
+def test_a_start_that_fails_for_ever_is_told_as_a_crash_loop() -> None:
     world = settled(3)
     for host in world.hosts.values():
         host.agents.broken.add(("new", "start"))
     say(world, "configure property start-failure-is-fatal=false")
     world.committed(world.dc(), Put(primitive("new")))
     world.run(20_000)
-    found = status_of(world, world.dc()).replanning
-    assert found is not None
-    assert any(reason.startswith("start of new failed on n") for reason in found.reasons)
+    for viewer in world.names:
+        status = status_of(world, viewer)
+        (count,) = (one for view in status.nodes for one in view.status.failures)
+        assert (count.resource, count.operation, count.in_a_row, count.pause_ms) == ("new", "start", 6, 16_000)
+        assert [text for text in status.blocked if text.startswith("new: cannot start: it keeps failing on n")]
 
 
 def test_a_slow_start_of_many_resources_and_a_failing_device_are_no_replanning() -> None:

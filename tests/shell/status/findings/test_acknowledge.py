@@ -13,6 +13,7 @@ from hashell.status.overview import report
 from hashell.views.as_json import to_json
 from hashell.web import actions
 from hashell.web.pages.routes import page
+from hashelld.core.lrm.crash_loops import PROVEN_MS
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.wire.client import Fenced
@@ -67,7 +68,7 @@ def test_what_happens_again_is_shown_again() -> None:
     scene = Scene().crash()
     said(scene, "acknowledge")
     assert labels(scene) == []
-    assert labels(scene.crash()) == ["EARLIER"]
+    assert labels(scene.wait(PROVEN_MS).crash()) == ["EARLIER"]
 
 
 def test_what_is_going_on_stays() -> None:
