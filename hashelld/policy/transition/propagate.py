@@ -11,6 +11,7 @@ from collections import deque
 from typing import Final
 
 from hashelld.model.score import INFINITY
+from hashelld.policy.crash_loops import why_paused
 from hashelld.policy.ordering.collectives import restarts
 from hashelld.policy.ordering.link_steps import GOING_DOWN, TASK_OF
 from hashelld.policy.ordering.steps import (
@@ -24,6 +25,7 @@ from hashelld.policy.ordering.steps import (
     Graph,
     Step,
 )
+from hashelld.policy.reasons.causes import blockers_of
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
@@ -306,25 +308,37 @@ class _Propagation:
     # -- Colocation with something that cannot start --------------------------------------------------------------
 
     def _block_dependents(self, step: Step) -> None:
-        """A resource with a mandatory colocation cannot reach its role if the other one cannot start."""
+        """A resource with a mandatory colocation cannot reach its role if the other one cannot start.
+
+        If only one instance of a clone waits for a pause, this holds on its node: an order waits for any instance.
+        """
         if step.flags & RUNNABLE or step.item is None or step.task not in {"start", "promote"}:
             return
         top = step.item.top
-        for child in top.children:
-            steps = self._graph.find(child, step.task)
-            if not steps or steps[-1].flags & RUNNABLE:
-                return
+        own = (self._graph.find(child, step.task) for child in top.children)
+        is_whole = all(steps and not steps[-1].flags & RUNNABLE for steps in own)
+        if not is_whole and not (top.kind is Kind.CLONE and self._awaits_pause(step)):
+            return
         for tie in _ties_of(top):
             if tie.score < INFINITY or (step.task == "promote" and tie.primary_stage is not Stage.PROMOTED):
                 continue
             task = "promote" if tie.dependent_stage is Stage.PROMOTED else "start"
-            self._keep_down(tie.dependent, task, step)
+            self._keep_down(tie.dependent, task, step, None if is_whole else step.node)
 
-    def _keep_down(self, item: Item, task: str, cause: Step) -> None:
+    def _awaits_pause(self, step: Step) -> bool:
+        """Is it impossible because of a pause on its node?"""
+        situation, at = self._situation, step.node
+        if at is None or not situation.nodes[at].pauses:
+            return False
+        chain = (one for one in (step, *blockers_of(step)) if one.node == at)
+        return any(one.item is not None and why_paused(situation, one.item, one.task, at) for one in chain)
+
+    def _keep_down(self, item: Item, task: str, cause: Step, only_on: int | None) -> None:
         for step in self._graph.find(item, task):
-            self._block(step, cause)
+            if only_on is None or step.node == only_on:
+                self._block(step, cause)
         for child in item.children:
-            self._keep_down(child, task, cause)
+            self._keep_down(child, task, cause, only_on)
 
 
 def _is_promoted(item: Item | None) -> bool:

@@ -199,6 +199,24 @@ def test_of_a_clone_only_that_instance_waits(meta: str) -> None:
     assert loop.places("web") == "n1 n3"
 
 
+@pytest.mark.parametrize(
+    ("text", "dependent", "elsewhere"),
+    [
+        ("location home ip 100: n2", "ip", ""),
+        ("primitive app Dummy\ngroup site ip app\nlocation home site 100: n2", "site", ""),
+        ("clone ips ip", "ips", "n1 n3"),
+        ("clone ips ip meta interleave=true", "ips", "n1 n3"),
+    ],
+)
+def test_what_needs_the_instance_beside_it_waits_there(text: str, dependent: str, elsewhere: str) -> None:
+    ties = f"colocation beside inf: {dependent} webs\norder behind Mandatory: webs {dependent}"
+    loop = Loop(f"primitive web Dummy {WATCHED}\nclone webs web\nprimitive ip Dummy\n{text}\n{ties}").begin()
+    assert loop.places("ip") == elsewhere
+    loop.is_mended = True
+    loop.world.run(LONG_MS + PROMPT_MS)
+    assert "n2" in loop.places("ip")
+
+
 def database(options: str, after: str, **scores: int) -> Loop:
     text = DATABASE.replace("Stateful", "Silent")
     loop = Loop(f"{text} {options}\nclone dbs db meta promotable=true notify=true", "db", after)
