@@ -19,6 +19,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "systemctl", "ip", "cg
 LIMIT_S = 300.0
 WEB = """[Unit]
 Description=web
+After=multi-user.target
 [Service]
 ExecStart=/bin/sleep 100000
 Restart=always
@@ -61,6 +62,9 @@ def main_pid(host: SystemdHost, unit: str) -> int:
 
 
 def test_a_shutdown_stops_resources_before_what_they_need_and_a_boot_starts_them(host: SystemdHost):
+    """With `_netdev`, systemd takes a mount for one of NFS or iSCSI, which it unmounts early."""
+    host.run("mount", "--mkdir", "-t", "tmpfs", "-o", "_netdev", "tmpfs", "/srv/share").ok()
+    wait_until(lambda: "remote-fs" in host.run("systemctl", "show", "-P", "Before", "/srv/share").out, LIMIT_S, "mount")
     host.shut_down()
     host.boot()
     host.shell("cluster", "wait_for_startup").ok()
@@ -69,7 +73,9 @@ def test_a_shutdown_stops_resources_before_what_they_need_and_a_boot_starts_them
     stops = [line.split()[1] for line in lines if line.startswith("Stopped ")]
     order = [name for name in stops if name in ("web.service", "hashelld.service", "storage.service")]
     assert order == ["web.service", "hashelld.service", "storage.service"]
-    assert not any("Killing" in line or "timed out" in line for line in lines)
+    steps = [" ".join(line.split()[:2]) for line in lines]
+    assert steps.index("Stopped hashelld.service") < steps.index("Unmounting srv-share.mount")
+    assert not any("Killing" in line or "timed out" in line or "ordering cycle" in line for line in lines)
 
 
 def test_a_shutdown_does_not_hang_on_units_of_the_early_boot(host: SystemdHost):
