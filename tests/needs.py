@@ -27,6 +27,8 @@ PACKAGES = {
     "mandoc": "mandoc",
     "git": "git",
     "debootstrap": "debootstrap",
+    "qemu-system-x86_64": "qemu-system-x86",
+    "qemu-img": "qemu-utils",
     "systemctl": "systemd",
     "sshd": "openssh-server",
     "ssh": "openssh-client",

@@ -7,8 +7,13 @@ import re
 from tests.labs.loopback import ROOT
 
 
+def blocks_of(text: str) -> list[str]:
+    """The blocks of a page that are to be typed."""
+    return re.findall(r"^```sh\n(.*?)^```", text, flags=re.DOTALL | re.MULTILINE)
+
+
 GUIDE = (ROOT / "man" / "hashell-guide.7.md").read_text(encoding="utf-8")
-BLOCKS = re.findall(r"^```sh\n(.*?)^```", GUIDE, flags=re.DOTALL | re.MULTILINE)
+BLOCKS = blocks_of(GUIDE)
 
 
 def script(block: str, addresses: dict[str, str]) -> str:

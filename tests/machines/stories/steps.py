@@ -1,0 +1,152 @@
+"""What an administrator does in several stories."""
+
+from __future__ import annotations
+
+import json
+
+from tests.labs.hosts.bmc import PASSWORD, USER
+from tests.labs.waiting import let_pass, wait_until
+from tests.machines.controller import address_of
+from tests.machines.lab import LIMIT_S, Lab
+from tests.machines.machine import Machine
+from tests.machines.timeline import Power
+
+
+TIMERS = "vm"
+DEADTIME_S = 6.0
+WATCH_S = 30.0
+"""How long a story looks for what must not happen. It is more than twice any watchdog's timeout here."""
+DAEMON = "$(systemctl show -P MainPID hashelld)"
+CRASH = "echo c >/proc/sysrq-trigger"
+SHARED = "/dev/disk/by-id/virtio-shared"
+SERVICE = f"""
+primitive data ocf:heartbeat:Filesystem params device={SHARED} directory=/srv/data fstype=ext4 options=_netdev \\
+    op start timeout=60s op stop timeout=60s op monitor interval=60s timeout=60s
+primitive vip ocf:hashell:Address params ip=10.0.0.100 op monitor interval=10s
+primitive app systemd:app op monitor interval=30s
+group store data vip app meta resource-stickiness=100
+"""
+"""With `_netdev`, systemd takes the disk for one of iSCSI, and unmounts it early at a shutdown."""
+
+
+def create_cluster(lab: Lab, options: str = "") -> None:
+    nodes = " ".join(f"{machine.name}={machine.address}" for machine in lab.machines)
+    lab.machines[0].run(f"hashell cluster init {nodes} --ssh --timers {TIMERS} {options}")
+
+
+def ipmi(lab: Lab) -> str:
+    """A device for each node. In a split, node1 is the quicker one."""
+    return "\n".join(
+        f"primitive fence-{machine.name} stonith:fence_ipmilan params ip={address_of(machine)} username={USER}"
+        f" password={PASSWORD} lanplus=1 pcmk_host_list={machine.name}"
+        f" pcmk_delay_base={15 if machine.number == 1 else 0}s op monitor interval=10min"
+        for machine in lab.machines
+    )
+
+
+def configure(machine: Machine, statements: str) -> None:
+    machine.run(f"hashell --wait configure <<'END'\n{statements.strip()}\ncommit\nEND")
+
+
+def start_service(lab: Lab, fencing: str) -> None:
+    """The service on the shared disk, with this fencing."""
+    lab.machines[0].run(f"mkfs.ext4 -q {SHARED}")
+    configure(lab.machines[0], fencing + SERVICE)
+    lab.served()
+
+
+def status(machine: Machine) -> dict:
+    """Empty while the daemon does not answer."""
+    ran = machine.ask("hashell --json status")
+    return json.loads(ran.out) if ran.code == 0 else {}
+
+
+def wait_until_whole(lab: Lab) -> Machine:
+    """All machines are back in the cluster, and `status` agrees with the client. Returns the one that serves."""
+    lab.on_all(Machine.wait_for_boot)
+    server = lab.served()
+
+    def is_whole() -> bool:
+        nodes = status(lab.other_than(server)).get("nodes", [])
+        return [node["state"] for node in nodes] == ["online"] * len(lab.machines)
+
+    wait_until(is_whole, LIMIT_S, "all nodes are online", 2.0)
+    server.run("hashell --wait cluster wait_for_startup; hashell status")
+    return lab.served()
+
+
+def pause(machine: Machine, span_s: float, *, clocks_stop: bool) -> None:
+    resume = machine.pause(clocks_stop=clocks_stop)
+    let_pass(span_s)
+    resume()
+
+
+def reboot(lab: Lab) -> None:
+    """`reboot` on the node that serves: the service stops in order, and nobody is fenced."""
+    server = lab.served()
+    server.begin("reboot")
+    lab.served(not_by=server)
+    lab.wait_for(server, Power.RESET)
+    wait_until_whole(lab)
+    lab.assert_stopped_in_order()
+    lab.assert_power((server, Power.RESET))
+
+
+def rolling_reboot(lab: Lab) -> None:
+    """`cluster rolling --reboot`: each node runs the command and reboots once, the caller's last."""
+    caller, other = lab.machines
+    caller.run("hashell cluster rolling --reboot 'echo patched >>/root/patches'")
+    lab.wait_for(caller, Power.RESET)
+    caller.wait_for_boot()
+    caller.run("hashell cluster rolling --continue")
+    wait_until_whole(lab)
+    lab.assert_power((other, Power.RESET), (caller, Power.RESET))
+    lab.assert_stopped_in_order()
+    assert lab.on_all(lambda machine: machine.run("cat /root/patches; rm /root/patches")) == ["patched\n"] * 2
+
+
+def add_watchdogs(lab: Lab) -> None:
+    lab.machines[0].run(
+        """
+        { cat /etc/hashell/hashelld.toml; printf '[watchdog]\\nmode = "device"\\n'; } >new.toml
+        hashell cluster reconfigure new.toml"""
+    )
+
+
+def is_armed(machine: Machine) -> bool:
+    """Does the machine's watchdog run?"""
+    return machine.run("cat /sys/class/watchdog/watchdog0/state").strip() == "active"
+
+
+def removal(lab: Lab) -> None:
+    """The package is removed from one node after the other: nothing stays running or armed, also after a reboot."""
+    server = lab.served()
+    last = lab.other_than(server)
+    assert all(lab.on_all(is_armed))
+    server.run("apt-get remove -y hashell")
+    lab.served(not_by=server)
+    lab.assert_stopped_in_order()
+    lab.judge()
+    lab.writer.close()
+    last.run("apt-get purge -y hashell")
+    let_pass(WATCH_S)
+    lab.on_all(_assert_bare)
+    lab.assert_power()
+    lab.on_all(lambda machine: machine.begin("reboot"))
+    for machine in lab.machines:
+        lab.wait_for(machine, Power.RESET)
+    lab.on_all(Machine.wait_for_boot)
+    lab.on_all(_assert_bare)
+
+
+def _assert_bare(machine: Machine) -> None:
+    left = machine.run(
+        """
+        ps -eo args | grep -E '[h]ashell[d ]|^[s]bd|[a]pp[.]py' | grep -v '^bash -ec' || true
+        ip -o address | grep 10.0.0.100/ || true
+        findmnt -n /srv/data || true
+        find /etc/systemd /run/systemd/system /usr/lib/systemd /usr/lib/hashell -name '*hashell*' 2>/dev/null || true
+        systemctl --failed --no-legend"""
+    )
+    assert not left, f"{machine.name} still has:\n{left}"
+    assert not is_armed(machine), f"the watchdog of {machine.name} still runs"

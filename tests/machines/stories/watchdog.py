@@ -1,0 +1,126 @@
+"""Three nodes whose only fencing is their watchdog, an emulated Intel 6300ESB with the kernel's driver."""
+
+from __future__ import annotations
+
+from tests.labs.waiting import let_pass
+from tests.machines.images import Kind
+from tests.machines.lab import Lab
+from tests.machines.stories.setting import Setting
+from tests.machines.stories.steps import (
+    CRASH,
+    DAEMON,
+    DEADTIME_S,
+    WATCH_S,
+    add_watchdogs,
+    create_cluster,
+    is_armed,
+    pause,
+    reboot,
+    start_service,
+    wait_until_whole,
+)
+from tests.machines.timeline import Power
+
+
+HOG = "tail /dev/zero"
+
+
+def prepare(lab: Lab) -> None:
+    create_cluster(lab)
+    add_watchdogs(lab)
+    start_service(lab, "property stonith-watchdog-timeout=-1")
+    assert all(lab.on_all(is_armed))
+
+
+def frozen(lab: Lab) -> None:
+    """The daemon of the node that serves is frozen."""
+    _is_reset_by(lab, f"kill -STOP {DAEMON}")
+
+
+def killed(lab: Lab) -> None:
+    """The daemon is killed, and systemd starts it again. The service runs on."""
+    server = lab.served()
+    server.run(f"kill -KILL {DAEMON}")
+    let_pass(WATCH_S)
+    wait_until_whole(lab)
+    lab.assert_undisturbed()
+    lab.assert_power()
+    assert is_armed(server)
+
+
+def killed_for_good(lab: Lab) -> None:
+    """The daemon is killed, and cannot start again before the next boot."""
+    _is_reset_by(lab, f"mount --bind /dev/null /etc/hashell/cluster.key; kill -KILL {DAEMON}")
+
+
+def stopped(lab: Lab) -> None:
+    """The daemon is stopped: the service moves, and the watchdog is disarmed."""
+    server = lab.served()
+    server.run("systemctl stop hashelld")
+    lab.served(not_by=server)
+    let_pass(WATCH_S)
+    assert not is_armed(server)
+    server.run("systemctl start hashelld")
+    wait_until_whole(lab)
+    assert is_armed(server)
+    lab.assert_stopped_in_order()
+    lab.assert_power()
+
+
+def kernel_crash(lab: Lab) -> None:
+    """The kernel of the node that serves panics, and does not reboot by itself."""
+    _is_reset_by(lab, CRASH)
+
+
+def memory_hog(lab: Lab) -> None:
+    """A program takes all memory until the kernel kills it. The cluster sits that out."""
+    server = lab.served()
+    assert server.attempt(f"{HOG}; true").code == 128 + 9
+    let_pass(WATCH_S)
+    wait_until_whole(lab)
+    lab.assert_undisturbed()
+    lab.assert_power()
+
+
+def out_of_memory(lab: Lab) -> None:
+    """A program takes all memory, and the kernel may only kill the others."""
+    _is_reset_by(lab, f"choom -n -1000 -- {HOG}")
+
+
+def paused(lab: Lab) -> None:
+    """The node that serves is paused for more than `deadtime`, and resumed before the others take over."""
+    for clocks_stop in (True, False):
+        server, before = lab.served(), len(lab.power())
+        pause(server, DEADTIME_S + 2, clocks_stop=clocks_stop)
+        let_pass(WATCH_S)
+        wait_until_whole(lab)
+        assert lab.power()[before:] in ([], [(server.name, Power.WATCHDOG), (server.name, Power.RESET)]), lab.power()
+
+
+def cable_pulled(lab: Lab) -> None:
+    """The node that serves loses its network. It stops the service in time, and so is not reset."""
+    server = lab.served()
+    lab.plug(server, is_in=False)
+    lab.served(not_by=server)
+    lab.plug(server, is_in=True)
+    wait_until_whole(lab)
+    lab.assert_stopped_in_order()
+    lab.assert_power()
+
+
+def _is_reset_by(lab: Lab, script: str) -> None:
+    """After this script the watchdog resets the node that serves, and then the service runs again."""
+    server = lab.served()
+    server.begin(script)
+    lab.wait_for(server, Power.RESET)
+    wait_until_whole(lab)
+    lab.assert_power((server, Power.WATCHDOG), (server, Power.RESET))
+
+
+SETTING = Setting(
+    "watchdog",
+    Kind.INSTALLED,
+    3,
+    prepare,
+    (frozen, killed, killed_for_good, stopped, reboot, kernel_crash, memory_hog, out_of_memory, paused, cable_pulled),
+)
