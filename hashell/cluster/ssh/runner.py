@@ -31,9 +31,16 @@ READ_S: Final = 60.0
 """For a script that only reads."""
 NOTHING: Final = Script("nothing", ":")
 """To try a login."""
-_OPTIONS: Final = ("BatchMode=yes", "ConnectTimeout=5", "ControlMaster=no")
+_OPTIONS: Final = (
+    "BatchMode=yes",
+    "ConnectTimeout=5",
+    "ControlMaster=no",
+    "ServerAliveInterval=5",
+    "ServerAliveCountMax=24",
+)
 """ssh fails rather than asks for a password: a spinner may be on the terminal, or nobody may be there. It uses a shared
-connection, but opens none: it could not end while others use that."""
+connection, but opens none: it could not end while others use that. A machine that reboots or loses its power leaves the
+connection open: ssh notices that as soon as the machine is back, or after two minutes of silence."""
 
 
 class Runner(msgspec.Struct, frozen=True, kw_only=True):
