@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from hashell.status.overview import report
 from hashelld.core.events import Terminate
+from hashelld.core.lrm.crash_loops import PAUSE_MAX_MS
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.plan import Made
@@ -277,6 +278,17 @@ def leaving() -> None:
     world.run(2_000)
     world.daemon(leaver).take(Terminate())
     is_told(world, f"the DC waits for the resources of {leaver} to stop, so that it can leave")
+
+
+@waits_for("the end of a pause in a crash loop")
+def crash_loop() -> None:
+    world = settled(3)
+    put(world, "primitive app ocf:heartbeat:Dummy op monitor interval=1s\nlocation home app 100: n2")
+    world.host("n2").agents.broken.add(("app", "monitor"))
+    world.run(40_000)
+    assert "the next try comes after a pause of 30s" in shown(world, "LOOPING")
+    assert not world.active_on("app")
+    world.until(lambda: world.active_on("app") == ["n2"], PAUSE_MAX_MS, "the next try")
 
 
 @waits_for("a plan")
