@@ -1,7 +1,7 @@
 """Runs stories on whole machines: `python -m tests.machines [STORY…]`, as root, on a computer that is otherwise idle.
 
-After each story the service must never have run twice, and must have every row that it has acknowledged. If a story
-fails, its folder is kept. The file `log` there has the consoles, the commands and all events in one order.
+After each story the service must never have run twice, and must have every row that it has acknowledged. A log has
+the consoles, the commands and all events in one order. If a story fails, the folder with the machines' disks is kept.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class Result(msgspec.Struct, frozen=True):
         return f"{self.story:28} {self.took_s:5} s, the client waited {self.longest_wait_s:5.1f} s at most: {said}"
 
 
-def run_setting(setting: Setting, stories: list[Story], images: Images, *, stay: bool) -> list[Result]:
+def run_setting(setting: Setting, stories: list[Story], images: Images, logs: Path, *, stay: bool) -> list[Result]:
     """Run stories one after the other on new machines, up to the first that fails."""
     image = images.get(setting.image)
     folder = Path(tempfile.mkdtemp(prefix=f"hashell-machines-{setting.name}-"))
@@ -61,6 +61,8 @@ def run_setting(setting: Setting, stories: list[Story], images: Images, *, stay:
         if stay:
             _tell(f"log in with {folder}/node1; Ctrl-C ends the machines")
             signal.pause()
+    logs.mkdir(parents=True, exist_ok=True)
+    shutil.copy(folder / "log", logs / f"{setting.name}.log")
     if not results[-1].failure:
         shutil.rmtree(folder)
     return results
@@ -91,14 +93,15 @@ def main(argv: list[str]) -> int:
         return 1
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     _tell("the machines use KVM" if has_kvm() else "there is no usable KVM: the machines are emulated")
-    images = Images(options.images, _tell)
     results: list[Result] = []
-    for setting in SETTINGS:
-        stories = chosen(setting, options.stories)
-        while stories:
-            done = run_setting(setting, stories, images, stay=options.stay)
-            results += done
-            del stories[: len(done)]
+    with tempfile.TemporaryDirectory(prefix="hashell-machines-") as scratch:
+        images = Images(options.folder.resolve(), Path(scratch), _tell)
+        for setting in SETTINGS:
+            stories = chosen(setting, options.stories)
+            while stories:
+                done = run_setting(setting, stories, images, options.folder / "logs", stay=options.stay)
+                results += done
+                del stories[: len(done)]
     print(msgspec.json.encode(results).decode() if options.json else "\n".join(map(str, results)))
     return int(any(result.failure for result in results))
 
@@ -119,7 +122,7 @@ def _parser() -> argparse.ArgumentParser:
         "stories", nargs="*", type=_known, metavar="STORY", help="a story, or the part before its slash; by default all"
     )
     parser.add_argument(
-        "--images", type=Path, default=ROOT / "build/machines", metavar="FOLDER", help="default: build/machines"
+        "--folder", type=Path, default=ROOT / "build/machines", help="for systems and logs (default: build/machines)"
     )
     parser.add_argument("--stay", action="store_true", help="keep the first machines running, to log in to them")
     parser.add_argument("--json", action="store_true", help="print the results as JSON")

@@ -72,10 +72,11 @@ class Image(msgspec.Struct, frozen=True):
 
 
 class Images:
-    """Makes images in a folder. The systems are kept for the next run; hashell is always built from this tree."""
+    """Makes images. `folder` keeps the systems for later runs; the disks are made anew in `scratch`, from this tree."""
 
-    def __init__(self, folder: Path, tell: Callable[[str], None]) -> None:
+    def __init__(self, folder: Path, scratch: Path, tell: Callable[[str], None]) -> None:
         self._folder = folder
+        self._scratch = scratch
         self._tell = tell
         self._made: dict[Kind, Image] = {}
         self._today: Path | None = None
@@ -91,7 +92,7 @@ class Images:
         if kind in (Kind.INSTALLED, Kind.RELEASED):
             system = self._kept("equipped", system, f"apt-get install -q -y {AGENTS} $(cat /root/depends)")
         self._tell(f"making the disk '{kind}'")
-        disk = self._folder / f"{kind}.disk"
+        disk = self._scratch / f"{kind}.disk"
         with _layer(system) as top:
             if kind is not Kind.BARE:
                 top.give(self._package(), f"/root/{self._package().name}")
@@ -103,7 +104,6 @@ class Images:
             if kind is not Kind.FRESH:
                 top.run("apt-get clean; systemctl disable nginx || true").ok()
             _finish(top.folder)
-            disk.unlink(missing_ok=True)
             _run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0", "-d", top.folder, disk, "4G")
         boot = server.folder / "boot"
         return Image(boot / "kernel", boot / "initrd", disk, server.folder / "root/.ssh/id_ed25519")
@@ -147,7 +147,7 @@ class Images:
     def _package(self) -> Path:
         if self._today is None:
             self._tell("building the Debian package")
-            self._today = _build(ROOT, self._folder / "today")
+            self._today = _build(ROOT, self._scratch)
         return self._today
 
     def _released(self) -> Path:

@@ -26,8 +26,10 @@ KEEP_IN_CACHE = "sysctl vm.dirty_writeback_centisecs=0; mount -o remount,commit=
 
 @pytest.fixture
 def lab(tmp_path: Path) -> Iterator[Lab]:
-    with in_memory(tmp_path / "images") as folder, booted(Images(folder, print).get(Kind.BARE), 1, tmp_path) as made:
-        yield made
+    with in_memory(tmp_path / "images") as folder:
+        image = Images(folder, folder, print).get(Kind.BARE)
+        with booted(image, 1, tmp_path) as made:
+            yield made
 
 
 def power(machine: Machine, what: str) -> str:

@@ -118,7 +118,7 @@ def _write_alone(lab: Lab) -> Machine:
     lab.cut(Link.REPLICATION)
     wait_until(lambda: "cs:Connected" not in server.ask("cat /proc/drbd").out, LIMIT_S, "DRBD notices the cut", 1.0)
     assert lab.served() is server
-    assert CONSTRAINT in server.run("hashell configure show")
+    assert CONSTRAINT in server.run("hashell configure show type:location")
     return server
 
 
@@ -130,6 +130,7 @@ def _assert_not_ready(lab: Lab, server: Machine) -> None:
         assert "Not ready" in machine.attempt("hashell cluster readiness").out
         assert "not up to date" in " ".join(machine.run("hashell status").split())
     assert server.attempt(f"hashell --wait resource move data {other.name}").code == 1
+    server.run("hashell resource clear data")
     assert lab.served() is server
 
 
@@ -142,7 +143,7 @@ def _wait_until_whole(lab: Lab) -> Machine:
 
     wait_until(is_in_sync, LIMIT_S, "both copies are up to date", 2.0)
     wait_until(lambda: server.ask("hashell cluster readiness").code == 0, LIMIT_S, "the cluster is ready", 2.0)
-    assert CONSTRAINT not in server.run("hashell configure show")
+    assert CONSTRAINT not in server.run("hashell configure show type:location")
     return lab.served()
 
 

@@ -23,6 +23,11 @@ from tests.machines.timeline import Power
 
 
 HOG = "tail /dev/zero"
+SMALL_HOGS = """
+mkfifo never-read; exec 3<>never-read
+for _ in $(seq 26); do dd if=/dev/zero bs=30M count=1 >&3 & sleep 0.5; done
+sleep 2; kill $(jobs -p) || true; rm never-read
+"""
 
 
 def prepare(lab: Lab) -> None:
@@ -72,12 +77,15 @@ def kernel_crash(lab: Lab) -> None:
     _is_reset_by(lab, CRASH)
 
 
-def memory_hog(lab: Lab) -> None:
-    """A program takes all memory until the kernel kills it. The cluster sits that out."""
+def memory_hogs(lab: Lab) -> None:
+    """Many programs, each smaller than the daemon, take all memory. The kernel kills some, and not the daemon."""
     server = lab.served()
-    assert server.attempt(f"{HOG}; true").code == 128 + 9
+    daemon = server.run(f"echo {DAEMON}")
+    server.run(SMALL_HOGS)
+    assert "Killed process" in server.run("dmesg | grep 'Out of memory'")
     let_pass(WATCH_S)
     wait_until_whole(lab)
+    assert server.run(f"echo {DAEMON}") == daemon, "the daemon was killed"
     lab.assert_undisturbed()
     lab.assert_power()
 
@@ -122,5 +130,5 @@ SETTING = Setting(
     Kind.INSTALLED,
     3,
     prepare,
-    (frozen, killed, killed_for_good, stopped, reboot, kernel_crash, memory_hog, out_of_memory, paused, cable_pulled),
+    (frozen, killed, killed_for_good, stopped, reboot, kernel_crash, memory_hogs, out_of_memory, paused, cable_pulled),
 )
