@@ -18,6 +18,7 @@ from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.unprivileged import Account, Accounts, launcher_input
 from hashelld.io.agents.waiting import Waiting
@@ -110,6 +111,7 @@ class Processes:
         """
         self._share_s = self._left_s = share_ms / 1000
         self._files = OpenFiles() if files is None else files
+        self.oom_score = OomScore()
         self._waiting = Waiting(room)
         self._journal = journal
         self._secrets = Secrets(SECRETS_DIR) if secrets is None else secrets
@@ -157,11 +159,12 @@ class Processes:
         own = {TOKEN_VARIABLE: token, NODE_VARIABLE: self._journal.state}
         environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
         try:
-            if account is None:
-                pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment)
-            else:
-                wanted = launcher_input(effect.argv, environment)
-                pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
+            with self.oom_score.as_inherited():
+                if account is None:
+                    pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment)
+                else:
+                    wanted = launcher_input(effect.argv, environment)
+                    pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
         except (OSError, ValueError) as failure:
             self._journal.ended(effect.run)
             reason = failure.strerror if isinstance(failure, OSError) else str(failure)
@@ -243,6 +246,7 @@ class Processes:
         self._runs.clear()
         self._epoll.close()
         os.close(self._bell)
+        self.oom_score.close()
 
     def _objection(self, effect: RunAgent, stdin: str, account: Account | None) -> str:
         path = effect.argv[0] if effect.argv else ""

@@ -16,6 +16,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import POLL_MS_HIGHEST
+from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.clock import Clock
 from hashelld.io.journal import NODE_VARIABLE, has_variable, processes
 from hashelld.io.privileges import end_with_parent, gather_orphans, raise_priority
@@ -124,6 +125,7 @@ def supervised(
     os.close(end)
     if realtime:
         raise_priority()
+        OomScore().lower()
     return _Parent(child, pets, Vigil(timeout_ms), clock, state).run()
 
 

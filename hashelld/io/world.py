@@ -240,6 +240,8 @@ class World:
             self.note("io.store-set-aside", file=self.stored.damaged_file, reason=reason)
         if self.config.realtime and not lock_memory():
             self.note("io.no-memory-lock")
+        if self.config.realtime:
+            self.processes.oom_score.lower()
         if self.config.watchdog is not None and self.config.watchdog.has_nowayout:
             self.note("io.nowayout")
 

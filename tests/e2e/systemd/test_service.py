@@ -194,6 +194,21 @@ def test_the_service_outlives_a_resource_without_memory_and_has_room_for_files(h
     }
 
 
+def test_the_oom_killer_takes_the_daemon_after_its_resources(host: SystemdHost):
+    """The scores are high, because a container may not lower one below 0."""
+    dropin = "/etc/systemd/system/hashelld.service.d/oom.conf"
+    host.write(dropin, "[Service]\nOOMScoreAdjust=1000\n")
+    host.run("sh", "-ec", "systemctl daemon-reload; systemctl restart hashelld").ok()
+    host.shell("cluster", "wait_for_startup").ok()
+    host.shell("--wait", "configure", "primitive", "idle", "ocf:hashell:Process", "params", "command=sleep 7777").ok()
+    pids = (main_pid(host, "hashelld"), host.run("pgrep", "-xf", "sleep 7777").ok().out.strip())
+    assert [host.run("cat", f"/proc/{pid}/oom_score_adj").out for pid in pids] == ["100\n", "1000\n"]
+    host.shell("--wait", "resource", "stop", "idle").ok()
+    host.shell("configure", "delete", "idle").ok()
+    host.run("sh", "-ec", f"rm {dropin}; systemctl daemon-reload").ok()
+    await_web(host)
+
+
 def test_the_journal_finds_lines_by_resource_and_level(host: SystemdHost):
     lines = host.journal("HASHELL_EVENT=agent.done").splitlines()
     assert any("action=web_start_0@node1" in line for line in lines)
