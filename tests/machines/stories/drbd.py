@@ -85,9 +85,8 @@ def resync(lab: Lab) -> None:
 
 def split(lab: Lab) -> None:
     """Both links are cut. One node is fenced, and the other one serves."""
-    winner, loser = lab.machines
-    winner.run(f"hashell --wait resource move data {loser.name}; hashell resource clear data")
-    assert lab.served() is loser
+    loser = lab.machines[1]
+    steps.move(lab, "data", loser)
     for link in Link:
         lab.cut(link)
     lab.wait_for(loser, Power.FENCED)

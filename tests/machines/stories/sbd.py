@@ -10,6 +10,7 @@ from tests.machines.stories.steps import (
     CRASH,
     DAEMON,
     create_cluster,
+    move,
     reboot,
     removal,
     start_service,
@@ -26,9 +27,8 @@ def prepare(lab: Lab) -> None:
 
 def split(lab: Lab) -> None:
     """The nodes lose contact. node2 gets the pill, although it serves, and node1 takes over."""
-    winner, loser = lab.machines
-    winner.run(f"hashell --wait resource move store {loser.name}; hashell resource clear store")
-    assert lab.served() is loser
+    loser = lab.machines[1]
+    move(lab, "store", loser)
     lab.cut(Link.LAN)
     lab.served(not_by=loser)
     lab.heal(Link.LAN)

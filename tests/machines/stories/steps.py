@@ -75,6 +75,12 @@ def wait_until_whole(lab: Lab) -> Machine:
     return lab.served()
 
 
+def move(lab: Lab, group: str, target: Machine) -> None:
+    if lab.served() is not target:
+        target.run(f"hashell --wait resource move {group} {target.name}; hashell resource clear {group}")
+    assert lab.served() is target
+
+
 def pause(machine: Machine, span_s: float, *, clocks_stop: bool) -> None:
     resume = machine.pause(clocks_stop=clocks_stop)
     let_pass(span_s)
