@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from pathlib import Path
+from types import FrameType
 from typing import Any
 
 import pytest
 
 from hashelld.core.events import Event, WorkEnded
 from hashelld.io.plans.child import BoundedPlanning
-from hashelld.io.plans.effort import bounded
+from hashelld.io.plans.effort import Patience, bounded
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.plan import make_plan
 from tests.build import cluster
@@ -132,3 +134,28 @@ def test_a_child_continues_the_work_and_its_end_is_an_event() -> None:
 def test_quick_work_is_done_in_the_loop() -> None:
     """The timer counts all threads of the process in ticks, so it may come early once in a while."""
     assert os.getpid() in [result_of(BoundedPlanning().begin(lambda _: os.getpid(), None)) for _ in range(5)]
+
+
+@pytest.mark.parametrize("step", range(12))
+def test_the_next_tick_may_come_at_any_step_of_handling_the_first(step: int):
+    """On a slow machine, the timer fires again while its handler runs. The work is forked once, and goes on."""
+    forks: list[bool] = []
+    steps = count()
+
+    def tick_again(frame: FrameType, *_: object) -> Any:
+        if frame.f_globals is bounded.__globals__ and next(steps) == step:
+            signal.raise_signal(signal.SIGVTALRM)
+        return tick_again
+
+    def work() -> str:
+        before = sys.gettrace()
+        sys.settrace(tick_again)
+        try:
+            signal.raise_signal(signal.SIGVTALRM)
+        finally:
+            sys.settrace(before)
+        return "done"
+
+    assert bounded(work, patience=Patience(60_000, lambda: forks.append(True) or True)) == "done"
+    assert forks == [True]
+    assert next(steps) > step

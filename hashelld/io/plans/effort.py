@@ -63,9 +63,13 @@ class _Bounds:
         self._first_bytes: int | None = None
 
     def lose_patience(self) -> None:
-        """Fork. A child has its own clock, and inherits no timer."""
+        """Fork, if that is still to be done. A child has its own clock, and inherits no timer.
+
+        The next signal can interrupt this call. Python handles none within the first line, so only one call forks.
+        """
         patience, self.patience = self.patience, None
-        assert patience is not None
+        if patience is None:
+            return
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
         if patience.fork():
             self._begin()
@@ -190,8 +194,7 @@ def _on_signal(*_: object) -> None:
     if bounds is None:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)  # The work was interrupted just when it was to stop the timer.
         return
-    if bounds.patience is not None:
-        bounds.lose_patience()
+    bounds.lose_patience()
     if bounds.is_exceeded():
         raise _Interrupt
 
