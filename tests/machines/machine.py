@@ -183,7 +183,7 @@ class Machine:
     def _command(self, control: int, console: int, service: int) -> list[str]:
         words = ["qemu-system-x86_64", *BOARD.split()]
         words += ["-accel", "kvm", "-cpu", "host"] if has_kvm() else ["-accel", "tcg"]
-        arguments = f"{KERNEL} {'' if has_kvm() else EMULATED} systemd.hostname={self.name}"
+        arguments = f"{KERNEL} {'' if has_kvm() else _for_emulation()} systemd.hostname={self.name}"
         words += ["-kernel", str(self._image.kernel), "-initrd", str(self._image.initrd), "-append", arguments]
         for name, descriptor in (("control", control), ("console", console), ("service", service)):
             words += ["-chardev", f"socket,id={name},fd={descriptor}"]
@@ -205,6 +205,12 @@ class Machine:
     def _take_event(self, line: str) -> None:
         if what := _EVENTS.get(json.loads(line).get("event")):
             self._timeline.happened(self.name, what)
+
+
+def _for_emulation() -> str:
+    """The machine gets this computer's time stamp counter. A busy computer would spoil its own measurement of that."""
+    bogomips = re.findall(r"bogomips\s*: ([\d.]+)", Path("/proc/cpuinfo").read_text())[0]
+    return f"{EMULATED} tsc_early_khz={round(float(bogomips) * 500)}"
 
 
 def _read(source: socket.socket, take: Callable[[str], None]) -> None:

@@ -12,8 +12,8 @@ from typing import TextIO
 import msgspec
 
 
-RESET_S = 1.0
-"""A kernel that reboots tries several ways within this time, and qemu reports each."""
+RESET_S = 2.0
+"""A kernel that reboots tries several ways, less than this apart, and qemu reports each."""
 
 
 class Power(StrEnum):
@@ -54,6 +54,7 @@ class Timeline:
         self._lock = threading.Lock()
         self._began = time.monotonic()
         self._power: list[tuple[float, tuple[str, Power]]] = []
+        self._reset_s: dict[str, float] = {}
         self._copies: dict[str, Copy] = {}
 
     def now_s(self) -> float:
@@ -67,10 +68,10 @@ class Timeline:
     def happened(self, machine: str, what: Power) -> None:
         with self._lock:
             now_s = self.now_s()
-            if what is Power.RESET and any(
-                now_s - at_s < RESET_S and (machine, what) == rest for at_s, rest in self._power
-            ):
-                return
+            if what is Power.RESET:
+                before_s, self._reset_s[machine] = self._reset_s.get(machine, -RESET_S), now_s
+                if now_s - before_s < RESET_S:
+                    return
             self._power.append((now_s, (machine, what)))
         self.write(machine, f"*** {what}")
 

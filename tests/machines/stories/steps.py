@@ -137,6 +137,7 @@ def removal(lab: Lab) -> None:
     last.run("apt-get purge -y hashell")
     let_pass(WATCH_S)
     lab.on_all(_assert_bare)
+    assert not last.run("find /etc /var/lib -name '*hashell*'; grep -rl hashell /etc/systemd || true")
     lab.assert_power()
     lab.on_all(lambda machine: machine.begin("reboot"))
     for machine in lab.machines:
@@ -151,7 +152,8 @@ def _assert_bare(machine: Machine) -> None:
         ps -eo args | grep -E '[h]ashell[d ]|^[s]bd|[a]pp[.]py' | grep -v '^bash -ec' || true
         ip -o address | grep 10.0.0.100/ || true
         findmnt -n /srv/data || true
-        find /etc/systemd /run/systemd/system /usr/lib/systemd /usr/lib/hashell -name '*hashell*' 2>/dev/null || true
+        find /run/systemd/system /usr/lib/systemd /usr/lib/hashell -name '*hashell*' 2>/dev/null || true
+        find /etc/systemd -type l '(' -name '*hashell*' -o -name 'sbd*' ')'
         systemctl --failed --no-legend"""
     )
     assert not left, f"{machine.name} still has:\n{left}"
