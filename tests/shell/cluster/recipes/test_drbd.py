@@ -32,7 +32,9 @@ DATABASES = (ROOT / "man/hashell-databases.7.md").read_text(encoding="utf-8")
 FILE = re.findall(r"r0.res <<'END'\n(.*?)END\n", DATABASES, flags=re.DOTALL)[0]
 LINE = re.findall(r"^\$ hashell --wait (script run drbd .*)", DATABASES, flags=re.MULTILINE)[0]
 FOR_9 = (
-    FILE.replace("  }\n  disk {\n", "").replace("after-resync-target", "unfence-peer").replace("peer.sh", "peer.9.sh")
+    re.sub(r"(  }\n  disk {\n)(    fencing .*\n)", r"\2\1", FILE)
+    .replace("after-resync-target", "unfence-peer")
+    .replace("peer.sh", "peer.9.sh")
 )
 FENCING = "needs drbd-fencing r0 hashelld"
 ALL = ("needs drbd-module", "needs drbd-resource r0", "needs drbd-synchronous r0", FENCING)
