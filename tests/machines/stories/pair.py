@@ -10,6 +10,7 @@ from tests.machines.stories.setting import Setting
 from tests.machines.stories.steps import (
     DEADTIME_S,
     WATCH_S,
+    configure,
     create_cluster,
     ipmi,
     pause,
@@ -19,6 +20,14 @@ from tests.machines.stories.steps import (
     wait_until_whole,
 )
 from tests.machines.timeline import Power
+
+
+SECOND = "10.0.0.99"
+COPIES = f"""
+ip link add dummy0 up type dummy; ip address add {SECOND}/32 dev dummy0
+ip link add blue up type vrf table 10; ip address add {SECOND}/32 dev blue
+"""
+HOLDERS = f"ip -o address show to {SECOND} | cut -d ' ' -f 2"
 
 
 def prepare(lab: Lab) -> None:
@@ -98,6 +107,22 @@ def resumed_when_lost(lab: Lab) -> None:
         assert lab.power()[before:] in ([], [(server.name, Power.FENCED), (server.name, Power.ON)]), lab.power()
 
 
+def copies_of_an_address(lab: Lab) -> None:
+    """The nodes have an address on a dummy and in a VRF, which a test in namespaces may not be able to create."""
+    first = lab.machines[0]
+
+    def holders() -> list[list[str]]:
+        return sorted(lab.on_all(lambda machine: sorted(machine.run(HOLDERS).split())))
+
+    lab.on_all(lambda machine: machine.run(COPIES))
+    configure(first, f"primitive second ocf:hashell:Address params ip={SECOND} cidr_netmask=32 op monitor interval=10s")
+    assert holders() == [["blue", "dummy0"], ["blue", "dummy0", "eth0"]]
+    first.run("hashell --wait resource stop second; hashell configure delete second")
+    assert holders() == [["blue", "dummy0"]] * 2
+    lab.on_all(lambda machine: machine.run("ip link delete dummy0; ip link delete blue"))
+    lab.assert_undisturbed()
+
+
 def stepped_clocks(lab: Lab) -> None:
     """The clocks are set a day ahead and a day back. Nothing happens, and a fail-over still works."""
     server = lab.served()
@@ -120,6 +145,6 @@ SETTING = Setting(
     prepare,
     (
         *(reboot, shutdown, shutdown_together, power_cut, rolling_reboot),
-        *(short_pauses, long_pause, resumed_when_lost, stepped_clocks),
+        *(short_pauses, long_pause, resumed_when_lost, copies_of_an_address, stepped_clocks),
     ),
 )
