@@ -55,6 +55,8 @@ UNIT_FOLDERS: Final = (
     Path("/lib/systemd/system"),
 )
 
+_SYSTEM_TYPES: Final = (".target", ".mount", ".automount", ".swap", ".path", ".device", ".slice")
+
 FENCE: Final = "fence_"
 _NO_AGENTS: Final = frozenset({"fence_ack_manual", "fence_check", "fence_node", "fence_tool"})
 """Tools of cman that are named like fencing agents."""
@@ -180,9 +182,17 @@ class InstalledAgents:
         return self._is_here(agent)
 
     def offered(self) -> Iterator[tuple[str, str]]:
-        """The full names of all agents, each with its title if that is known without running the agent."""
+        """The full names of the agents to choose from, each with its title if that is known without running it."""
         for agent in self.agents():
-            yield str(agent), self._title(agent)
+            if not self._is_part_of_system(agent):
+                yield str(agent), self._title(agent)
+
+    def _is_part_of_system(self, agent: Agent) -> bool:
+        """Is it a mount, target or the like that only a package provides? It is accepted, but nobody looks for it."""
+        if agent.standard not in ("systemd", "service") or not agent.type.endswith(_SYSTEM_TYPES):
+            return False
+        own = (folder for folder in self._places.unit_folders if folder.parts[-3:-2] != ("lib",))
+        return not any((folder / agent.type).exists() for folder in own)
 
     def _title(self, agent: Agent) -> str:
         path = self._path(agent)

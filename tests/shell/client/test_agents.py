@@ -353,3 +353,15 @@ def test_agents_are_where_the_daemon_runs_them(tmp_path: Path) -> None:
     config.write_text("[agents]\nocf_root = '/opt/ocf'\n")
     assert default_places({}, str(config)).ocf_root == Path("/opt/ocf")
     assert default_places({"OCF_ROOT": "/srv/ocf"}, str(config)).ocf_root == Path("/srv/ocf")
+
+
+def test_the_mounts_and_targets_of_packages_are_accepted_but_not_offered(tmp_path: Path):
+    own, packaged = tmp_path / "etc/systemd/system", tmp_path / "lib/systemd/system"
+    for folder, names in ((own, ["srv.mount"]), (packaged, ["dev-mqueue.mount", "basic.target", "ssh.socket"])):
+        folder.mkdir(parents=True)
+        for name in names:
+            (folder / name).touch()
+    agents = InstalledAgents(Places(systemctl=Path("/bin/true"), unit_folders=(own, packaged)))
+    offered = {name for name, _title in agents.offered() if name.startswith("systemd:")}
+    assert offered == {"systemd:srv.mount", "systemd:ssh.socket"}
+    assert agents.is_installed(Agent("systemd", "", "basic.target"))
