@@ -24,10 +24,11 @@ from tests.machines.timeline import Power
 
 HOG = "tail /dev/zero"
 SMALL_HOGS = """
-mkfifo never-read; exec 3<>never-read
+cd /run; mkfifo never-read; exec 3<>never-read
 for _ in $(seq 26); do dd if=/dev/zero bs=30M count=1 >&3 & sleep 0.5; done
 sleep 2; kill $(jobs -p) || true; rm never-read
 """
+"""They run as a unit of their own: systemd would stop sshd with them."""
 
 
 def prepare(lab: Lab) -> None:
@@ -81,7 +82,7 @@ def memory_hogs(lab: Lab) -> None:
     """Many programs, each smaller than the daemon, take all memory. The kernel kills some, and not the daemon."""
     server = lab.served()
     daemon = server.run(f"echo {DAEMON}")
-    server.run(SMALL_HOGS)
+    server.run(f"systemd-run --wait --collect -p OOMPolicy=continue --pipe bash <<'END'{SMALL_HOGS}END")
     assert "Killed process" in server.run("dmesg | grep 'Out of memory'")
     let_pass(WATCH_S)
     wait_until_whole(lab)
