@@ -39,7 +39,8 @@ def ipmi(lab: Lab) -> str:
     return "\n".join(
         f"primitive fence-{machine.name} stonith:fence_ipmilan params ip={address_of(machine)} username={USER}"
         f" password={PASSWORD} lanplus=1 pcmk_host_list={machine.name}"
-        f" pcmk_delay_base={15 if machine.number == 1 else 0}s op monitor interval=10min"
+        f" pcmk_delay_base={15 if machine.number == 1 else 0}s"
+        " op start timeout=60s op monitor interval=10min timeout=60s"
         for machine in lab.machines
     )
 
