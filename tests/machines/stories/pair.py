@@ -9,11 +9,11 @@ from tests.machines.machine import Machine
 from tests.machines.stories.setting import Setting
 from tests.machines.stories.steps import (
     DEADTIME_S,
-    WATCH_S,
     configure,
     create_cluster,
     ipmi,
     pause,
+    pause_past_deadtime,
     reboot,
     rolling_reboot,
     start_service,
@@ -99,12 +99,7 @@ def long_pause(lab: Lab) -> None:
 
 def resumed_when_lost(lab: Lab) -> None:
     """The node that serves is resumed soon after `deadtime`. It may be fenced; its healthy peer is not."""
-    for clocks_stop in (True, False):
-        server, before = lab.served(), len(lab.power())
-        pause(server, DEADTIME_S + 2, clocks_stop=clocks_stop)
-        let_pass(WATCH_S)
-        wait_until_whole(lab)
-        assert lab.power()[before:] in ([], [(server.name, Power.FENCED), (server.name, Power.ON)]), lab.power()
+    pause_past_deadtime(lab, Power.FENCED, Power.ON)
 
 
 def copies_of_an_address(lab: Lab) -> None:

@@ -63,7 +63,7 @@ def status(machine: Machine) -> dict:
 
 
 def wait_until_whole(lab: Lab) -> Machine:
-    """All machines are back in the cluster, and `status` agrees with the client. Returns the one that serves."""
+    """All machines have booted, `status` calls them online, and the client is served. Returns the one that serves."""
     lab.on_all(Machine.wait_for_boot)
     server = lab.served()
 
@@ -86,6 +86,16 @@ def pause(machine: Machine, span_s: float, *, clocks_stop: bool) -> None:
     resume = machine.pause(clocks_stop=clocks_stop)
     let_pass(span_s)
     resume()
+
+
+def pause_past_deadtime(lab: Lab, *allowed: Power) -> None:
+    """Pause the node that serves, with clocks that stand and that jump. It sees just these events, or none."""
+    for clocks_stop in (True, False):
+        server, before = lab.served(), len(lab.power())
+        pause(server, DEADTIME_S + 2, clocks_stop=clocks_stop)
+        let_pass(WATCH_S)
+        wait_until_whole(lab)
+        assert lab.power()[before:] in ([], [(server.name, what) for what in allowed]), lab.power()
 
 
 def reboot(lab: Lab) -> None:

@@ -9,12 +9,11 @@ from tests.machines.stories.setting import Setting
 from tests.machines.stories.steps import (
     CRASH,
     DAEMON,
-    DEADTIME_S,
     WATCH_S,
     add_watchdogs,
     create_cluster,
     is_armed,
-    pause,
+    pause_past_deadtime,
     reboot,
     start_service,
     wait_until_whole,
@@ -98,12 +97,7 @@ def out_of_memory(lab: Lab) -> None:
 
 def paused(lab: Lab) -> None:
     """The node that serves is paused for more than `deadtime`, and resumed before the others take over."""
-    for clocks_stop in (True, False):
-        server, before = lab.served(), len(lab.power())
-        pause(server, DEADTIME_S + 2, clocks_stop=clocks_stop)
-        let_pass(WATCH_S)
-        wait_until_whole(lab)
-        assert lab.power()[before:] in ([], [(server.name, Power.WATCHDOG), (server.name, Power.RESET)]), lab.power()
+    pause_past_deadtime(lab, Power.WATCHDOG, Power.RESET)
 
 
 def cable_pulled(lab: Lab) -> None:
