@@ -136,10 +136,16 @@ def is_armed(machine: Machine) -> bool:
 
 
 def removal(lab: Lab) -> None:
-    """The package is removed from one node after the other: nothing stays running or armed, also after a reboot."""
+    """The package is removed from one node after the other: nothing stays running or armed, also after a reboot.
+
+    Debian enables sbd when it installs it. Where the cluster uses sbd, nothing may start it any more. Elsewhere sbd is
+    not hashell's, and stays as it is.
+    """
     server = lab.served()
     last = lab.other_than(server)
     assert all(lab.on_all(is_armed))
+    uses_sbd = server.run("systemctl is-active sbd || true").strip() == "active"
+    kept_links = [[] for _ in lab.machines] if uses_sbd else lab.on_all(_sbd_links)
     server.run("apt-get remove -y hashell")
     lab.served(not_by=server)
     lab.assert_stopped_in_order()
@@ -148,6 +154,7 @@ def removal(lab: Lab) -> None:
     last.run("apt-get purge -y hashell")
     let_pass(WATCH_S)
     lab.on_all(_assert_bare)
+    assert lab.on_all(_sbd_links) == kept_links
     assert not last.run("find /etc /var/lib -name '*hashell*'; grep -rl hashell /etc/systemd || true")
     lab.assert_power()
     lab.on_all(lambda machine: machine.begin("reboot"))
@@ -157,6 +164,11 @@ def removal(lab: Lab) -> None:
     lab.on_all(_assert_bare)
 
 
+def _sbd_links(machine: Machine) -> list[str]:
+    """The links by which other services start sbd."""
+    return sorted(machine.run("find /etc/systemd -type l -name 'sbd*'").split())
+
+
 def _assert_bare(machine: Machine) -> None:
     left = machine.run(
         """
@@ -164,7 +176,7 @@ def _assert_bare(machine: Machine) -> None:
         ip -o address | grep 10.0.0.100/ || true
         findmnt -n /srv/data || true
         find /run/systemd/system /usr/lib/systemd /usr/lib/hashell -name '*hashell*' 2>/dev/null || true
-        find /etc/systemd -type l '(' -name '*hashell*' -o -name 'sbd*' ')'
+        find /etc/systemd -type l -name '*hashell*'
         systemctl --failed --no-legend"""
     )
     assert not left, f"{machine.name} still has:\n{left}"
