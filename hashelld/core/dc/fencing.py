@@ -6,6 +6,8 @@ Fencing:
   (hashelld-safety(7), Do not fence what others hear).
 - A success counts only if `Survivors` believes it, and only for the newest known incarnation of the node
   (hashelld-safety(7), A confirmation holds for one incarnation).
+- A node whose daemon has restarted is not fenced for its old status, before it has reported what it runs now
+  (hashelld-safety(7), A confirmation holds for one incarnation).
 - The planned action is done when the entry about the success is acknowledged, not when the device answers.
 
 Unfencing:
@@ -154,6 +156,8 @@ class DcFencing:
         self.targets: tuple[NodeId, ...] = ()
         """The nodes that the newest plan fences."""
         self.survivors = Survivors(state, fencer.history)
+        self._restarted: set[NodeId] = set()
+        """Nodes with a new daemon that has not joined yet."""
         self._is_queuing = False
         """A planned fencing waits for that of another node to end."""
 
@@ -163,6 +167,7 @@ class DcFencing:
         """A new plan has these actions."""
         fencings = (one for one in actions if one.kind is ActionKind.FENCE and one.operation != "on")
         self.targets = tuple(one.node for one in fencings if one.node is not None)
+        self._restarted = {node for node in self._restarted if not self._nodes.is_joined(node)}
 
     def begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         """Carry out a planned action."""
@@ -177,12 +182,24 @@ class DcFencing:
             self._rest(now, index)  # The device is no longer configured like this.
         elif self.survivors.is_in_doubt(action.node):
             pass  # A device has reported success already. This action ends when `Survivors` has judged that.
+        elif self._awaits_report(now, action.node):
+            pass  # There is a new plan when it joins, is lost, or is late.
         elif self.survivors.has_given_up(action.node):
             self._nodes.fence_requests.pop(action.node, None)  # This action waits until the cluster changes.
         elif device is None and self._has_to_queue(action.node):
             self._is_queuing = True
         elif self._may_touch(now, index, action.node):
             self._fence(now, wall_ms, action, action.node, device)
+
+    def _awaits_report(self, now: Millis, node: NodeId) -> bool:
+        """Does the plan still see what the node's last daemon ran? A fencing would hit a machine that has just booted.
+
+        A machine that is back before it counted as off keeps its last status until it joins.
+        """
+        nodes = self._nodes
+        is_joining = not nodes.is_lost(now, node) and not nodes.is_joined(node)
+        is_due = node in nodes.fence_requests or node in nodes.latecomers.late
+        return node in self._restarted and is_joining and not is_due
 
     def _has_to_queue(self, node: NodeId) -> bool:
         """concurrent-fencing=false: a plan orders its own fencings, but that of an earlier plan may still go on."""
@@ -271,6 +288,7 @@ class DcFencing:
 
     def on_restarted(self, node: NodeId) -> None:
         """A node's daemon restarted. If a device was called, an administrator's request to fence it is fulfilled."""
+        self._restarted.add(node)
         if self._fencer.is_called(node) or self.survivors.is_in_doubt(node):
             self._nodes.fence_requests.pop(node, None)
 
