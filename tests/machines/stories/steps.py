@@ -162,6 +162,7 @@ def removal(lab: Lab) -> None:
         lab.wait_for(machine, Power.RESET)
     lab.on_all(Machine.wait_for_boot)
     lab.on_all(_assert_bare)
+    assert lab.on_all(_sbd_links) == kept_links
 
 
 def _sbd_links(machine: Machine) -> list[str]:
