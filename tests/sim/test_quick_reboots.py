@@ -45,6 +45,18 @@ def test_it_is_fenced_again_if_it_never_reports() -> None:
     world.until(lambda: len(shots(world)) == 2, 60_000, "the node that cannot report is fenced")
 
 
+def test_a_dc_that_is_elected_after_its_boot_does_not_fence_it_again() -> None:
+    trial = Trial(web(WATCHED), nodes=5)
+    world = trial.world
+    trial.agents("n2").broken.add(("web", "stop"))
+    trial.crash("web", "n2", rest_ms=0)
+    reboots_quickly(world, "n2", 200)
+    trial.agents("n2").broken.clear()
+    world.host("n1").crash_daemon(200)
+    world.run(30_000)
+    assert (trial.fenced(), trial.places("web")) == (["reboot n2"], "n2")
+
+
 @pytest.mark.parametrize("boot_ms", [200, 2_000, 5_000])
 @pytest.mark.parametrize("joins_after_ms", [0, 500])
 def test_its_watchdog_resets_it_once(boot_ms: Millis, joins_after_ms: Millis) -> None:

@@ -297,6 +297,7 @@ class Controller:
         """
         self._settle_orders(node)
         self.notifications.on_interrupted()
+        self.nodes.latecomers.on_restarted(node)
         self.dc_fencing.on_restarted(node)
         self._fencer.cancel(node, self._state.incarnation_of(node))
 

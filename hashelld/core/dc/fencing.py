@@ -156,8 +156,6 @@ class DcFencing:
         self.targets: tuple[NodeId, ...] = ()
         """The nodes that the newest plan fences."""
         self.survivors = Survivors(state, fencer.history)
-        self._restarted: set[NodeId] = set()
-        """Nodes with a new daemon that has not joined yet."""
         self._is_queuing = False
         """A planned fencing waits for that of another node to end."""
 
@@ -167,7 +165,6 @@ class DcFencing:
         """A new plan has these actions."""
         fencings = (one for one in actions if one.kind is ActionKind.FENCE and one.operation != "on")
         self.targets = tuple(one.node for one in fencings if one.node is not None)
-        self._restarted = {node for node in self._restarted if not self._nodes.is_joined(node)}
 
     def begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         """Carry out a planned action."""
@@ -197,9 +194,8 @@ class DcFencing:
         A machine that is back before it counted as off keeps its last status until it joins.
         """
         nodes = self._nodes
-        is_joining = not nodes.is_lost(now, node) and not nodes.is_joined(node)
-        is_due = node in nodes.fence_requests or node in nodes.latecomers.late
-        return node in self._restarted and is_joining and not is_due
+        is_due = nodes.is_lost(now, node) or node in nodes.fence_requests or node in nodes.latecomers.late
+        return nodes.latecomers.has_restarted(node) and not is_due
 
     def _has_to_queue(self, node: NodeId) -> bool:
         """concurrent-fencing=false: a plan orders its own fencings, but that of an earlier plan may still go on."""
@@ -288,7 +284,6 @@ class DcFencing:
 
     def on_restarted(self, node: NodeId) -> None:
         """A node's daemon restarted. If a device was called, an administrator's request to fence it is fulfilled."""
-        self._restarted.add(node)
         if self._fencer.is_called(node) or self.survivors.is_in_doubt(node):
             self._nodes.fence_requests.pop(node, None)
 

@@ -107,14 +107,18 @@ class Waits:
         """A late node has had its `initdead` already."""
         state, nodes = self._state, self._nodes
         for node in nodes.places:
-            is_late = node in nodes.latecomers.late and state.membership.is_heard(node)
+            is_late = node in nodes.latecomers.late and nodes.latecomers.is_present(node)
             if nodes.is_left_out(now, node) or (state.off_nodes.is_off(node) and self._is_heard_by_others(node)):
                 text = f"{node} {LEFT_OUT}: {self._why(node)}"
                 yield Awaited(("left out", node), text, 0 if is_late else state.settings.initdead_ms)
             elif is_late and node in state.members:
-                way_out = f"to go on without it: node fence {node}"
-                text = f"the DC waits for {node} to join, and starts nothing meanwhile: {self._why(node)}; {way_out}"
-                yield Awaited(("join", node), text, 0)
+                text = f"the DC waits for {node} to join, and starts nothing meanwhile: {self._why(node)}"
+                yield Awaited(("join", node), f"{text}; to go on without it: {self._way_out(node)}", 0)
+
+    def _way_out(self, node: NodeId) -> str:
+        """Each new daemon cancels the fencing of the one before it, so a slow device would never act."""
+        is_restarting = self._nodes.latecomers.keeps_restarting(node)
+        return f"stop hashelld on {node}" if is_restarting else f"node fence {node}"
 
     def _is_heard_by_others(self, node: NodeId) -> bool:
         membership = self._state.membership
@@ -131,6 +135,8 @@ class Waits:
             return "its hashelld is too old; upgrade it"
         if state.is_spare_arbiter(node):
             return "its hashelld.toml makes it an arbiter; correct that"
+        if self._nodes.latecomers.keeps_restarting(node):
+            return "its daemon has restarted several times without joining; see its log"
         if not state.membership.is_heard(node):
             return f"{state.node} does not hear it; check that UDP and TCP get through between them, in both directions"
         content = state.membership.content(node)
