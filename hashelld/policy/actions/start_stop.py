@@ -292,7 +292,10 @@ class _Planner:
             is_old = tally.is_expired and not self._maker.is_own
             if item.is_removed and tally.count and not is_old and self._situation.settings.stops_removed:
                 clear = self._maker.clear_failures(item, at, "not configured any more")
-                self._graph.link_all([clear], self._graph.find(item, "stop"), Edge.SEQUENCE)
+                stops = self._graph.find(item, "stop")
+                # hashelld clears the failed monitor, too. Before the stop, a dead resource would then count as started.
+                firsts, thens = (stops, [clear]) if self._maker.is_own else ([clear], stops)
+                self._graph.link_all(firsts, thens, Edge.SEQUENCE)
         for at in item.void_on:
             if self._nodes[at].is_online and not self._nodes[at].is_unclean:
                 self._graph.add(ActionKind.FORGET, item, at, "delete", RUNNABLE).reason = "hashelld cannot run it"
