@@ -98,6 +98,8 @@ class Changes:
         at = self._maker.nodes[node]
         if item.is_failed or at.is_unclean or not at.is_online:
             return
+        if node in self._maker.under_way.get(item, ()):
+            return  # The node goes on to report its probe, so each new plan would delete the history again.
         step = self._maker.step(item, "delete", node, is_required=is_required)
         step.kind = ActionKind.FORGET
         step.reason = step.reason or ("not configured any more" if item.is_removed else "")

@@ -1,4 +1,4 @@
-"""A resource that has failed is deleted before it was stopped."""
+"""A resource is deleted at an awkward moment: after a failure, or while it is probed."""
 
 from __future__ import annotations
 
@@ -27,3 +27,13 @@ def test_it_is_shown_as_failed_until_its_stop_has_ended() -> None:
     trial.world.run(4_000)
     assert (trial.changes("web"), shown(trial)) == ("stop n2", [])
     assert not trial.world.daemon("n2").node.machines.lrm.status().failures
+
+
+def test_its_history_is_deleted_once_when_a_slow_probe_has_ended() -> None:
+    trial = Trial()
+    trial.agents("n2").slow_ms["web", "monitor"] = 3_000
+    trial.configure("primitive web Dummy", rest_ms=500)
+    ordered = trial.world.timeline.watch("note action.ordered")
+    trial.delete("web")
+    assert sum("web_delete_0@n2" in str(what) for _, _, what in ordered) == 1
+    assert not shown(trial)
