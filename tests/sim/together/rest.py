@@ -10,7 +10,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.client import Committed, MakeCommit
 from tests.sim.checks.quorate import able_voters, is_linked
 from tests.sim.checks.shown import status_on
@@ -65,6 +65,9 @@ class _Unrest:
         self._epoch = self._newest_epoch()
         self._elections = 0
         self._boots = self._powered()
+        self._daemons = self._fit_daemons()
+        self.daemons_ms: Millis = -WHOLE_QUIET_MS
+        """When a daemon last began, ended or lost its store."""
         self.resets: Counter[NodeId] = Counter()
 
     def on_ended(self, machine: NodeId, process: Process, rc: int | None) -> None:
@@ -92,6 +95,8 @@ class _Unrest:
             if boot != before and self._note(f"{name} {'booted' if boot else 'was reset'}") and before:
                 self.resets[name] += 1
         self._epoch, self._boots = epoch, boots
+        if (daemons := self._fit_daemons()) != self._daemons:
+            self._daemons, self.daemons_ms = daemons, self._world.timeline.now
         if self._elections > EPOCHS_MAX:
             raise Violation(INVARIANT, f"the DC role goes round: {self._elections} elections, up to epoch {epoch}")
         if often := {name: count for name, count in self.resets.items() if count > RESETS_MAX}:
@@ -105,6 +110,10 @@ class _Unrest:
 
     def _newest_epoch(self) -> int:
         return max(host.disk.content.promised for host in self._world.hosts.values())
+
+    def _fit_daemons(self) -> set[Incarnation]:
+        daemons = (host.daemon for host in self._world.hosts.values())
+        return {one.incarnation for one in daemons if one is not None and not one.has_store_failed}
 
     def _powered(self) -> dict[NodeId, int]:
         return {name: host.boots * host.is_powered for name, host in self._world.hosts.items()}
@@ -152,13 +161,17 @@ def _dcs(world: SimWorld) -> list[NodeId]:
 
 
 def _commit(world: SimWorld, unrest: _Unrest) -> None:
-    """A commit that changes no resource is acknowledged. It causes a new plan, which must find nothing to do."""
+    """A commit that changes no resource is acknowledged. It causes a new plan, which must find nothing to do.
+
+    That is judged only if nothing else gave cause for work: a daemon that came or went, or another commit.
+    """
     dcs, began_ms = _dcs(world), world.timeline.now
     if not dcs or not able_voters(world):
         return
     dc, name = dcs[0], f"mark-at-rest{began_ms}"
     if world.hosts[dc].disk.trouble is not Trouble.NONE:
         return  # The DC has not noticed that yet, and rightly gives up its role at its next write.
+    commits = world.timeline.watch("note commit.acknowledged")
     base = world.daemon(dc).node.state.log.acknowledged
     asked = world.ask(dc, MakeCommit(id=name, base=base, edits=(mark(name),), force=True))
     while asked.answer is None and world.timeline.now - began_ms < COMMIT_MS:
@@ -166,5 +179,7 @@ def _commit(world: SimWorld, unrest: _Unrest) -> None:
     if not isinstance(asked.answer, Committed):
         raise Violation(INVARIANT, f"{dc} is DC of a cluster at rest, and answers a commit with {asked.answer}")
     world.run(1_000 + world.faults.work_max_ms)
-    if unrest.moved_ms > began_ms:
+    unrest.look()
+    is_alone = all(name in str(what) for _, _, what in commits) and unrest.daemons_ms <= began_ms - WHOLE_QUIET_MS
+    if unrest.moved_ms > began_ms and is_alone:
         raise Violation(INVARIANT, f"the DC had forgotten to plan: after a commit of no effect, {unrest.last}")
