@@ -178,4 +178,6 @@ def _says_active(result: ActionResult) -> bool:
 
 
 def _says_stopped(result: ActionResult) -> bool:
-    return not result.is_failed and (result.operation == "stop" or result.rc == OCF_NOT_RUNNING)
+    """A probe says so even if it was expected to find the resource running, as after a migration that failed."""
+    is_probed = result.finds_stopped and not result.interval_ms and result.rc == OCF_NOT_RUNNING
+    return is_probed or (not result.is_failed and (result.operation == "stop" or result.rc == OCF_NOT_RUNNING))

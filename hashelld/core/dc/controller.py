@@ -22,7 +22,7 @@ import msgspec
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.fencing import DcFencing
-from hashelld.core.dc.migration_targets import MAY_ARRIVE, MigrationTargets
+from hashelld.core.dc.migration_targets import MigrationTargets
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.dc.notifications import Notifications
@@ -468,18 +468,21 @@ class Controller:
                 self._state.note("plan.done", number=self.transition_number)
                 self._execution, self._disproof = None, ""
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
-                if (execution.has_effects and not self._is_only_own_end()) or self._has_news:
+                if (execution.has_effects and not self._would_plan_the_same()) or self._has_news:
                     self.nodes.replan("the last plan was carried out", is_routine=True)
             if not ready:
                 return
 
-    def _is_only_own_end(self) -> bool:
-        """Does the newest plan only let this DC's daemon end, and others that leave resources running?
+    def _would_plan_the_same(self) -> bool:
+        """Does the newest plan only have ends of daemons that no entry of the log follows?
 
-        The next one would be the same.
+        These are this DC's own end, those that leave resources running, and those of nodes that cannot leave yet.
         """
-        own_end = ActionKind.SHUTDOWN, self._state.node
-        return all((one.kind, one.node) == own_end or LEFT_RUNNING in one.meta for one in self._transition.actions)
+        staying = {self._state.node, *self.nodes.kept}
+        return all(
+            (one.kind is ActionKind.SHUTDOWN and one.node in staying) or LEFT_RUNNING in one.meta
+            for one in self._transition.actions
+        )
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
         """Order the notifications that abandoned transitions owe: no later plan would send them."""
@@ -544,8 +547,10 @@ class Controller:
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
         may_end = not running or may_leave_running(state.log.cib, action.node, has_watchdog=self.nodes.has_watchdog)
-        if not running and self.migration_targets.keeps(now, action.node):
-            self.nodes.kept[action.node] = f"{CANNOT_LEAVE}: {MAY_ARRIVE}"
+        if why := self.migration_targets.why_kept(now, action.node, is_running=bool(running)):
+            self.nodes.kept[action.node] = f"{CANNOT_LEAVE}: {why}"
+            if self._execution is not None:
+                self._execution.give_up(index)  # The migration and the probes after it may need further plans.
             return  # `MigrationTargets` asks for a new plan when that is over.
         if action.node == state.node and may_end:
             self.may_exit, self.may_leave_running = True, bool(running)

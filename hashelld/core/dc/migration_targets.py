@@ -6,7 +6,7 @@ by its watchdog or by leaving, and then get the resource (hashelld-safety(7), Th
 - `migrate_to` is ordered only when the target's present daemon has answered that it expects a migration.
 - A node is told that none is coming only when all nodes are accounted for, no order or history shows an unfinished
   migration to it, and it was probed after the last gap in that knowledge.
-- Until then, it may not leave.
+- Until then, it may not leave, nor end in its own maintenance.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
@@ -57,9 +58,21 @@ class MigrationTargets:
         if is_expecting and self._current(node) is None:
             self._expecting.add(node)
 
-    def keeps(self, now: Millis, node: NodeId) -> bool:
-        """Must the node stay, because a migration may still arrive?"""
-        return node in self._expecting and not self._is_clear(now, node)
+    def why_kept(self, now: Millis, node: NodeId, *, is_running: bool) -> str:
+        """Why the node must stay, if a migration may still arrive. `is_running`: it would leave resources running.
+
+        Plans rely on the last status of a daemon that ends in its node's own maintenance. One that ends under
+        `maintenance-mode` alone is lost, so nothing is concluded from its status.
+        """
+        if node not in self._expecting or self._is_clear(now, node):
+            return ""
+        is_maintained = is_in_maintenance(self._state.log.cib, node)
+        if is_running and not is_maintained:
+            return ""
+        if self._lacks_a_sender(now):
+            return MAY_ARRIVE
+        way_out = f"run node ready {node}" if is_maintained else "it leaves when that has ended"
+        return f"a live migration to it may be unfinished; {way_out}"
 
     def holds(self, now: Millis, index: int, action: Action) -> bool:
         """Is it a migration whose target has to be told first? `take_ready` then returns it when that is done."""
@@ -115,17 +128,22 @@ class MigrationTargets:
         return WATCHDOG_PROMISE in state.settings.features and is_able
 
     def _is_clear(self, now: Millis, node: NodeId) -> bool:
-        state, cluster_nodes = self._state, self._nodes
+        cluster_nodes = self._nodes
         if not cluster_nodes.is_there(node) or not cluster_nodes.replication.has_barrier:
             return False
-        others = (one for one in cluster_nodes.places if one in state.members and not cluster_nodes.is_there(one))
-        if not all(self._sends_nothing(now, one) for one in others):
+        if self._lacks_a_sender(now):
             return False
         actions = (*self._held.values(), *(order.action for order in cluster_nodes.orders))
         if any(action.meta.get("migrate_target") == node for action in actions):
             return False
         statuses = {one: cluster_nodes.status_of(one) for one in cluster_nodes.places if cluster_nodes.is_there(one)}
         return not cluster_nodes.arrivals.may_arrive(node, statuses)
+
+    def _lacks_a_sender(self, now: Millis) -> bool:
+        """May a node that has not joined be sending a resource?"""
+        members, cluster_nodes = self._state.members, self._nodes
+        absent = (one for one in cluster_nodes.places if one in members and not cluster_nodes.is_there(one))
+        return not all(self._sends_nothing(now, one) for one in absent)
 
     def _sends_nothing(self, now: Millis, absent: NodeId) -> bool:
         state = self._state
