@@ -296,6 +296,8 @@ class Promises:
             self._failed_stops.add(key)
         elif operation == "stop" or (operation == "monitor" and rc in (OCF_NOT_RUNNING, OCF_ERR_INSTALLED)):
             self._failed_stops.discard(key)
+        elif operation == "migrate_to" and rc == OCF_OK:
+            self._failed_stops.discard(key)  # The copy that could not be stopped has gone to the target.
         if operation == "stop" and rc == OCF_OK:
             self._begun.discard(key)
         elif operation in ("start", "monitor") and rc == OCF_OK:
