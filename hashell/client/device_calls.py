@@ -68,7 +68,7 @@ def _call(path: Path, agent: Agent, verb: str, passed: dict[str, str], environme
         return plugin_call((str(path), word), passed, environment)
     if verb not in HARMLESS:
         return None
-    text, referring = input_of(verb, passed, {})
+    text, referring = input_of(agent.type, verb, passed, {})
     return AgentCall(command=(str(path),), environment=environment, text=text, parameters=referring)
 
 

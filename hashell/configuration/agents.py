@@ -8,7 +8,7 @@ from hashell.client.port import Ended
 from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
 from hashell.session.session import Session
-from hashelld.agents.outlet import without_advice
+from hashelld.agents.fence_errors import cause_in
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, template_of
 from hashelld.model.resource import Agent, Primitive, pairs_of
@@ -112,5 +112,4 @@ def perform(
 
 def cause_of(ended: Ended) -> str:
     """The line in which a program says what is wrong."""
-    lines = (without_advice(ended.err).strip() or without_advice(ended.out).strip()).splitlines()
-    return lines[-1].strip() if lines else ""
+    return cause_in(ended.out, ended.err)

@@ -84,8 +84,8 @@ def _checked_call(agent: Agent, parameters: dict[str, str], action: str, node: s
     verb = parameters.get(f"pcmk_{action}_action", action)
     environment = {"PATH": _PATH, "LC_ALL": "C"}
     if agent.type.startswith("fence_"):
-        target = {} if action in _FOR_ALL else target_lines(parameters, node, plug)
-        text, referring = input_of(verb, passed, target)
+        target = {} if action in _FOR_ALL else target_lines(agent.type, parameters, node, plug)
+        text, referring = input_of(agent.type, verb, passed, target)
         return AgentCall(command=(f"/usr/sbin/{name}",), environment=environment, text=text, parameters=referring)
     if action == "status":
         raise Refused(f"{agent} cannot tell the state of a node: use monitor to check the device itself.")

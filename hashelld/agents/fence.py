@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.agents.fence_errors import cause_in
 from hashelld.agents.kinds import (
     SYSTEM_PATH,
     AgentRefused,
@@ -21,7 +22,7 @@ from hashelld.agents.kinds import (
     shim_environment,
     tail,
 )
-from hashelld.agents.outlet import target_lines, without_advice
+from hashelld.agents.outlet import target_lines, with_target
 from hashelld.agents.shims import CLUSTER_MAP
 from hashelld.model.abilities import Abilities
 from hashelld.model.action import Action
@@ -150,8 +151,8 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, s
 
 
 def reason_of(stdout: str, stderr: str) -> str:
-    """The line with the cause: the last one that a device printed, if it says more than how to get help."""
-    return tail(without_advice(stderr)) or tail(without_advice(stdout))
+    """The line with the cause, fit to be shown."""
+    return tail(cause_in(stdout, stderr))
 
 
 def _call(
@@ -203,7 +204,8 @@ def _call(
             timeout_ms=timeout_ms,
             disks_parameter=lacking,
         )
-    stdin, referring = input_of(verb, options, target_lines(parameters, target, plug) if target else {})
+    meant = target_lines(agent.type, parameters, target, plug) if target else {}
+    stdin, referring = input_of(agent.type, verb, options, meant)
     return Invocation(
         argv=(f"{FENCE_DIR}/{file_name(agent.type, 'fencing agent')}",),
         environment=checked_environment(environment),
@@ -221,12 +223,14 @@ def plug_argument(plug: str) -> str:
     return plug
 
 
-def input_of(verb: str, options: Mapping[str, str], target: Mapping[str, str]) -> tuple[str, Parameters]:
+def input_of(
+    agent_type: str, verb: str, options: Mapping[str, str], target: Mapping[str, str]
+) -> tuple[str, Parameters]:
     """The input of a fencing agent, and which of its lines are parameters.
 
     Raises AgentRefused for a name or value that would begin another line, which could be another action.
     """
-    lines = {"action": verb, **options, **target}
+    lines = {"action": verb, **with_target(agent_type, options, target)}
     for name, value in lines.items():
         if not DEVICE_PARAMETER.accepts(name) or "\n" in value or "\r" in value or "\0" in value:
             raise AgentRefused(
@@ -235,4 +239,4 @@ def input_of(verb: str, options: Mapping[str, str], target: Mapping[str, str]) -
                 rc=OCF_ERR_CONFIGURED,
             )
     text = "".join(f"{name}={value}\n" for name, value in lines.items())
-    return text, Parameters(lines=frozenset(options.keys() - target.keys()))
+    return text, Parameters(lines=frozenset((options.keys() & lines.keys()) - target.keys()))

@@ -7,11 +7,15 @@ from collections.abc import Mapping
 from typing import Final
 
 
+FOR_GUESTS: Final = ("fence_xvm", "fence_virt")
+"""The agents of fence-virt. They do not use the library of the others, and so read their parameters differently."""
+_PLUG_NAMES: Final = ("plug", "port")
+_DOMAIN: Final = "domain"
+_DYNAMIC: Final = "dynamic"
+"""A value that leaves the plug to the cluster."""
 _MAP_ENTRY: Final = re.compile(r"(?:\\.|[^\s;\\])+")
 _ESCAPED: Final = re.compile(r"\\(.)")
-_TIME_STAMP: Final = re.compile(r"\A\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d+ (?:[A-Z]+: )?")
 _NO_LIST: Final = ("N/A", "NOTICE")
-_ADVICE: Final = re.compile(r"(please )?use '?-h'? for usage", re.IGNORECASE)
 
 
 def host_map(text: str) -> dict[str, str]:
@@ -25,20 +29,33 @@ def plug_of(parameters: Mapping[str, str], node: str) -> str:
     return host_map(parameters.get("pcmk_host_map", "")).get(node.lower(), node)
 
 
-def target_lines(parameters: Mapping[str, str], target: str, plug: str) -> dict[str, str]:
+def target_names(agent_type: str) -> tuple[str, ...]:
+    """The parameters that are one and the same to an agent: the device's name for the target."""
+    return (_DOMAIN, *_PLUG_NAMES) if agent_type in FOR_GUESTS else _PLUG_NAMES
+
+
+def target_lines(agent_type: str, parameters: Mapping[str, str], target: str, plug: str) -> dict[str, str]:
     """The parameters that tell the agent which node is meant: always nodename, and the plug unless it is configured."""
-    argument = parameters.get("pcmk_host_argument", "plug")
-    names = {"plug", "port"} if argument == "plug" else {argument}
-    is_fixed = any(parameters.get(name, "dynamic") != "dynamic" for name in names)
+    argument, names = parameters.get("pcmk_host_argument", "plug"), target_names(agent_type)
+    # Other agents get `port` whatever `plug` says, because old ones do not know that name.
+    deciding = set(names) if argument == "plug" or (agent_type in FOR_GUESTS and argument in names) else {argument}
+    if argument != _DOMAIN and target.lower() in host_map(parameters.get("pcmk_host_map", "")):
+        deciding.discard(_DOMAIN)  # It may be the guest of another node in the map.
+    is_fixed = any(parameters.get(name, _DYNAMIC) != _DYNAMIC for name in deciding)
     if argument == "none" or is_fixed:
         return {"nodename": target}
     return {"nodename": target, argument: plug or target}
 
 
-def without_advice(text: str) -> str:
-    """The output of an agent without time stamps, and without the lines that only tell how to get help."""
-    lines = (_TIME_STAMP.sub("", line) for line in text.splitlines())
-    return "\n".join(line for line in lines if not _ADVICE.match(line.strip()))
+def with_target(agent_type: str, options: Mapping[str, str], target: Mapping[str, str]) -> dict[str, str]:
+    """The configured parameters and the `target_lines`, with the plug under one name only: fence_xvm refuses two.
+
+    Configured names with different values are all kept, because to choose one might fence another machine.
+    """
+    names = target_names(agent_type)
+    configured = {options[name]: name for name in names if options.get(name, _DYNAMIC) != _DYNAMIC}
+    kept = configured.values() if target.keys().isdisjoint(names) else ()
+    return {name: value for name, value in options.items() if name not in names or name in kept} | dict(target)
 
 
 def listed_in(stdout: str) -> frozenset[str] | None:

@@ -36,11 +36,33 @@ def test_a_configured_action_and_the_clusters_own_parameters_are_not_passed():
         ({"pcmk_host_argument": "none"}, "nodename=node3\n"),
         ({"plug": "vm1"}, "plug=vm1\nnodename=node3\n"),
         ({"port": "vm1"}, "port=vm1\nnodename=node3\n"),
-        ({"port": "dynamic"}, "port=dynamic\nnodename=node3\nplug=7\n"),
+        ({"port": "dynamic"}, "nodename=node3\nplug=7\n"),
+        ({"plug": "vm1", "pcmk_host_argument": "port"}, "nodename=node3\nport=7\n"),
+        ({"domain": "example.org"}, "domain=example.org\nnodename=node3\nplug=7\n"),
     ],
 )
 def test_the_agent_gets_the_name_of_the_target(parameters, lines):
     assert fence("stonith:fence_x", **parameters).stdin == "action=off\n" + lines
+
+
+@pytest.mark.parametrize("name", ["stonith:fence_xvm", "stonith:fence_virt"])
+@pytest.mark.parametrize(
+    ("parameters", "lines"),
+    [
+        ({}, "plug=7"),
+        ({"domain": "vm1"}, "domain=vm1"),
+        ({"domain": "dynamic"}, "plug=7"),
+        ({"domain": "vm1", "port": "dynamic"}, "domain=vm1"),
+        ({"domain": "vm1", "plug": "vm1"}, "plug=vm1"),
+        ({"domain": "vm1", "pcmk_host_argument": "port"}, "domain=vm1"),
+        ({"port": "vm1", "pcmk_host_argument": "domain"}, "port=vm1"),
+        ({"pcmk_host_argument": "domain"}, "domain=7"),
+        ({"domain": "vm1", "pcmk_host_map": "node1:vm1;node3:7"}, "plug=7"),
+        ({"domain": "vm1", "port": "vm2"}, "domain=vm1 port=vm2"),
+    ],
+)
+def test_a_guest_is_named_once_unless_the_configuration_contradicts_itself(name, parameters, lines):
+    assert sorted(fence(name, **parameters).stdin.split()) == sorted(f"action=off nodename=node3 {lines}".split())
 
 
 def test_the_default_plug_is_the_name_of_the_target():
@@ -95,6 +117,34 @@ def test_the_reason_is_the_line_with_the_cause():
     told = "2026-12-21 08:36:56,218 ERROR: Failed: You have to set login name\n\n"
     advice = "2026-12-21 08:36:56,233 ERROR: Please use '-h' for usage\n\n"
     assert interpret(action("stonith:fence_x"), 1, "", told + advice) == (1, "Failed: You have to set login name")
+
+
+TWICE = "Domain/UUID may not be specified more than once"
+TABLE = "  debug                 Debug level \n  plug                  The guest to\n                        fence\n\n"
+DEPRECATED = "/usr/sbin/fence_x:5: DeprecationWarning: 'pipes' is deprecated\n  from pipes import quote\n"
+STAMP = "2026-12-21 08:36:56,218"
+
+
+@pytest.mark.parametrize(
+    ("stdout", "stderr", "reason"),
+    [
+        (f"{TWICE}\n{TABLE}", "", TWICE),
+        (f"{TWICE}\n{TABLE}", "Parse error: Ignoring unknown option 'ip'\n", TWICE),
+        ("No such plug\nUsage:\n\tfence_x [options]\nOptions:\n   -a, --ip=[ip]\n", "", "No such plug"),
+        ("", "usage: fence_x [-h]\n   [-a IP]\nfence_x: error: no address\n", "fence_x: error: no address"),
+        ("Timed out waiting for response\nOperation failed\n", "", "Timed out waiting for response"),
+        ("Operation failed\n", "", "Operation failed"),
+        ("Status: OFF\n", DEPRECATED, "Status: OFF"),
+        ("", f"ERROR:root:Connection lost\n\n{DEPRECATED}", "Connection lost"),
+        ("", f"{STAMP} ERROR: Connection lost\n{STAMP} DEBUG: closing\n", "Connection lost"),
+        ("", f"{STAMP} WARNING: No answer\n", "No answer"),
+        ("", 'Traceback (most recent call last):\n  File "x", line 1\n    f()\nKeyError: 1\n', "KeyError: 1"),
+        ("", "Error:\n  connection refused\n", "connection refused"),
+        (TABLE, DEPRECATED, "stonith:fence_x returned 1"),
+    ],
+)
+def test_usage_and_warnings_are_not_the_reason(stdout, stderr, reason):
+    assert interpret(action("stonith:fence_x"), 1, stdout, stderr) == (1, reason)
 
 
 def test_results():

@@ -8,7 +8,7 @@ from hashell.cluster.fence_check.plan import FenceCheckPlan
 from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashelld.agents.fence import does_fence
-from hashelld.agents.outlet import target_lines
+from hashelld.agents.outlet import target_lines, target_names, with_target
 from hashelld.cib.properties import properties
 from hashelld.model.abilities import tells_nodes_apart
 from hashelld.model.device import NULL, told_to_device
@@ -55,7 +55,7 @@ def _shared_outlets(used: Mapping[tuple[NodeId, str], Device]) -> Iterator[Findi
     """Nodes for which the same outlet would be switched. All of them are on, so no answer shows this."""
     outlets: dict[object, list[tuple[NodeId, str]]] = {}
     for (node, name), device in used.items():
-        if outlet := _outlet(device):
+        if outlet := _outlet(device, node):
             outlets.setdefault((device.agent, outlet), []).append((node, name))
     for pairs in outlets.values():
         nodes, names = (tuple(dict.fromkeys(column)) for column in zip(*pairs, strict=True))
@@ -65,15 +65,17 @@ def _shared_outlets(used: Mapping[tuple[NodeId, str], Device]) -> Iterator[Findi
             yield finding(CRITICAL, text, device=names[0], advice=advice)
 
 
-def _outlet(device: Device) -> frozenset[tuple[str, str]]:
+def _outlet(device: Device, node: NodeId) -> frozenset[tuple[str, str]]:
     """All that tells an agent what to switch; empty if it may go by the node's name, or be for another node."""
     abilities, given = device.abilities, told_to_device(device.parameters)
     if device.checks or "nodename" in abilities.parameters or not device.agent.type.startswith("fence_"):
         return frozenset()
     if "port_as_ip" in abilities.parameters and not tells_nodes_apart(abilities, frozenset(given)):
         return frozenset(given.items())
-    told = given | target_lines(device.parameters, "", device.plug)
-    return frozenset(told.items()) if abilities.argument and told.keys() & {"plug", "port"} else frozenset()
+    kind = device.agent.type
+    told = with_target(kind, given, target_lines(kind, device.parameters, node, device.plug))
+    same = {"plug" if name in target_names(kind) else name: value for name, value in told.items() if name != "nodename"}
+    return frozenset(same.items()) if abilities.argument and "plug" in same else frozenset()
 
 
 def of_answers(plan: FenceCheckPlan, answers: Sequence[PowerAnswer], running: Collection[str]) -> Iterator[Finding]:

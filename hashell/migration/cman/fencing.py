@@ -12,6 +12,7 @@ from hashell.migration import objects
 from hashell.migration.account import Account
 from hashell.migration.names import Names
 from hashell.migration.tags import Tag
+from hashelld.agents.outlet import FOR_GUESTS
 from hashelld.cib.document import Object
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId
@@ -28,7 +29,15 @@ _TODAY: Final = {
     "secure": "ssh",
 }
 """Parameters of fence agents that have other names today."""
-_WITH_HOSTNAME: Final = ("fence_ilo", "fence_ilo2", "fence_rsa")
+_UUID: Final = "uuid"
+_TODAY_OF_AGENT: Final = {
+    **{agent: {"hostname": "ip"} for agent in ("fence_ilo", "fence_ilo2", "fence_rsa")},
+    **{agent: {"domain": "plug", "ipaddr": "ipaddr"} for agent in FOR_GUESTS},
+    **{agent: {_UUID: "plug"} for agent in ("fence_virsh", "fence_vmware_soap", "fence_xenapi")},
+    "fence_drac5": {"module_name": "plug"},
+    "fence_lpar": {"partition": "plug"},
+}
+"""What holds only for some agents. An agent that does not know a name ignores it."""
 _ACTIONS: Final = ("action", "option")
 _OFF: Final = ("off", "disable")
 _OURS: Final = frozenset({"name", "agent", "nodename", *_ACTIONS})
@@ -58,7 +67,7 @@ def fencing_of(top: Tag, names: Names, account: Account) -> list[Object]:
     devices = {one.get("name"): one for one in top.all("fencedevices", "fencedevice")}
     nodes = {node.get("name"): node for node in top.all("clusternodes", "clusternode")}
     levels = {name: _levels(node, devices) for name, node in nodes.items()}
-    made, ids = _devices(devices, levels, _with_unfencing(nodes, levels), names)
+    made, ids = _devices(devices, levels, _with_unfencing(nodes, devices, levels), names)
     named = {one.get("name") for node in nodes.values() for one in node.all("fence", "method", "device")}
     for unused in (one for one in top.all("fencedevices", "fencedevice") if one.get("name") not in named):
         unused.entry.ignore("no node names this device", whole=True)
@@ -157,14 +166,22 @@ def _device(device: Tag, name: str, more: dict[str, str], meta: dict[str, str]) 
 
 def _params(tag: Tag, device: Tag, but: frozenset[str] = frozenset()) -> dict[str, str]:
     """The parameters in a `fencedevice` or `device`, with their names of today."""
-    today = _TODAY | ({"hostname": "ip"} if _agent_of(device) in _WITH_HOSTNAME else {})
+    today = _names_today(_agent_of(device))
     tag.ignore("the cluster tells the agent which node is meant", "nodename")
     tag.ignore("each node has a value of its own", *(key for key in tag.attributes if today.get(key, key) in but))
     keys = [key for key in tag.attributes if key not in _OURS and tag.get(key) and today.get(key, key) not in but]
-    return {today.get(key, key): tag.take(key) for key in keys}
+    chosen = {today.get(key, key): key for key in sorted(keys, key=_UUID.__eq__)}  # The agents preferred the UUID.
+    tag.ignore("another attribute gives the same parameter", *(key for key in keys if key not in chosen.values()))
+    return {name: tag.take(key) for name, key in chosen.items()}
 
 
-def _with_unfencing(nodes: dict[str, Tag], levels: dict[str, list[list[_Use]]]) -> frozenset[str]:
+def _names_today(agent: str) -> dict[str, str]:
+    return _TODAY | _TODAY_OF_AGENT.get(agent, {})
+
+
+def _with_unfencing(
+    nodes: dict[str, Tag], devices: dict[str, Tag], levels: dict[str, list[list[_Use]]]
+) -> frozenset[str]:
     """The devices that give a node its access back."""
     found: set[str] = set()
     for name, node in nodes.items():
@@ -174,7 +191,8 @@ def _with_unfencing(nodes: dict[str, Tag], levels: dict[str, list[list[_Use]]]) 
             if params is None:
                 one.entry.notice(f"only a device that fences {name} can unfence it; this one is left out", whole=True)
                 continue
-            same = (key for key in one.attributes if params.get(_TODAY.get(key, key)) == one.get(key))
+            today = _names_today(_agent_of(devices[one.get("name")]))
+            same = (key for key in one.attributes if params.get(today.get(key, key)) == one.get(key))
             one.ignore("a device unfences with the parameters with which it fences", "nodename", *_ACTIONS, *same)
             one.entry.notice(
                 "it becomes provides=unfencing: the cluster gives a node its access before it runs anything"

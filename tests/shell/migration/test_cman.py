@@ -87,6 +87,23 @@ def test_one_device_for_nodes_that_differ_in_the_plug(tmp_path: Path):
     assert "stonith-enabled=true" in made.text
 
 
+@pytest.mark.parametrize(
+    ("agent", "attributes", "params"),
+    [
+        ("fence_xvm", 'domain="vm{}"', "ipaddr=10.0.0.9"),
+        ("fence_virt", 'port="vm{0}" domain="vm{0}"', "ipaddr=10.0.0.9"),
+        ("fence_vmware_soap", 'uuid="vm{0}" port="name{0}"', "ip=10.0.0.9"),
+        ("fence_lpar", 'partition="vm{}"', "ip=10.0.0.9"),
+        ("fence_drac5", 'module_name="vm{}"', "ip=10.0.0.9"),
+        ("fence_compute", 'port="vm{}" domain="example"', "ip=10.0.0.9 domain=example"),
+    ],
+)
+def test_each_old_name_of_the_target_becomes_the_plug(tmp_path: Path, agent: str, attributes: str, params: str):
+    fencing = fenced(attributes.format(1), attributes.format(2)).replace("fence_apc", agent)
+    made = cluster(tmp_path, fencing=fencing.replace(' login="a" passwd="b"', ""))
+    assert f'stonith:{agent} params {params} pcmk_host_map="n1:vm1;n2:vm2" op ' in made.words
+
+
 def test_several_methods_become_levels(tmp_path: Path):
     method = '<method name="1"><device name="ilo"/></method><method name="2"><device name="pdu" {}/></method>'
     made = cluster(tmp_path, fencing=fenced(*PORTS, method=method))

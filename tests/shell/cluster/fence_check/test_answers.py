@@ -36,6 +36,7 @@ PLUG = frozenset({"plug"})
 AGENTS = {
     "fence_pdu": Abilities(actions=ASSUMED.actions | {"list"}, parameters=PLUG),
     "fence_bmc": Abilities(actions=ASSUMED.actions, parameters=PLUG | {"port_as_ip"}),
+    "fence_xvm": Abilities(actions=ASSUMED.actions, parameters=PLUG | {"domain"}),
     "fence_mute": Abilities(actions=frozenset({"off", "monitor"}), parameters=PLUG),
 }
 Device = Callable[[str, dict[str, str]], Ended | None]
@@ -185,6 +186,10 @@ def test_nothing_is_called_that_might_switch(more: str) -> None:
         (f"property stonith-enabled=false\n{PDU}", "fencing is disabled, so a lost node is not fenced"),
         (ON + PDU.replace(";node3:3", ""), "no device can fence node3: it is in no host list"),
         (ON + PDU.replace("node3:3", "node3:2"), "pdu would switch the same machine for node2 and node3"),
+        (
+            f'{ON}primitive host stonith:fence_xvm params domain=guest pcmk_host_list="node1 node2 node3"',
+            "host would switch the same machine for node2, node3 and node1",
+        ),
         (
             ON
             + "".join(
