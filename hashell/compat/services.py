@@ -13,6 +13,7 @@ from typing import Final
 import msgspec
 
 from hashell.session.session import Session
+from hashell.status.blocks import is_paused
 from hashelld.model.ids import NodeId
 from hashelld.policy.active import observed
 from hashelld.policy.state.items import Item
@@ -80,7 +81,7 @@ def _service(situation: Situation, item: Item) -> Service:
         owner=situation.node_id(owners[0]) if owners else None,
         last_owner=situation.node_id(stops[-1]) if stops else None,
         changed_s=changes[-1][0] // 1000 if changes else 0,
-        is_managed=all(part.is_managed for part in parts),
+        is_managed=not any(is_paused(situation, part) for part in parts),
     )
 
 

@@ -135,6 +135,13 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The failures that last, and are not in `failures` because of on-fail=ignore."""
     is_failure_ignored: bool = False
     """It has had such a failure since its last cleanup."""
+    is_blocked: bool = False
+    """The cluster does nothing with it until a cleanup, for example after a failed stop. It is then not managed."""
+
+    @property
+    def is_given_up(self) -> bool:
+        """Has a failure blocked it? Of a clone, other instances may be well."""
+        return self.is_blocked and bool(self.failures) and not self.clone
 
     @property
     def has_failed(self) -> bool:

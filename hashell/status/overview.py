@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
 from hashell.session.session import Session, view_of
+from hashell.status.blocks import blocks_in
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
@@ -88,7 +89,7 @@ def report_of(
         states = certain_instances_of(situation, _unseen(status)) if has_cluster else instances_of(situation)
     except Unplannable as error:
         situation, states, failure = located(replace(view, cib=Cib(cib.nodes))), _reported(status, cib), error
-    found = _instances(status, cib, states)
+    found = _instances(status, cib, states, blocks_in(situation))
     shown = StatusReport(
         status=status,
         nodes=_node_lines(status, cib, found),
@@ -181,10 +182,10 @@ def instances(session: Session, among: Collection[str] | None = None) -> tuple[I
     """
     status, cib = session.status(), session.applied().cib
     try:
-        states = bounded(lambda: _states(session, view_of(status, cib), among))
+        states, blocked = bounded(lambda: _states(session, view_of(status, cib), among))
     except Unplannable:
-        states = _reported(status, cib)
-    return _instances(status, cib, states, among)
+        states, blocked = _reported(status, cib), ()
+    return _instances(status, cib, states, blocked, among)
 
 
 def _reported(status: StatusIs, cib: Cib) -> tuple[InstanceState, ...]:
@@ -199,7 +200,11 @@ def _reported(status: StatusIs, cib: Cib) -> tuple[InstanceState, ...]:
 
 
 def _instances(
-    status: StatusIs, cib: Cib, known: Iterable[InstanceState], among: Collection[str] | None = None
+    status: StatusIs,
+    cib: Cib,
+    known: Iterable[InstanceState],
+    blocked: Collection[str],
+    among: Collection[str] | None = None,
 ) -> tuple[Instance, ...]:
     found: dict[str, list[InstanceState]] = {}
     for state in known if among is None else (one for one in known if without_number(one.resource) in among):
@@ -216,6 +221,7 @@ def _instances(
             found.pop(name, None)
     for name, states in found.items():
         shown += [_instance(cib, name, states, role) for role in dict.fromkeys(state.role for state in states)]
+    shown = [replace(one, is_blocked=True) if one.resource in blocked else one for one in shown]
     return tuple(_with_activity(shown, status))
 
 
@@ -239,16 +245,22 @@ def _with_activity(found: list[Instance], status: StatusIs) -> Iterator[Instance
             yield one
 
 
-def _states(session: Session, view: ClusterView, among: Collection[str] | None) -> tuple[InstanceState, ...]:
-    """Where resources are running. A file counts as it is; of a cluster, only what is certain counts."""
-    if not session.client.has_cluster:  # Commands that only complete a name need not load these modules.
-        from hashelld.policy.history.report import instances
+def _states(
+    session: Session, view: ClusterView, among: Collection[str] | None
+) -> tuple[tuple[InstanceState, ...], Collection[str]]:
+    """Where resources are running, and which are blocked. A file counts as it is; of a cluster, what is certain."""
+    from hashelld.policy.active import observed  # Commands that only complete a name need not load these modules.
 
-        return instances(view)
+    if not session.client.has_cluster:
+        from hashelld.policy.history.report import instances_of
+
+        situation = observed(view)
+        return instances_of(situation), blocks_in(situation)
     from hashelld.policy.certainty import certain_instances
 
-    observed = session.planner.observed(view, among) if among is not None and session.has_planned else None
-    return certain_instances(view, _unseen(session.status()), observed)
+    known = session.planner.observed(view, among) if among is not None and session.has_planned else None
+    situation = known or observed(view)
+    return certain_instances(view, _unseen(session.status()), situation), blocks_in(situation)
 
 
 def _unseen(status: StatusIs) -> dict[NodeId, tuple[ResourceId, ...] | None]:

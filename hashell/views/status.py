@@ -170,14 +170,14 @@ def _resources(report: StatusReport, theme: Theme) -> list[str]:
 
 def instance_cells(instance: Instance, theme: Theme) -> list[Cell]:
     """The row of a resource: mark, name, role, nodes, agent, and perhaps notes."""
-    is_up = instance.role in _GOOD_ROLES and bool(instance.nodes)
+    is_up = instance.role in _GOOD_ROLES and bool(instance.nodes) and not instance.is_given_up
     is_known = instance.role != UNKNOWN
     role, nodes = role_of(instance)
     bad_or_idle = Style.BAD if instance.failures else Style.DIM if is_known else Style.WARN
     style = Style.GOOD if is_up else bad_or_idle
     note = "" if role == instance.activity else instance.note
     ignored = "failure ignored" if instance.is_failure_ignored else ""
-    remarks = ("" if instance.is_managed else "unmanaged", ignored, doubt_of(instance), note)
+    remarks = (management_of(instance), ignored, doubt_of(instance), note)
     notes = [remark for remark in remarks if remark]
     cells = [
         Cell(theme.mark("on" if is_up else "bad" if instance.failures else "off"), style),
@@ -189,6 +189,11 @@ def instance_cells(instance: Instance, theme: Theme) -> list[Cell]:
     if notes:
         cells.append(Cell(", ".join(notes), Style.WARN))
     return cells
+
+
+def management_of(instance: Instance) -> str:
+    """`blocked` or `unmanaged` if the cluster does nothing with a resource; else empty."""
+    return "blocked" if instance.is_blocked else "" if instance.is_managed else "unmanaged"
 
 
 def _by_node(report: StatusReport, theme: Theme) -> Iterator[str]:

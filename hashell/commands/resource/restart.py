@@ -52,8 +52,8 @@ def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | No
     parts = (resource, *members_of(cib, resource))
     meant = (one for one in instances(session) if one.resource in parts and (node is None or node in one.nodes))
     if unmanaged := next((one for one in meant if not one.is_managed), None):
-        name = unmanaged.resource
-        raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
+        name, state = unmanaged.resource, "blocked" if unmanaged.is_blocked else "not managed"
+        raise Refused(f"{name} is {state}, so the cluster would not stop it. To see why: resource why {name}")
     if node is not None:
         if node not in active_nodes(session, resource):
             raise Refused(f"{resource} does not run on {node}; it runs {whereabouts(session, resource)}.")

@@ -10,6 +10,7 @@ from hashell.outcomes import Instance, Readiness, StatusReport
 from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.failovers import Past
 from hashell.planning.tickets import Waiting, depending, waiting_for
+from hashell.status.blocks import blocks_in
 from hashelld.model.ids import without_number
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
@@ -44,6 +45,8 @@ class Facts:
         self.cib = situation.cib
         self.obstacles = situation.obstacles
         """Why hashelld never runs these primitives and bundles."""
+        self.blocks = blocks_in(situation)
+        """The primitives that the cluster has given up on."""
         self.at_home = surely_at_home(situation)
         """It is read now, because `prospects` changes the scores."""
         self.past = past

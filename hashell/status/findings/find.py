@@ -36,6 +36,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.failures,
     resources.crash_loops,
     resources.ignored_failures,
+    resources.blocked_by_failure,
     resources.not_running,
     resources.idle_bundles,
     resources.half_supported,

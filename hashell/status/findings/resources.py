@@ -78,9 +78,12 @@ def failures(facts: Facts) -> Iterator[Finding]:
     """Failed operations that nothing has repaired: the same failure on several nodes is one finding."""
     alike: dict[tuple[object, ...], list[Incident]] = {}
     ignored = {(one.resource, text) for one in facts.instances for text in one.ignored_failures}
+    uncleaned = {one.resource for one in facts.instances if one.has_failed}
     for one in facts.status.incidents:
         if one.kind != FAILURE or one.is_over or one.outcome == IGNORED or facts.states.get(one.node) in _AWAY:
             continue
+        if one.operation == "stop" and without_number(one.resource) not in uncleaned:
+            continue  # A cleanup has found it running. The incident lasts until it stops.
         if (without_number(one.resource), cause_of(one)) not in ignored:  # An older DC does not say so.
             alike.setdefault((one.resource, one.operation, one.status, one.rc, one.reason), []).append(one)
     shown = set()
@@ -126,6 +129,21 @@ def ignored_failures(facts: Facts) -> Iterator[Finding]:
             yield Finding(WARNING, "ignored", "IGNORED", text, name, command=f"resource cleanup {name}")
 
 
+def _has_given_up(facts: Facts, name: str) -> bool:
+    return name in facts.blocks and facts.blocks[name].has_failed
+
+
+def blocked_by_failure(facts: Facts) -> Iterator[Finding]:
+    """Primitives that nothing will recover. That is critical even if a monitor finds what a failed stop has left."""
+    for name, block in facts.blocks.items():
+        parts = [one for one in facts.instances if one.resource == name]
+        if parts and block.has_failed:
+            is_missed = any(_is_down(facts, one) or _is_in_doubt(facts, one) for one in parts)
+            text = f"{name} is blocked: {block.reason}. The cluster does not stop, restart or move it"
+            text += f": mend the cause, then run resource cleanup {name}"
+            yield _about(name, parts, CRITICAL, "stopped" if is_missed else "blocked", "BLOCKED", text)
+
+
 def not_running(facts: Facts) -> Iterator[Finding]:
     """Services that should run, and do not or may not."""
     if not facts.has_state:
@@ -134,6 +152,7 @@ def not_running(facts: Facts) -> Iterator[Finding]:
     hidden: dict[tuple[str, ...], list[tuple[str, list[Instance]]]] = {}
     for name, parts in facts.services.items():
         missing = [one for one in parts if _is_down(facts, one) or _is_in_doubt(facts, one)]
+        missing = [one for one in missing if not _has_given_up(facts, one.resource)]
         if not missing:
             continue
         outage = next((outages[one.resource] for one in missing if one.resource in outages), None)
@@ -312,6 +331,8 @@ def held_back(facts: Facts) -> Iterator[Finding]:
         name = without_number(name)
         if name in facts.obstacles and facts.obstacles[name] == reason:
             continue  # `not_running` tells it, for a bundle under the name of its primitive.
+        if _has_given_up(facts, name):
+            continue  # `blocked_by_failure` tells it.
         if name not in told and not reason.startswith(_LIMIT) and (name, reason) not in failed:
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
     yield from _moved(facts)
@@ -334,6 +355,7 @@ def _moved(facts: Facts) -> Iterator[Finding]:
 def _unmanaged(facts: Facts) -> Iterator[Finding]:
     for name, parts in facts.services.items():
         loose = [one for one in parts if not one.is_managed]
+        loose = [one for one in loose if not one.is_blocked or facts.blocks[one.resource].is_paused]
         if not loose or any(facts.states.get(node) == "maintenance" for one in loose for node in one.nodes):
             continue  # The finding of the node tells it.
         if any(is_in_maintenance(facts.cib, node) for one in loose for node in one.may_run_on):

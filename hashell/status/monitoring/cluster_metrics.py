@@ -94,7 +94,7 @@ def _instance(one: Instance, blocked: tuple[str, ...]) -> Iterator[Sample]:
     flags = {
         "active": bool(one.nodes),
         "orphaned": one.is_removed,
-        "blocked": any(text.startswith(f"{one.resource}: ") for text in blocked),
+        "blocked": one.is_blocked or any(text.startswith(f"{one.resource}: ") for text in blocked),
         "failed": bool(one.failures),
         "failure_ignored": one.is_failure_ignored,
     }

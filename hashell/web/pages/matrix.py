@@ -7,6 +7,7 @@ from itertools import groupby
 from typing import Final
 
 from hashell.outcomes import UNKNOWN, Instance, NodeLine, StatusReport
+from hashell.views.status import management_of
 from hashell.views.theme import Style
 from hashell.views.times import since
 from hashell.views.unknown import doubt_of
@@ -83,7 +84,7 @@ def _remarks(instances: tuple[Instance, ...]) -> Html | None:
     words = [
         "stopped" if is_idle and first.role != UNKNOWN and not first.note else "",
         *(doubt_of(one) for one in instances),
-        "" if first.is_managed else "unmanaged",
+        management_of(first),
         first.note,
         "failed" if any(one.failures for one in instances) else "",
         "failure ignored" if first.is_failure_ignored else "",

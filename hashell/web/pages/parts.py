@@ -29,7 +29,7 @@ def state(word: Inside, style: Style) -> Html:
 
 def style_of(instance: Instance) -> Style:
     """How well a resource is, as the status colours it."""
-    if instance.role in RUNS and instance.nodes:
+    if instance.role in RUNS and instance.nodes and not instance.is_given_up:
         return Style.GOOD
     return Style.BAD if instance.failures else Style.WARN if instance.role == UNKNOWN else Style.DIM
 

@@ -231,6 +231,7 @@ def test_json_has_the_same_information_as_the_text() -> None:
         "member_of": "",
         "ignored_failures": [],
         "is_failure_ignored": False,
+        "is_blocked": False,
         "is_promotable": False,
         "role": "Started",
         "nodes": ["node1"],

@@ -147,6 +147,23 @@ def _stop_fails() -> Scene:
     return scene.breaks("alpha", "stop").run("resource stop alpha")
 
 
+def recovery_fails() -> Scene:
+    """A resource has died, and its stop fails where nothing fences."""
+    return Scene(stonith=False).breaks("alpha", "stop").crash()
+
+
+def seems_to_run_after_failed_stop() -> Scene:
+    """A monitor fails once, and then the stop. Later monitors succeed."""
+    scene = Scene(stonith=False).breaks("alpha", "stop").breaks("alpha", "monitor").wait()
+    for host in scene.world.hosts.values():
+        host.agents.broken.discard(("alpha", "monitor"))
+    return scene.wait()
+
+
+def _blocked_by_choice() -> Scene:
+    return Scene().configure(f"primitive cache {DUMMY} op monitor interval=1s on-fail=block").crash("cache")
+
+
 def after_a_split() -> Scene:
     scene = Scene(2, stonith=False)
     scene.world.isolate(scene.viewer)
@@ -290,7 +307,10 @@ SITUATIONS: dict[str, Situation] = {
     "the last member of a group fails": Situation(
         lambda: Scene().breaks("service", "start").crash("service"), 2, "DOWN"
     ),
-    "a stop failed, and nothing fences": Situation(_stop_fails, 1, "FAILED,PAUSED"),
+    "a stop failed, and nothing fences": Situation(_stop_fails, 2, "FAILED,BLOCKED"),
+    "the stop of a dead resource failed": Situation(recovery_fails, 2, "FAILED,BLOCKED"),
+    "a resource seems to run after a failed stop": Situation(seems_to_run_after_failed_stop, 2, "FAILED,BLOCKED"),
+    "a monitor with on-fail=block failed": Situation(_blocked_by_choice, 2, "FAILED,BLOCKED"),
     "no node may run a resource": Situation(
         lambda: Scene().configure("location nowhere alpha rule -inf: defined #uname"), 2, "DOWN"
     ),
