@@ -11,6 +11,7 @@ import msgspec
 from hashell.migration.account import Entry
 from hashell.migration.keepalived.addresses import Member, address_of, interfaces_below, route_of
 from hashell.migration.keepalived.checks import Checks, Kind, Track
+from hashell.migration.keepalived.routes import addresses_in, beside_others
 from hashell.migration.keepalived.scripts import notify_params, user_of
 from hashell.migration.keepalived.syntax import Statement
 from hashelld.model.address import is_address
@@ -58,7 +59,11 @@ def routers_of(top: Statement, address: str) -> list[Router]:
     checks.name_unused()
     source = int(ip_address(address.partition("%")[0])) if is_address(address) else 0
     routers = (*filter(None, groups), *map(_as_owner, instances.values()))
-    return [msgspec.structs.replace(router, source=source, members=_once(router.members)) for router in routers]
+    addresses = addresses_in(top, address)
+    return [
+        msgspec.structs.replace(router, source=source, members=tuple(beside_others(_once(router.members), addresses)))
+        for router in routers
+    ]
 
 
 def _once(members: tuple[Member, ...]) -> tuple[Member, ...]:
