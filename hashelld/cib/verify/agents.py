@@ -10,6 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.document import OP_DEFAULTS, Cib
+from hashelld.cib.lang.attributes import OPERATION_OPTIONS
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.resources import is_promotable
@@ -19,6 +20,7 @@ from hashelld.model.duration import parse_duration
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.option import parse_boolean
+from hashelld.model.options import meta_attribute
 from hashelld.model.resource import (
     Agent,
     AttributeSet,
@@ -40,6 +42,10 @@ _WITH_PARAMETERS: Final = frozenset({"ocf", "stonith"})
 _FILLED_IN: Final = frozenset({"action", "option", "plug", "port", "nodename"})
 """Parameters of fencing agents that the cluster sets for every call."""
 _ANYWHERE: Final = frozenset({"OCF_CHECK_LEVEL", "trace_ra", "trace_file", "trace_dir", "provides", "stonith-timeout"})
+_OF_OPERATIONS: Final = frozenset({"depth"})
+"""Agents give this with the actions in their meta-data, from where guides have copied it."""
+_ALWAYS: Final = frozenset({"start", "stop"})
+"""Every resource has these operations. For a fencing device, the cluster itself carries them out."""
 _INTEGER: Final = re.compile(r"\s*[+-]?\d+\s*[a-zA-Z]*\s*\Z")
 """A number, possibly with a unit: agents also declare times as integers."""
 _EXPLAINED: Final = re.compile(r'^[ \t]*"(\w+)"[ \t]*:', re.MULTILINE)
@@ -82,7 +88,7 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
         found.extend(_check_parameters(primitive, agent, metadata))
         found.extend(_check_missing(primitive, agent, metadata, sets))
         found.extend(_check_unique(primitive, agent, metadata, unique))
-        found.extend(_check_operations(primitive, metadata, operations, default_timeout))
+        found.extend(_check_operations(primitive, metadata, operations, default_timeout, _implied(agent, sets)))
     found.extend(check_devices(cib, metadata_of))
     inner: dict[str, Primitive | Group] = {o.id: o for o in cib.objects if isinstance(o, Primitive | Group)}
     for clone in cib.objects:
@@ -134,12 +140,15 @@ def _check_parameters(primitive: Primitive | Template, agent: Agent, metadata: M
     given = {pair.name for pair in pairs_of(primitive.params)}
     if agent.standard not in _WITH_PARAMETERS:
         return
-    of_operations = {p.name for one in primitive.operations for p in pairs_of(one.params)} - given
+    of_operations = {p.name for one in primitive.operations for p in pairs_of(one.params)} - _OF_OPERATIONS
     for name in sorted((given | of_operations) - known - _ANYWHERE - {""}):
         if agent.standard == "stonith" and (name.startswith("pcmk_") or name in _FILLED_IN):
             continue
         message = f"{primitive.id}: the agent {format_agent(agent)} has no parameter '{name}'"
-        yield _diagnostic(Severity.OBJECTION, "unknown-parameter", message, primitive, name, suggest(name, known))
+        # Meta-data does not declare the parameters of operations, so only a probable slip is refused there.
+        is_wrong = name in given or meta_attribute(name) is not None or suggest(name, (*known, *OPERATION_OPTIONS))
+        severity = Severity.OBJECTION if is_wrong else Severity.WARNING
+        yield _diagnostic(severity, "unknown-parameter", message, primitive, name, suggest(name, known))
     for pair in pairs_of(primitive.params):
         parameter = metadata.parameter(pair.name)
         is_seen = pair.value is not None and referred(pair.value) is None  # The value of a secret is not known here.
@@ -199,14 +208,24 @@ def _check_unique(
             yield _diagnostic(Severity.WARNING, "not-unique", message, primitive, pair.value)
 
 
+def _implied(agent: Agent, sets: tuple[AttributeSet, ...]) -> frozenset[str]:
+    """The operations that work although the meta-data may not list them."""
+    is_mapped = agent.standard == "stonith" and any(pair.name == "pcmk_monitor_action" for pair in pairs_of(sets))
+    return _ALWAYS | {"monitor"} if is_mapped else _ALWAYS
+
+
 def _check_operations(
-    primitive: Primitive, metadata: Metadata, operations: tuple[Operation, ...], default_timeout: str
+    primitive: Primitive,
+    metadata: Metadata,
+    operations: tuple[Operation, ...],
+    default_timeout: str,
+    implied: frozenset[str],
 ) -> Iterator[Diagnostic]:
     advised = {action.name for action in metadata.actions}
     for at, operation in enumerate(operations):
-        if advised and operation.name not in advised:
+        if advised and operation.name not in advised | implied:
             message = f"{primitive.id}: the agent does not support the operation '{operation.name}'"
-            hint = suggest(operation.name, advised)
+            hint = suggest(operation.name, advised | implied)
             yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, operation.name, hint)
             continue
         wanted = _advised_timeout_ms(metadata, operation)

@@ -8,7 +8,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.cib.verify.configuration import verify
-from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
+from hashelld.model.metadata import AdvisedAction, Metadata, Parameter, parse_metadata
 from hashelld.model.resource import Clone, Group
 
 
@@ -152,9 +152,30 @@ def agents_checked(text):
             "primitive v IPaddr2 ip=1 new=1\nprimitive w IPaddr2 ip=1 new=1",
             [("warning", "not-unique", "")],
         ),
+        ("primitive v IPaddr2 ip=1 new=1 op monitor timeout=20s interval=10s op_params depth=0", []),
+        ("primitive v IPaddr2 ip=1 new=1 op monitor timeout=20s interval=10s depth=0", []),
+        ("primitive v IPaddr2 ip=1 new=1 op monitor op_params zzz=1", [("warning", "unknown-parameter", "")]),
+        ("primitive v IPaddr2 ip=1 new=1 op monitor timout=90s", [("objection", "unknown-parameter", "")]),
+        ("primitive v IPaddr2 ip=1 new=1 op monitor is-managed=false", [("objection", "unknown-parameter", "")]),
+        ("primitive v IPaddr2 ip=1 new=1 depth=0", [("objection", "unknown-parameter", "")]),
         ("rsc_template t IPaddr2 ip=1 new=1\nprimitive v @t", []),
         ("rsc_template t IPaddr2 new=1\nprimitive v @t", [("objection", "missing-parameter", "Address")]),
     ],
 )
 def test_checks_against_the_metadata_of_agents(text, expected):
     assert agents_checked(text) == expected
+
+
+@pytest.mark.parametrize(
+    ("rest", "hints"),
+    [
+        ("op start interval=0 timeout=60s op stop interval=0", []),
+        ("op strat timeout=60s", ["did you mean 'start'?"]),
+        ("params pcmk_monitor_action=status op monitor interval=300s", []),
+        ("op monitor interval=300s", [""]),
+    ],
+)
+def test_the_cluster_itself_starts_and_stops_a_device(rest, hints):
+    metadata = parse_metadata('<resource-agent name="x"><actions><action name="status"/></actions></resource-agent>')
+    cib, _ = read_cib(f"primitive power stonith:fence_x {rest}")
+    assert [one.hint for one in verify_agents(cib, lambda _agent: metadata)] == hints
