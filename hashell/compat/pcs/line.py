@@ -126,6 +126,19 @@ def parse(argv: Iterable[str]) -> Line:
     return Line(tuple(words), options)
 
 
+def in_todays_words(line: Line) -> Line:
+    """`resource show` and `stonith show` of pcs 0.9 stood for several commands; `show` could be left out."""
+    if line.words[:1] not in (("resource",), ("stonith",)) or line.words[1:] not in ((), ("show",)):
+        return line
+    family, options = line.words[0], line.options
+    if line.words == ("resource", "show") and "--groups" in options:
+        return Line((family, "group", "list"), {name: value for name, value in options.items() if name != "--groups"})
+    is_full = "--full" in options and "--hide-inactive" not in options
+    if is_full or (line.words[1:] and options.keys() & {"--output-format", "--show-secrets"}):
+        return Line((family, "config"), options)
+    return Line((family, "status"), options) if line.words[1:] else line
+
+
 def _full(name: str) -> str:
     """The option with this name or abbreviation; empty if there is none."""
     known = _FLAGS | _VALUED

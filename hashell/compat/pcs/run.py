@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pcs.as_values import as_values
 from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Reply, Shown
-from hashell.compat.pcs.line import WAIT, Line, parse
+from hashell.compat.pcs.line import WAIT, Line, in_todays_words, parse
 from hashell.compat.pcs.new_file import existing
 from hashell.compat.pcs.options import HARMLESS, admitted
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
@@ -55,6 +55,7 @@ def run(session: Session, words: tuple[str, ...]) -> Outcome:
     if line.options.keys() & {"--help", "--fullhelp"} or _HELP in line.words[:2] or not line.words:
         return usage(tuple(word for word in line.words if word != _HELP))
     session.options.is_script = True  # pcs does not ask either.
+    line = in_todays_words(line)
     found = find(line.words)
     if found is None:
         raise PcsRefused(f"there is no command 'pcs {' '.join(line.words[:2])}'\n{usage(line.words[:1]).text}")

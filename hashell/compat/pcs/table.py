@@ -162,7 +162,7 @@ _RESOURCE: Final = (
      "resources.bundles:update", "configure edit ID", "-f --wait"),
     ("bundle reset", f"RESOURCE container {_VALUES} [network|port-map|storage-map|meta {_VALUES}]…",
      "resources.bundles:reset", "configure edit ID", "-f --wait --disabled"),
-    ("", "[RESOURCE…] [node=NODE]", "reading.status:resources", "resource status", "-f --hide-inactive"),
+    ("", "[RESOURCE…] [node=NODE]", "reading.status:resources", "resource status", "-f --hide-inactive --full"),
 )  # fmt: skip
 _CONSTRAINT: Final = (
     ("location add", f"ID RESOURCE NODE [score=]SCORE [{_VALUES}]", "constraints.locations:add",
@@ -250,7 +250,7 @@ _STONITH: Final = (
     ("sbd config", "", "on_cluster:sbd", "cluster sbd"),
     ("sbd", "", "", "cluster sbd setup DISK…, which also creates the fencing device; see hashelld-fencing(7)"),
     ("update-scsi-devices", "", "", "resource param ID set devices …"),
-    ("", "[DEVICE…] [node=NODE]", "reading.status:devices", "resource status", "-f --hide-inactive"),
+    ("", "[DEVICE…] [node=NODE]", "reading.status:devices", "resource status", "-f --hide-inactive --full"),
 )  # fmt: skip
 _NODE: Final = (
     ("standby", "[NODE…]", "nodes:standby", "node standby NODE", "-f --wait --all"),

@@ -95,3 +95,23 @@ def test_on_a_cluster(line: str, printed: str):
 def test_refusals(line: str, told: str):
     with pytest.raises(Refused, match=told):
         Shell().run(f"pcs {line}")
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("resource show", "resource status"),
+        ("resource show --hide-inactive", "resource status --hide-inactive"),
+        ("resource show vip", "resource config vip"),
+        ("resource show --full", "resource config"),
+        ("resource --full", "resource config"),
+        ("resource show --output-format=json", "resource config --output-format=json"),
+        ("resource show --groups", "resource group list"),
+        ("stonith show", "stonith status"),
+        ("stonith show fencer", "stonith config fencer"),
+        ("stonith show --full", "stonith config"),
+    ],
+)
+def test_show_means_what_it_meant_in_old_versions(old: str, new: str, tmp_path: Path):
+    file = recorded(tmp_path, MIXED)
+    assert pcs(file, old).ok().out == pcs(file, new).ok().out
