@@ -5,7 +5,8 @@ No rule is evaluated: a value that a parameter may have on some node, or at some
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from hashelld.cib.attribute_sets import UNSET, AttributeSets
@@ -19,6 +20,9 @@ from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, row
 
 UNSUPPORTED: Final = "unsupported"
 """The code of the diagnostics."""
+_QUOTED: Final = re.compile("\"[^\"]*\"|'[^']*'")
+_LETTERS: Final = re.compile(r"-([^-hiIULmp]*)")
+"""Short options of crm_mon in one word, up to one whose value may be the rest of the word."""
 
 
 def unsupported(cib: Cib) -> Mapping[str, Unsupported]:
@@ -78,10 +82,20 @@ def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive, template: Templat
 
 
 def _applies(row: Unsupported, sets: AttributeSets, levels: list[list[AttributeSet]]) -> bool:
-    if all(value not in row.values for value in _possible(sets, levels, row.parameter)):
+    values = _possible(sets, levels, row.parameter)
+    if set(row.values).isdisjoint(_options_of_crm_mon(values) if row.is_for_crm_mon else values):
         return False
     options = _possible(sets, levels, "options")
     return not (row.unless_option and all(row.unless_option in each.split(",") for each in options))
+
+
+def _options_of_crm_mon(lines: Iterable[str]) -> Iterator[str]:
+    """The options in parts of command lines: `-rW --node=a` has -r, -W and --node."""
+    for word in (word for line in lines for word in _QUOTED.sub("", line).split()):
+        if word.startswith("--"):
+            yield word.partition("=")[0]
+        elif letters := _LETTERS.match(word):
+            yield from (f"-{letter}" for letter in letters[1])
 
 
 def _possible(sets: AttributeSets, levels: list[list[AttributeSet]], name: str) -> Iterator[str]:

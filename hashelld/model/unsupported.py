@@ -36,6 +36,8 @@ class Unsupported(msgspec.Struct, frozen=True, kw_only=True):
     parameter: str = ""
     """If given, the row applies only where this parameter has one of the `values`."""
     values: tuple[str, ...] = ()
+    is_for_crm_mon: bool = False
+    """The parameter is a part of a command line of crm_mon, and the `values` are options in it."""
     unless_option: str = ""
     """The row does not apply if the parameter `options` has this in its list."""
 
@@ -123,6 +125,27 @@ TABLE: Final = (
         values=("ocfs2",),
         reason="OCFS2 mounts only if it uses its own stack o2cb, because Pacemaker's stack needs DLM and corosync",
         advice=f"if it uses that one, {_KEEP}",
+    ),
+    Unsupported(
+        handling=Handling.BLOCKED,
+        agents=("ocf:ClusterMon",),
+        parameter="extra_options",
+        values=(
+            *("-E", "--external-agent", "-e", "--external-recipient", "-W", "--watch-fencing"),
+            *("-T", "--mail-to", "-S", "--snmp-traps"),
+        ),
+        is_for_crm_mon=True,
+        reason="hashelld cannot run ClusterMon with notifications, because its crm_mon sends none",
+        advice="use configure alert, and take these options out of extra_options",
+    ),
+    Unsupported(
+        handling=Handling.BLOCKED,
+        agents=("ocf:ClusterMon",),
+        parameter="extra_options",
+        values=("-w", "--web-cgi", "--html-cgi"),
+        is_for_crm_mon=True,
+        reason="hashelld cannot run ClusterMon with output for CGI, because its crm_mon has none",
+        advice="take that option out of extra_options and serve the file, or use hashell web",
     ),
     Unsupported(
         handling=Handling.WARNED,

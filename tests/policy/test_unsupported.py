@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hashelld.answers.crm_mon import MON
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.history import ActionResult, NodeStatus
@@ -90,6 +91,27 @@ TEMPLATE = "rsc_template t Filesystem params fstype=gfs2\n"
 )
 def test_every_value_that_a_parameter_may_have_counts(text: str, is_blocked: bool) -> None:
     assert list(obstacles(configuration(text))) == ["it"] * is_blocked
+
+
+@pytest.mark.parametrize(
+    ("options", "advice"),
+    [
+        ("-E /bin/true -e admin", "configure alert"),
+        ("-r --external-agent=/bin/true", "configure alert"),
+        ("-rE/bin/true", "configure alert"),
+        ("-T admin@example.org", "configure alert"),
+        ("-n -w", "hashell web"),
+        ("-n -r -Lweb -Inodes --exclude=times --html-title 'East -West'", ""),
+    ],
+)
+def test_the_options_of_clustermon_decide(options: str, advice: str) -> None:
+    found = obstacles(configuration(f'primitive it ocf:pacemaker:ClusterMon params extra_options="{options}"'))
+    assert [advice in text for text in found.values()] == [True] * bool(advice)
+
+
+def test_the_table_has_each_option_that_crm_mon_does_not_offer() -> None:
+    known = {value for row in TABLE if row.is_for_crm_mon for value in row.values}
+    assert {option for options in MON.not_offered for option in options.split()} <= known
 
 
 def test_the_manual_names_every_agent_and_value_of_the_table() -> None:
