@@ -20,6 +20,7 @@ from hashelld.answers.crm_mon_xml import (
     DC_VERSION,
     bans_of,
     disabled_and_blocked,
+    full_connectivity,
     health_of,
     shown_attributes,
     tickets_of,
@@ -29,6 +30,7 @@ from hashelld.answers.times import last_granted, moment
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.unsupported import unsupported_diagnostics
 from hashelld.model.ids import NodeId
+from hashelld.model.score import parse_score
 from hashelld.model.wording import counted
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
@@ -53,7 +55,7 @@ def as_text(situation: Situation, display: Display) -> str:
     parts = {
         "nodes": ("Node List:", _node_lines(situation, shown, names, display)),
         "resources": (_title_of_resources(display), resource_lines(situation, places, display)),
-        "attributes": ("Node Attributes:", _attributes(shown, names)),
+        "attributes": ("Node Attributes:", _attributes(situation, shown, names)),
         "operations": ("Operations:", operation_lines(situation, display, names)),
         "failcounts": ("Migration Summary:", _fail_counts(situation, display, names)),
         "failures": ("Failed Resource Actions:", _failures(situation, display)),
@@ -169,12 +171,24 @@ def _presence(situation: Situation, node: Node) -> str:
     return "Online" if node.is_online else "OFFLINE"
 
 
-def _attributes(nodes: list[Node], names: dict[NodeId, str]) -> Iterator[str]:
+def _attributes(situation: Situation, nodes: list[Node], names: dict[NodeId, str]) -> Iterator[str]:
     for node in nodes:
         values = shown_attributes(node)
         if values:
             yield f"* Node: {names[node.id]}:"
-            yield from (f"  * {name:<32}\t: {value:<10}" for name, value in values.items())
+        expected = full_connectivity(situation, node)
+        for name, value in values.items():
+            yield f"  * {name:<32}\t: {value:<10}{_connectivity(value, expected.get(name.lower()))}"
+
+
+def _connectivity(value: str, expected: int | None) -> str:
+    """Operators watch for these words."""
+    if expected is None:
+        return ""
+    reached = parse_score(value) or 0
+    if reached <= 0:
+        return "\t: Connectivity is lost"
+    return f"\t: Connectivity is degraded (Expected={expected})" if reached < expected else ""
 
 
 def _fail_counts(situation: Situation, display: Display, names: dict[NodeId, str]) -> Iterator[str]:

@@ -25,6 +25,7 @@ from hashelld.model.secrecy.texts import masked_value
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.parameters import parameters
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
@@ -52,7 +53,7 @@ def as_xml(situation: Situation, display: Display) -> list[Element]:
     lists: dict[str, tuple[str, Iterable[Element]]] = {
         "nodes": ("nodes", (_node(situation, node, numbers, display) for node in shown)),
         "resources": ("resources", _resources(situation, numbers, display)),
-        "attributes": ("node_attributes", (one for one in map(_attributes, shown) if one.children)),
+        "attributes": ("node_attributes", (one for node in shown if (one := _attributes(situation, node)).children)),
     }
     found = [_summary(situation, numbers, display)]
     found += [Element(tag, {}, children=list(inner)) for name, (tag, inner) in lists.items() if display.has(name)]
@@ -223,8 +224,23 @@ def shown_attributes(node: Node) -> dict[str, str]:
     return {name: value for name, value in sorted(values.items()) if not name.startswith(_HIDDEN)}
 
 
-def _attributes(node: Node) -> Element:
-    children = [_element("attribute", {"name": name, "value": value}) for name, value in shown_attributes(node).items()]
+def full_connectivity(situation: Situation, node: Node) -> dict[str, int]:
+    """The values that the ping resources of a node set if all hosts answer, by attribute names in lower case."""
+    found: dict[str, int] = {}
+    for item in situation.primitives():
+        if node.index in item.active and item.agent is not None and item.agent.type.lower() in ("ping", "pingd"):
+            given = parameters(situation, item, node.index)
+            expected = len(given.get("host_list", "").split()) * (parse_score(given.get("multiplier", "1")) or 0)
+            found.setdefault(given.get("name", "pingd").lower(), expected)
+    return found
+
+
+def _attributes(situation: Situation, node: Node) -> Element:
+    more = {name: {"expected": expected} for name, expected in full_connectivity(situation, node).items()}
+    children = [
+        _element("attribute", {"name": name, "value": value, **more.get(name.lower(), {})})
+        for name, value in shown_attributes(node).items()
+    ]
     return _element("node", {"name": node.id}, *children)
 
 

@@ -112,6 +112,31 @@ def test_crm_mon_prints_the_same(file: Path, options: str):
     assert (shown(found.out), found.code) == (shown(wanted.out), wanted.code)
 
 
+PINGING = """
+cluster nodes=n1,n2,n3,n4 fencing=no
+  primitive net ocf:pacemaker:ping params host_list="192.0.2.253 192.0.2.254" multiplier=100
+  clone nets net
+  primitive uplink ocf:pacemaker:ping params host_list="192.0.2.1 192.0.2.2 192.0.2.3" name=up
+active net on n1 n2 n3
+active uplink on n1
+attribute n1 pingd=0 up=2 other=0
+attribute n2 pingd=100 up=0
+attribute n3 pingd=200
+attribute n4 pingd=0
+"""
+
+
+def test_crm_mon_tells_the_same_of_connectivity(tmp_path: Path):
+    file = tmp_path / "cib.xml"
+    file.write_text(text_of(written_view(view_of(PINGING), 7)))
+    found, wanted = (tool(file, "crm_mon", "-1", "--include=none,attributes").out for tool in (ours, theirs))
+    assert found.strip() == wanted.strip()
+    assert re.findall("Connectivity is (.*)", found) == ["lost", "degraded (Expected=3)", "degraded (Expected=200)"]
+    trees = (ET.fromstring(tool(file, "crm_mon", "--output-as=xml").out) for tool in (ours, theirs))
+    our_values, their_values = ([one.attrib for one in tree.iter("attribute")] for tree in trees)
+    assert our_values == their_values
+
+
 @pytest.mark.parametrize(("text", "has_work"), [(CALM, True), ("cluster nodes=n1 fencing=no", False)])
 def test_crm_simulate_has_the_same_headings_and_actions(tmp_path: Path, text: str, has_work: bool):
     """azure-events-az takes the lines between the second and the third heading for pending actions."""
