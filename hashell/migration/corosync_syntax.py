@@ -11,7 +11,8 @@ from hashell.migration.account import DEPTH_MAX, TOO_DEEP, Account, Entry
 from hashelld.model.number import is_number
 
 
-_BRACE: Final = re.compile(r"(?:([^:{}#]*)\{|(\}))\s*(?:#.*)?\Z")
+_BRACE: Final = re.compile(r"(?:([^:{}#]*)(?::[:\s]*)?\{|(\}))\s*(?:#.*)?\Z")
+"""corosync drops colons behind the name of a section."""
 _NAME: Final = re.compile(r"[A-Za-z_][\w.-]{0,39}(?![^\s=])")
 _SWITCHED_ON: Final = ("1", "yes", "on", "true")
 

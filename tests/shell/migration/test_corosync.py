@@ -35,6 +35,14 @@ def quorum(lines: str) -> str:
     return f"totem {{\n  cluster_name: web\n  token: 6000\n}}\n{NODES}\nquorum {{\n{lines}\n}}\n"
 
 
+@pytest.mark.parametrize("opening", [": {", ":{", " : {", "::\t{"])
+def test_a_colon_may_follow_the_name_of_a_section(tmp_path: Path, opening: str):
+    text = quorum("two_node: 1").replace("token: 6000", "token: 6000\ninterface {\nbindnetaddr: 10.0.0.0\n}")
+    made = convert(tmp_path, "corosync", text.replace(" {", opening))
+    assert (made.toml["cluster"]["deadtime"], made.toml["quorum"]) == ("6s", {"two_node": True})
+    assert [node["name"] for node in made.toml["nodes"]] == ["n1", "n2"]
+
+
 def test_nodes_links_votes_and_timers(tmp_path: Path):
     made = convert(tmp_path, "corosync", quorum("two_node: 1"))
     assert made.toml["cluster"]["name"] == "web"
