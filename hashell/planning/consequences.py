@@ -109,10 +109,11 @@ def _is_missed(name: str, before: Cib, after: Cib, placement: Placement) -> bool
     if not isinstance(old, Primitive) or after.find(name) is not None:
         return True
     new = (after.find(other) for other in _names(placement) if before.find(other) is None)
-    return not any(isinstance(one, Primitive) and _essence(one) == _essence(old) for one in new)
+    return not any(isinstance(one, Primitive) and essence_of(one) == essence_of(old) for one in new)
 
 
-def _essence(primitive: Primitive) -> tuple[object, ...]:
+def essence_of(primitive: Primitive) -> tuple[object, ...]:
+    """What two ids of one service have in common."""
     return (
         primitive.agent,
         primitive.template,

@@ -19,6 +19,7 @@ from hashelld.policy.crash_loops import keep_seats
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.ordering.between_items import add_orderings
+from hashelld.policy.ordering.renames import note_old_copies
 from hashelld.policy.ordering.steps import Graph
 from hashelld.policy.placing.assign import place
 from hashelld.policy.placing.colocation_scores import Colocations
@@ -82,6 +83,7 @@ class Plan:
         self._rounds += 1
         situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
+        note_old_copies(situation)
         resume_restarts(situation)
         keep_seats(situation)
         for name in broken:

@@ -8,6 +8,7 @@ from typing import Final
 from hashell.errors import HashellError
 from hashell.planning.consequences import Forecast
 from hashell.planning.engine import briefly
+from hashell.planning.renames import dangers_of_renames, restarts_by_renames
 from hashell.planning.stale_copies import left_with_stale_copies
 from hashell.session.session import Session
 from hashelld.model.unplannable import Unplannable
@@ -21,7 +22,8 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if session.options.stages_failure:
         return ()
-    return (*left_with_stale_copies(found.before, found.after), *_exposed(session, found))
+    renames = (*dangers_of_renames(found), *restarts_by_renames(found))
+    return (*renames, *left_with_stale_copies(found.before, found.after), *_exposed(session, found))
 
 
 def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:

@@ -77,10 +77,12 @@ class Gate:
         if found is None:
             return intent.question
         from hashell.configuration.gate.sentences import groups_of, losses
+        from hashell.planning.renames import dangers_of_renames
         from hashell.planning.stale_copies import left_with_stale_copies
 
-        stale = (f"{text[:1].upper()}{text[1:]}." for text in left_with_stale_copies(found.before, found.after))
-        lost = " ".join((*stale, losses(found.planned, "would", groups_of(found)))).strip()
+        dangers = (*dangers_of_renames(found), *left_with_stale_copies(found.before, found.after))
+        sentences = (f"{text[:1].upper()}{text[1:]}." for text in dangers)
+        lost = " ".join((*sentences, losses(found.planned, "would", groups_of(found)))).strip()
         return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:

@@ -22,6 +22,7 @@ from hashelld.policy.state.node import Node
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.parameters import (
     covered_now,
+    last_beginning,
     needs_host,
     own_digest,
     own_operation_digest,
@@ -36,7 +37,6 @@ Changed = frozenset[tuple[int, str, int]]
 NOT_CHANGED: Final[Changed] = frozenset()
 _COMPARED: Final = frozenset({"start", "promote", "migrate_from", "monitor"})
 _COUNTED: Final = frozenset({"start", "promote", "monitor"})
-_BEGINS: Final = frozenset({"start", "migrate_from", "monitor"})
 _DEFINITION: Final = "its parameters changed"
 
 
@@ -171,11 +171,7 @@ class Changes:
         self._cancels.append(self._recurring.cancel(item, result.operation, result.interval_ms, node, reason))
 
     def _compare_own(self, item: Item, node: int) -> None:
-        """The last start, migration or probe that found it running shows with which parameters it runs."""
-        last: ActionResult | None = None
-        for result in item.results.get(node, ()):
-            if result.operation in _BEGINS and not result.interval_ms and not result.is_failed:
-                last = result
+        last = last_beginning(item, node)
         if last is None or not last.digest or last.digest == own_digest(self._situation, item, node):
             return
         if last.restart_params and last.restart_digest == own_restart_digest(self._situation, item, node, last):

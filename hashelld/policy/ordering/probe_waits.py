@@ -6,6 +6,7 @@ nothing is stopped just because of a start that may not happen.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from hashelld.policy.ordering.interleave import partner_on
@@ -44,8 +45,13 @@ def hold_instances(situation: Situation, graph: Graph) -> None:
                     graph.link_all(blocked, [start], Edge.SEQUENCE | Edge.UNRUNNABLE_BLOCKS)
 
 
-def add_restart_waits(situation: Situation, graph: Graph, kept: dict[int, Step]) -> None:
-    """Stops that belong to a restart wait for the probes of the resource that causes it. `kept`: steps to take."""
+def add_restart_waits(
+    situation: Situation, graph: Graph, kept: dict[int, Step], awaited: Callable[[Item], list[Step]]
+) -> None:
+    """Stops that belong to a restart wait for what is `awaited` of the resource that causes it, such as its probes.
+
+    `kept` are the steps to take.
+    """
     stops = [step for step in kept.values() if step.task in _DONE_AGAIN and not step.flags & PSEUDO]
     concerned = _leading_to(graph, stops)
     if not concerned:
@@ -54,10 +60,10 @@ def add_restart_waits(situation: Situation, graph: Graph, kept: dict[int, Step])
     for item in _followers_first(situation, graph):
         top = item.top
         start_of = top if top.kind is Kind.CLONE else item
-        probes = graph.probes(item)
+        probes = awaited(item)
         others = {
             then.index: then
-            for probe in probes
+            for probe in graph.probes(item)
             for then, _edge in probe.after
             if then.task == "start" and then.item is not item
         }

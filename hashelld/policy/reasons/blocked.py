@@ -115,7 +115,7 @@ class Obstacles:
     def _without_item(self, cause: Step) -> str:
         """What a fencing or a departure that comes first is about, or a choice of several."""
         if cause.node is None:
-            return shortage(cause) or f"waits for {cause.task}"
+            return shortage(cause) or f"waits for {cause.reason or cause.task}"
         name = self._situation.node_id(cause.node)
         if cause.kind is ActionKind.SHUTDOWN:
             return f"{name} is leaving"

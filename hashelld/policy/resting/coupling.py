@@ -44,4 +44,11 @@ def _needs_others(item: Item) -> bool:
         or FENCING_DEVICE in item.meta  # Also if it names no device yet: a commit may add that one.
         or "container" in item.meta
         or "remote-node" in item.meta
+        or (item.is_removed and _has_run(item))
     )
+
+
+def _has_run(deleted: Item) -> bool:
+    """Then any other resource may be its service under a new id."""
+    results = (one for results in deleted.results.values() for one in results)
+    return bool(deleted.active) or any(one.operation == "stop" for one in results)

@@ -210,6 +210,8 @@ class Item(msgspec.Struct, eq=False):
     """Recurring operations that must be scheduled again because their failure has expired, by node."""
     expired_locks: list[int] = []
     """Nodes whose shutdown lock has expired; their history of the item will be deleted."""
+    old_on: tuple[int, ...] = ()
+    """Nodes where it runs with a definition that is not configured any more: it was deleted or changed."""
     void_on: tuple[int, ...] = ()
     """Nodes with a history of it that says nothing, because its agent cannot work. It will be deleted."""
     ties_with: list[ColocationPair] = []

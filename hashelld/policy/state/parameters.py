@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from hashelld.cib.digest import digest, restart_digest
 from hashelld.model.history import ActionResult
 from hashelld.policy.digests import covered
@@ -9,6 +11,9 @@ from hashelld.policy.rules import Facts
 from hashelld.policy.state.items import UNAME, Item
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.situation import Situation
+
+
+_BEGINS: Final = frozenset({"start", "migrate_from", "monitor"})
 
 
 def parameters(situation: Situation, item: Item, node: int | None = None) -> dict[str, str]:
@@ -56,6 +61,14 @@ def own_digest(situation: Situation, item: Item, node: int) -> str:
     if item.is_remote_connection or key not in item.digests:  # A connection's address may depend on the placement.
         item.digests[key] = digest((item.agent, parameters(situation, item, node)))
     return item.digests[key]
+
+
+def last_beginning(item: Item, node: int) -> ActionResult | None:
+    """The last start, migration or probe on a node. If the item runs there, it shows with which parameters."""
+    for result in reversed(item.results.get(node, ())):
+        if result.operation in _BEGINS and not result.interval_ms and not result.is_failed:
+            return result
+    return None
 
 
 def own_restart_digest(situation: Situation, item: Item, node: int, result: ActionResult) -> str:

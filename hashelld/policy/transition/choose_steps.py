@@ -13,6 +13,7 @@ from hashelld.model.ids import ResourceId
 from hashelld.policy.graph import Placed, Transition
 from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN
 from hashelld.policy.ordering.probe_waits import add_restart_waits
+from hashelld.policy.ordering.renames import OLD_STOPPED, Renames
 from hashelld.policy.ordering.steps import BUSY, MIGRATABLE, OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.ordering.under_way import hold_back
 from hashelld.policy.reasons.actions import Reasons
@@ -39,13 +40,14 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
     held = [] if situation.view.may_start else _hold_starts(kept)
     if not situation.view.feature_set:
         _drop_announcements(kept)
-    add_restart_waits(situation, graph, kept)
-    before = _predecessors(situation, kept)
+    renames = Renames(situation, graph, kept)
+    add_restart_waits(situation, graph, kept, renames.before_restarts)
+    before = _predecessors(situation, kept, renames.stop_order())
     closing = [step for step in kept.values() if step.task == "notify" and step.meta["notify_type"] == "post"]
     while hold_back(kept, before):
         _hold_rounds(kept, closing)
         _drop_announcements(kept)
-        before = _predecessors(situation, kept)
+        before = _predecessors(situation, kept, renames.stop_order())
     _contract_events(kept, before)
     sequence = _sorted(kept, before)
     place_of = {index: at for at, index in enumerate(sequence)}
@@ -146,10 +148,10 @@ def _clone_of(step: Step) -> int | None:
     return None if clone is None else clone.index
 
 
-def _predecessors(situation: Situation, kept: dict[int, Step]) -> Before:
+def _predecessors(situation: Situation, kept: dict[int, Step], wished: list[tuple[int, int]]) -> Before:
     """For each step the steps that it waits for, without circles: an edge that would close one is left out.
 
-    If resources exchange their nodes, the edges that wait for free capacity give way.
+    If resources exchange their nodes, the edges that wait for free capacity give way. So do the `wished` ones.
     """
     before: Before = {}
     doubtful: list[tuple[int, int]] = []
@@ -166,7 +168,7 @@ def _predecessors(situation: Situation, kept: dict[int, Step]) -> Before:
     for index in kept:
         while index not in done:
             _cut_circles(index, before, done, kept)
-    for first_index, then_index in doubtful:
+    for first_index, then_index in doubtful + wished:
         if not _reaches(before, first_index, then_index):
             before[then_index].add(first_index)
     return before
@@ -272,7 +274,7 @@ def _cut_circles(start: int, before: Before, done: set[int], kept: dict[int, Ste
 
 def _is_vital(first: Step, then: Step) -> bool:
     """Would a resource be active twice without this order?"""
-    if first.kind is ActionKind.FENCE:
+    if first.kind is ActionKind.FENCE or OLD_STOPPED in (first.task, then.task):
         return True
     return first.item is then.item and first.task in DOWN and then.task not in DOWN
 

@@ -85,6 +85,8 @@ class Process:
         self.report: Callable[[AgentEnded], None] | None = report
         self.is_over = False
         self.instance = effect.environment.get("OCF_RESOURCE_INSTANCE", "")
+        self.service = effect.environment.get("OCF_RESKEY_sim_service", self.instance)
+        """What it acts on. With this parameter, several ids can mean one service, as they do with a real address."""
         self.agent = effect.environment.get("OCF_RESOURCE_TYPE", "")
         self.operation = effect.argv[-1]
         fence_input = dict(line.split("=", 1) for line in effect.stdin.splitlines() if "=" in line)
@@ -233,7 +235,7 @@ class Agents:
 
     def _rc_if_missing(self, process: Process) -> int | None:
         """An instance that runs has its program. Otherwise a probe would say that it is stopped, and be wrong."""
-        is_stopped = self.running.get(process.instance, Running.NO) is Running.NO
+        is_stopped = self.running.get(process.service, Running.NO) is Running.NO
         if process.instance not in self.missing or not is_stopped or process.operation in _HARMLESS:
             return None
         self.has_failed_stop |= process.operation == "stop"
@@ -241,7 +243,7 @@ class Agents:
 
     def _rc(self, process: Process) -> int:
         operation, instance = process.operation, process.instance
-        now = self.running.get(instance, Running.NO)
+        now = self.running.get(process.service, Running.NO)
         if process.is_fence:
             return self._fence_rc(process)
         if operation in ("monitor", "status"):
@@ -252,7 +254,7 @@ class Agents:
             return OCF_ERR_UNIMPLEMENTED
         if self._is_broken(instance, operation) or self._timeline.chance(self._failure_rate(operation)):
             if operation == "start" and self._timeline.chance(0.5):
-                self.running[instance] = Running.YES  # Partly started: only a stop makes its state certain.
+                self.running[process.service] = Running.YES  # Partly started: only a stop makes its state certain.
             if operation == "stop":
                 self.has_failed_stop = True
             return OCF_ERR_GENERIC
@@ -260,7 +262,7 @@ class Agents:
             return OCF_ERR_GENERIC if now is Running.NO else OCF_OK
         if operation == "migrate_to" and not self._is_sent(process, now):
             return OCF_ERR_GENERIC
-        self.running[instance] = _AFTER[operation]
+        self.running[process.service] = _AFTER[operation]
         return OCF_OK
 
     def _is_sent(self, process: Process, now: Running) -> bool:
@@ -269,7 +271,7 @@ class Agents:
         is_up = self._surroundings.is_powered(target) and self._on_machine(target).cut_ms < process.began_ms
         is_sent = is_up and now is not Running.NO
         if is_sent:
-            self._on_machine(target).running[process.instance] = now
+            self._on_machine(target).running[process.service] = now
         return is_sent
 
     def _monitor_rc(self, instance: str, now: Running) -> int:
@@ -287,7 +289,7 @@ class Agents:
             return
         after = _AFTER.get(process.operation)
         if after is not None and not process.is_fence and self._timeline.chance(0.5):
-            self.running[process.instance] = after
+            self.running[process.service] = after
         if process.operation == "stop":
             self.has_failed_stop = True
         self._end(process, None)
