@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 from base64 import b64decode, b64encode, urlsafe_b64decode, urlsafe_b64encode
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -438,16 +438,22 @@ def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> lis
 
     Returns those that were there before. A file of mode 0644 is the user's; any other is a secret or a program.
     """
-    there = [str(path) for path in files if os.path.exists(path)]  # noqa: PTH110 - Path.exists may raise
-    if there and not replaces:
-        exist, them = by_count(len(there), "exists", "exist"), by_count(len(there), "it", "them")
-        raise Refused(f"{listed(there)} already {exist}. Nothing was written; --force replaces {them}.")
+    there = existing(files, replaces=replaces)
     for path, (content, mode) in files.items():
         make_folder(path.parent)
         if mode == 0o644:
             replace_file(path, content, new_mode=mode)
         else:
             install_file(path, content, mode=mode)
+    return there
+
+
+def existing(paths: Iterable[Path], *, replaces: bool) -> list[str]:
+    """Those that are there. Raises `Refused` if there are any, and they are not to be replaced."""
+    there = [str(path) for path in paths if os.path.exists(path)]  # noqa: PTH110 - Path.exists may raise
+    if there and not replaces:
+        exist, them = by_count(len(there), "exists", "exist"), by_count(len(there), "it", "them")
+        raise Refused(f"{listed(there)} already {exist}. Nothing was written; --force replaces {them}.")
     return there
 
 

@@ -6,6 +6,8 @@ import socket
 import threading
 from typing import Final
 
+from hashelld.model.address import is_address
+
 
 LIMIT_S: Final = 3.0
 """The system itself waits for ten seconds or more, for each name."""
@@ -13,6 +15,8 @@ LIMIT_S: Final = 3.0
 
 def address_of(name: str, limit_s: float = LIMIT_S) -> str:
     """The address that this machine knows for a name; empty if it knows none."""
+    if name.replace(".", "").isdecimal() and not is_address(name):
+        return ""  # The resolver would read 104 as 0.0.0.104.
     found: list[str] = []
     lookup = threading.Thread(target=_look_up, args=(name, found), name="hashell-lookup", daemon=True)
     lookup.start()

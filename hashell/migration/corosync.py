@@ -124,8 +124,8 @@ def _token(totem: Section, membership: Membership, nodes: int, account: Account)
     token, coefficient = totem.number("token"), totem.number("token_coefficient")
     if token:
         totem.take("token")
-    keep_token(membership, token or None, _TOKEN_MS, totem.at("token"), account)
     more_ms = max(0, nodes - 2) * (_TOKEN_COEFFICIENT_MS if coefficient is None else coefficient)
+    keep_token(membership, token or None, _TOKEN_MS, totem.at("token"), account, more_ms)
     if not more_ms:
         totem.ignore("it adds nothing to token in this cluster", "token_coefficient")
         return

@@ -32,11 +32,15 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     """The notices about services that are in the result, but that hashelld never runs."""
     lines: tuple[Line, ...] = ()
     """What became of each statement."""
+    would_fail: bool = False
+    """In a trial: some of the notices are errors in the real run."""
+    is_elsewhere: bool = False
+    """In a trial: this machine is none of the nodes."""
 
 
 def imported(toml: str, configuration: str, account: Account) -> Imported:
     """Close the account. Urgent notices come first, and statements that nobody knows last."""
-    _check(toml, account)
+    is_refused = _is_refused(toml, account)
     if account.errors:
         return Imported(errors=account.errors)
     stopped = check_result(configuration, addresses_in(toml), account)
@@ -44,7 +48,14 @@ def imported(toml: str, configuration: str, account: Account) -> Imported:
     lines = account.close()
     notices = (*stopped, *known, *account.notices[len(known) :])
     return Imported(
-        toml=toml, configuration=configuration, notices=notices, losses=account.losses, stopped=stopped, lines=lines
+        toml=toml,
+        configuration=configuration,
+        notices=notices,
+        losses=account.losses,
+        stopped=stopped,
+        lines=lines,
+        would_fail=is_refused or (account.has_gaps and not account.is_elsewhere),
+        is_elsewhere=account.is_elsewhere,
     )
 
 
@@ -52,12 +63,14 @@ def _rank(notice: str) -> int:
     return next((at for at, mark in enumerate(_URGENT) if mark in notice), len(_URGENT))
 
 
-def _check(toml: str, account: Account) -> None:
+def _is_refused(toml: str, account: Account) -> bool:
     """hashelld must be able to start with the file. That an address is not known has been told."""
     if not all(is_address(address) for links in addresses_in(toml).values() for address in links):
-        return
+        return False
     try:
         parse(toml, f"{DEFAULT_DIR}/{CONFIG_NAME}", "")
     except ConfigError as refused:
         for problem in refused.problems:
             account.missing(CONFIG_NAME, f"hashelld would refuse this; change it in the old file: {problem.text}")
+        return True
+    return False

@@ -70,10 +70,18 @@ class Membership(msgspec.Struct, kw_only=True):
     disk: Disk | None = None
 
 
-def keep_token(membership: Membership, token_ms: int | None, default_ms: int, where: str, account: Account) -> None:
-    """A node is lost as late as before. hashelld's own default would fence a node for a pause that was harmless."""
+def keep_token(
+    membership: Membership, token_ms: int | None, default_ms: int, where: str, account: Account, more_ms: int = 0
+) -> None:
+    """The token becomes deadtime. hashelld's own default would fence a node for a pause that was harmless.
+
+    The old cluster waited `more_ms` longer than its token.
+    """
     membership.deadtime_ms = token_ms or default_ms
     whose = "as before" if token_ms else "the default of the old cluster, as the file has no token"
+    if more_ms:
+        sooner = f"sooner than the {membership.deadtime_ms + more_ms} ms that corosync waited"
+        whose = sooner if token_ms else f"the default of token, and {sooner}"
     text = f"token: a node counts as lost after {membership.deadtime_ms} ms (deadtime), {whose}"
     account.notice(where, f"{text}; on a good network, hashelld's own 600 ms are enough")
 

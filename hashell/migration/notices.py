@@ -34,12 +34,16 @@ class Messages:
 class Gaps(Messages):
     """What is missing is an error; in a trial, it is only told."""
 
-    __slots__ = ("_is_trial",)
+    __slots__ = ("_is_trial", "has_gaps", "is_elsewhere")
 
     def __init__(self, *, is_trial: bool = False) -> None:
         super().__init__()
         self._is_trial = is_trial
+        self.is_elsewhere = False
+        """It is a trial on a machine that is none of the nodes. These may know what is missing here."""
+        self.has_gaps = False
 
     def missing(self, where: str, text: str) -> None:
         """Something has to be given before the files can be used."""
+        self.has_gaps = True
         (self.notice if self._is_trial else self.error)(where, text)

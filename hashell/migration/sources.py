@@ -26,6 +26,7 @@ from hashell.migration.imported import Imported, imported
 from hashell.migration.keepalived.read import read_keepalived
 from hashell.migration.membership import Membership, add_remotes, complete, toml_of
 from hashell.migration.sbd import read_beside
+from hashelld.model.address import without_domain
 from hashelld.model.text import LINES, XML
 
 
@@ -110,10 +111,11 @@ def _own(membership: Membership, order: Order, account: Account) -> str:
     names = [peer.name for peer in membership.peers if not peer.is_arbiter]
     wanted = order.own.casefold()
     for name in names:
-        if name.casefold() in (wanted, wanted.partition(".")[0]) or name.partition(".")[0].casefold() == wanted:
+        if name.casefold() in (wanted, without_domain(wanted)) or without_domain(name).casefold() == wanted:
             return name
     if not order.is_trial or order.is_named:
         account.error(membership.source, f"this node, '{order.own}', is not one of {', '.join(names)}: add --own NAME")
+    account.is_elsewhere = True
     return names[0] if names else order.own
 
 
@@ -148,13 +150,14 @@ def _cman(path: str, order: Order, account: Account) -> tuple[Membership, str] |
 
 def _keepalived(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
     own = order.own if order.own in order.addresses or not order.addresses else _listed(order)
+    account.is_elsewhere = without_domain(own).casefold() != without_domain(order.own).casefold()
     return read_keepalived(own, {own: path, **order.files}, order.addresses, account)
 
 
 def _listed(order: Order) -> str:
     """This node's name among those that the user gave."""
-    short = order.own.partition(".")[0].casefold()
-    names = (name for name in order.addresses if name.partition(".")[0].casefold() == short)
+    short = without_domain(order.own).casefold()
+    names = (name for name in order.addresses if without_domain(name).casefold() == short)
     first = next(iter(order.addresses))
     return next(names, first if order.is_trial and not order.is_named else order.own)
 
@@ -183,8 +186,11 @@ def _heartbeat(order: Order, lookup: Callable[[str], str], account: Account) -> 
     names = [name for line in statements_of(files.ha_cf or "") if line.name == "node" for name in line.values]
     resolved = {name: address for name in names if name not in order.addresses and (address := lookup(name))}
     nodes = [name.lower() for name in names or order.addresses]
-    is_elsewhere = order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
-    return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses, account)
+    account.is_elsewhere = bool(
+        order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
+    )
+    own = nodes[0] if account.is_elsewhere else order.own
+    return read_heartbeat(files, own, resolved, order.addresses, account)
 
 
 def _optional(path: Path) -> str | None:

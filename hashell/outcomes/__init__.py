@@ -69,7 +69,7 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     told: str = ""
     """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
     exit_code: int = 0
-    """For `pcs`, which answers some questions by its exit code."""
+    """For `pcs`, which answers some questions by its exit code, and for the dry run of an import."""
     data: dict[str, object] = {}
     """For programs, beside the text."""
     objects: tuple[ObjectData, ...] | None = None

@@ -38,7 +38,7 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import OFF, SBD_MODE, PingSettings, Watchdog
 from hashelld.model.address import is_address
 from hashelld.model.duration import parse_duration
-from hashelld.model.ids import Millis, NodeId, is_id
+from hashelld.model.ids import Millis, NodeId, is_node_name
 from hashelld.takeover.electorate import VOTES_MAX
 from hashelld.wire.log import HIGHEST, LOWEST, Electorate
 
@@ -210,8 +210,8 @@ class Reader:
         return tuple(entries)
 
     def _check_member(self, at: int, member: MemberTable, port: int) -> None:
-        if not is_id(member.name) or len(member.name) > NODE_NAME_LENGTH_MAX:
-            rule = f"use up to {NODE_NAME_LENGTH_MAX} letters, digits, '_', '.' and '-', and do not start with a digit"
+        if not is_node_name(member.name) or len(member.name) > NODE_NAME_LENGTH_MAX:
+            rule = f"use up to {NODE_NAME_LENGTH_MAX} letters, digits, '_', '.' and '-', and no '.' or '-' first"
             self._report("nodes", at, "name", f"'{member.name}' is not a node name ({rule})")
         if not 1 <= len(member.addresses) <= LINKS_MAX:
             self._report(

@@ -12,3 +12,8 @@ def is_address(text: str) -> bool:
     except ValueError:
         return False
     return "%" not in text
+
+
+def without_domain(host: str) -> str:
+    """The first part of a host name. An address stays whole."""
+    return host if is_address(host) else host.partition(".")[0]

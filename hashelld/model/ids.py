@@ -22,12 +22,18 @@ Number = Annotated[int, msgspec.Meta(ge=0, le=NUMBER_HIGHEST)]
 """A counter whose range is checked when it is decoded."""
 
 ID_PATTERN: Final = pattern(r"[A-Za-z_][A-Za-z0-9_.-]*\Z")
+_NODE_NAME: Final = pattern(r"[A-Za-z0-9_][A-Za-z0-9_.-]*\Z")
 ID_LENGTH_MAX: Final = 255
 
 
 def is_id(text: str) -> bool:
     """Is this a valid object id (an XML NCName of at most 255 characters)?"""
     return len(text) <= ID_LENGTH_MAX and ID_PATTERN.match(text) is not None
+
+
+def is_node_name(text: str) -> bool:
+    """Can a member of a cluster have this name? A host name or an IPv4 address will do; it fits into generated ids."""
+    return len(text) <= ID_LENGTH_MAX and _NODE_NAME.match(text) is not None
 
 
 def without_number(name: str) -> ResourceId:

@@ -11,6 +11,7 @@ import msgspec
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
+from hashelld.model.address import is_address
 from hashelld.model.number import is_number
 
 
@@ -42,8 +43,8 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT) -> Script:
-    """The script that tells the facts."""
-    return _FACTS.given(names=list(names), port=port, config=config, unit=unit)
+    """The script that tells the facts. A node that is named by an address needs no line in /etc/hosts."""
+    return _FACTS.given(names=[name for name in names if not is_address(name)], port=port, config=config, unit=unit)
 
 
 def facts_of(answer: Answer) -> Facts:

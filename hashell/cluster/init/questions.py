@@ -8,7 +8,7 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.host_names import reachable_address_of
 from hashell.errors import Refused
 from hashelld.model.address import is_address
-from hashelld.model.ids import is_id
+from hashelld.model.ids import is_node_name
 
 
 Ask = Callable[[str, str], str]
@@ -28,7 +28,7 @@ def ask_members(ask: Ask, own: str, own_address: str) -> tuple[Member, ...]:
         name = ask(text, "").strip()
         if not name:
             return tuple(members)
-        if not is_id(name) or name.casefold() in (member.name.casefold() for member in members):
+        if not is_node_name(name) or name.casefold() in (member.name.casefold() for member in members):
             ask(f"'{name}' is not a new name of letters, digits, '-', '_' and '.'. Enter continues", "")
             continue
         members.append(Member(name, (_ask_address(ask, name, reachable_address_of(name)),)))

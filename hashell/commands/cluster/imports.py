@@ -30,7 +30,7 @@ from hashell.views.layout import one_line
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.address import is_address
-from hashelld.model.ids import is_id
+from hashelld.model.ids import is_node_name
 from hashelld.model.secrecy.values import masked
 from hashelld.model.wording import listed
 
@@ -94,9 +94,10 @@ def cluster_import(
     without effect here, or named in a notice with its file and line. If a service, a check or fencing would be lost,
     the import ends with an error; --partial writes the rest.
 
-    With --dry-run everything is printed and nothing is written; this works on any machine. Passwords are masked unless
-    you add --show-secrets. Otherwise the configuration is written beside hashelld.toml, to be loaded once the daemons
-    run. The old cluster's key is not taken over: a new one is made.
+    With --dry-run everything is printed and nothing is written; this works on any machine. The exit code is that of the
+    real run, as far as this machine can tell. Passwords are masked unless you add --show-secrets. Otherwise the
+    configuration is written beside hashelld.toml, to be loaded once the daemons run. The old cluster's key is not taken
+    over: a new one is made.
 
     `cluster import pacemaker` needs no file: it moves the running cluster of this node to hashelld while its resources
     run on (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
@@ -120,7 +121,8 @@ def cluster_import(
     if made.errors:
         raise Refused("\n".join((*made.errors, *made.notices)))
     if dry_run:
-        return _shown(made if session.options.asks_for_secrets else _masked(made), kind, is_partial=partial)
+        why = _why_refused(session, made, FilePath(dir_ or config_files.DEFAULT_DIR), is_partial=partial)
+        return _shown(made if session.options.asks_for_secrets else _masked(made), kind, why)
     if made.losses and not partial:
         raise Refused(NEXT_ERROR.join((*made.losses, f"nothing was written: {_HOW_TO_GO_ON}. --dry-run shows it all")))
     return _written(session, made, machines_of(session).new_folder(dir_), kind)
@@ -133,13 +135,27 @@ def _masked(made: Imported) -> Imported:
     return made if hidden.objects == cib.objects else msgspec.structs.replace(made, configuration=format_cib(hidden))
 
 
-def _shown(made: Imported, kind: str, *, is_partial: bool) -> Listing:
+def _why_refused(session: Session, made: Imported, out: FilePath, *, is_partial: bool) -> str:
+    """Why the real run would end with an error; empty if it would not."""
+    if made.losses and not is_partial:
+        return f"{_HOW_TO_GO_ON}."
+    if made.would_fail:
+        return "first add or change what the notices ask for."
+    paths = () if made.is_elsewhere else (out / config_files.KEY_NAME, out / config_files.CONFIG_NAME)
+    try:
+        config_files.existing(paths, replaces=session.options.force)
+    except Refused as refusal:
+        return str(refusal)
+    return ""
+
+
+def _shown(made: Imported, kind: str, why_refused: str) -> Listing:
     """The account as comments, what matters most first, and then the files."""
-    stops = (f"Without --dry-run, this ends with an error: {_HOW_TO_GO_ON}.",) if made.losses and not is_partial else ()
+    stops = (f"Without --dry-run, this ends with an error: {why_refused}",) if why_refused else ()
     comments = (*map(one_line, (*_losses(made), *stops, *made.notices)), *without_effect(made.lines))
     text = "".join(f"# {comment}\n" for comment in comments) + f"# {config_files.CONFIG_NAME}\n{made.toml}"
     text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
-    return Listing(text=text, language="text", data=_account(made))
+    return Listing(text=text, language="text", data=_account(made), exit_code=int(bool(why_refused)))
 
 
 def _losses(made: Imported) -> tuple[str, ...]:
@@ -195,7 +211,7 @@ def _given(words: tuple[str, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str
     files: dict[str, str] = {}
     for one in words:
         name, equals, value = one.partition("=")
-        if not equals or not is_id(name) or not value:
+        if not equals or not is_node_name(name) or not value:
             raise Usage(f"'{one}' is not NAME=ADDRESS[,ADDRESS…]")
         if name in addresses and is_address(value.partition(",")[0]):
             raise Usage(f"{name} is named twice")

@@ -21,6 +21,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 from hashelld.config.timers import TIMER_SETS
+from hashelld.model.address import without_domain
 from hashelld.model.text import LINES, TOML
 
 
@@ -108,7 +109,7 @@ def cluster_init(
         not (nodes or arbiter or remote) and session.is_interactive and folder == FilePath(config_files.DEFAULT_DIR)
     )
     members = () if is_asked else _with_remotes(_with_arbiter(_members(nodes), arbiter), remote)
-    here = own or os.uname().nodename.partition(".")[0]
+    here = own or without_domain(os.uname().nodename)
     if members:
         here = _own_name(own, tuple(m.name for m in members), "--own NAME")
     sbd = request_for_init(sbd_device, watchdog, watchdog_timeout, reaches_all=ssh or is_asked)
@@ -244,7 +245,7 @@ def _with_remotes(members: tuple[config_files.Member, ...], names: str | None) -
 
 def _own_name(own: str | None, names: tuple[str, ...], option: str) -> str:
     wanted = own or os.uname().nodename
-    found = next((n for n in names if n.casefold() in (wanted.casefold(), wanted.split(".")[0].casefold())), None)
+    found = next((n for n in names if n.casefold() in (wanted.casefold(), without_domain(wanted).casefold())), None)
     if found is None:
         source = "" if own else " (so it is called: uname -n)"
         raise Refused(f"This node, '{wanted}'{source}, is not one of {', '.join(names)}: name it with {option}.")

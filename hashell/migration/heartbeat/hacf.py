@@ -25,8 +25,8 @@ from hashell.migration.heartbeat.directives import (
 from hashell.migration.heartbeat.lexer import HA_CF, Statement, parse_boolean, parse_time, statements_of
 from hashell.migration.heartbeat.timers import Timers, timers_of
 from hashelld.cib.lang.diagnostic import suggest
-from hashelld.model.address import is_address
-from hashelld.model.ids import is_id
+from hashelld.model.address import is_address, without_domain
+from hashelld.model.ids import is_node_name
 from hashelld.model.number import is_number
 from hashelld.model.wording import listed
 
@@ -157,7 +157,7 @@ def read_ha_cf(text: str, host: str, account: Account, given: tuple[str, ...] = 
 def own_of(host: str, nodes: Collection[str]) -> str:
     """The node that this machine is: its name may have a domain where the node's has none, or the other way round."""
     here = host.lower()
-    alike = [node for node in nodes if here in (node.partition(".")[0], node) or here.partition(".")[0] == node]
+    alike = [node for node in nodes if here in (without_domain(node), node) or without_domain(here) == node]
     return alike[0] if len(alike) == 1 else here
 
 
@@ -224,7 +224,7 @@ def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool
         name = value.lower()
         if name in nodes:
             reading.notice(where, f"node {name} is listed twice")
-        elif not is_id(name):
+        elif not is_node_name(name):
             account.error(where, f"'{value}' is not a valid node name; use letters, digits, '-', '_' and '.'")
         reading.entries[where].carry()
         nodes.setdefault(name, where)

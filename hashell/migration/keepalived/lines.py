@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.account import Account, Entry
+from hashelld.model.address import without_domain
 
 
 _PIECE: Final = re.compile(r'"(?:\\.|[^"\\])*"?|\\.|[#!].*|[^"\\#!]+|.')
@@ -50,7 +51,7 @@ class TooMuch(Exception):
 
 def ids_of(node: str) -> frozenset[str]:
     """The words behind `@` that mean this node."""
-    return frozenset({node, node.partition(".")[0]})
+    return frozenset({node, without_domain(node)})
 
 
 class Reader:
@@ -63,7 +64,7 @@ class Reader:
         self._known = frozenset(word for name in nodes for word in ids_of(name))
         self._include = include
         self._account = account
-        self._values = {"_INSTANCE": node.partition(".")[0], "_HASH": "#", "_BANG": "!"}
+        self._values = {"_INSTANCE": without_domain(node), "_HASH": "#", "_BANG": "!"}
         self._entries: dict[str, Entry] = {}
         self._count = self._length = 0
         self._where = ""

@@ -20,6 +20,7 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.ignored import beyond_hashelld
+from hashelld.model.address import without_domain
 
 
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
@@ -92,7 +93,7 @@ def turned(begun: MoveRecord | None, to: str) -> MoveRecord | None:
 
 def _own(names: tuple[str, ...]) -> str:
     host = os.uname().nodename
-    found = next((name for name in names if name in (host, host.partition(".")[0])), None)
+    found = next((name for name in names if name in (host, without_domain(host))), None)
     if found is None:
         raise Refused(f"This node, '{host}', is not one of {', '.join(names)}: name it with --own.")
     return found

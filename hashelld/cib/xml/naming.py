@@ -26,6 +26,11 @@ def _candidate(generated: str, at: int) -> str:
     return generated if at == 0 else f"{generated}-{at - 1}"
 
 
+def _legal(base: str) -> str:
+    """An id must not begin with a digit, but the name of a node may."""
+    return f"_{base}" if base[:1].isdigit() else base
+
+
 def ids_in(struct: msgspec.Struct) -> Iterator[str]:
     """All ids in an object, including those in parts that are kept as XML."""
     for field in struct.__struct_fields__:
@@ -87,6 +92,7 @@ class Reading:
         if given in self._kept:
             return given
         base = _UNSUITABLE.sub(".", generated)
+        base = base if given.startswith(base) else _legal(base)
         if not given.startswith(base):
             return given
         at = self._tried.get(base, 0)
@@ -129,7 +135,7 @@ class Naming:
         """The chosen id or, if there is none, a new generated one."""
         if chosen is not None:
             return chosen
-        base = _UNSUITABLE.sub(".", generated)
+        base = _legal(_UNSUITABLE.sub(".", generated))
         at = self._tried.get(base, 0)
         while (made := _candidate(base, at)) in self._used:
             at += 1

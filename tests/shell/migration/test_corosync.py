@@ -159,6 +159,20 @@ def test_without_token_the_default_of_corosync_is_kept_and_told(tmp_path: Path):
     assert "for 4 nodes, corosync waited 1300 ms longer" in made.notices
 
 
+@pytest.mark.parametrize(
+    ("count", "more", "told"),
+    [
+        (2, "", "as before"),
+        (3, "", "sooner than the 2650 ms that corosync waited"),
+        (16, "", "sooner than the 11100 ms that corosync waited"),
+        (3, "token_coefficient: 0", "as before"),
+    ],
+)
+def test_the_notice_of_the_token_counts_its_coefficient(tmp_path: Path, count: int, more: str, told: str):
+    made = convert(tmp_path, "corosync", f"totem {{\ntoken: 2000\n{more}\n}}\n{nodes(count)}")
+    assert f"a node counts as lost after 2000 ms (deadtime), {told};" in made.notices
+
+
 def test_a_pair_gets_two_node_and_is_told_so(tmp_path: Path):
     made = convert(tmp_path, "corosync", nodes(2))
     assert made.toml["quorum"] == {"two_node": True}

@@ -104,7 +104,7 @@ def test_nice_failback_has_its_original_meaning():
         ("ucast eth0 node2", "write ucast INTERFACE ADDRESS"),
         ("ping_group gateways", "ping_group has no address to ping"),
         ("ping gateway", "ping 'gateway' is not an IP address"),
-        ("node 1st", "'1st' is not a valid node name"),
+        ("node -1st", "'-1st' is not a valid node name"),
         ("stonith_host *", "write stonith_host HOST TYPE PARAMETERS"),
         ("stonith_host node7 ssh node1", "'node7' in stonith_host is not a node"),
         ("stonith_host * apcmaster 10.0.0.2 admin", "parameters of apcmaster are missing: password"),
