@@ -18,6 +18,7 @@ from typing import Final
 from hashelld.model.action import ActionKind
 from hashelld.model.floating import address_parameter
 from hashelld.model.history import ActionResult
+from hashelld.model.ids import without_number
 from hashelld.model.resource import Agent
 from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN
 from hashelld.policy.ordering.steps import BUSY, PSEUDO, RUNNABLE, Edge, Graph, Step
@@ -133,7 +134,7 @@ class Renames:
 
     def _order(self, at: int, olds: list[Item]) -> None:
         situation = self._situation
-        services = [item for item in situation.primitives() if not (item.is_removed or item.is_device)]
+        services = self._services_on(at)
         new = self._new_on(at, services)
         found = [item for item in services if _was_found(item, at)]
         kin: dict[str, list[Item]] = {}
@@ -163,11 +164,17 @@ class Renames:
                 if step.node in again or (step.node in found and step.node in old.old_on):
                     self._kept.pop(step.index, None)
 
-    def _new_on(self, at: int, services: list[Item]) -> list[Item]:
-        """Those that run nowhere, and that the node knows nothing of. After a cleanup, it still names what runs."""
+    def _services_on(self, at: int) -> list[Item]:
+        """The configured resources, but not those that ran there at a cleanup: what they need waits for their probe."""
         view = self._situation.nodes[at].view
-        seen: set[str] = {item.history_id for item in services if item.active or at in item.known}
-        seen.update(() if view is None else view.status.agents)
+        services = [item for item in self._situation.primitives() if not (item.is_removed or item.is_device)]
+        cleaned = set[str](() if view is None else view.status.agents)
+        cleaned -= {item.history_id for item in services if at in item.known}
+        return [item for item in services if item.history_id not in cleaned]
+
+    def _new_on(self, at: int, services: list[Item]) -> list[Item]:
+        """Those that run nowhere, and that the node knows nothing of."""
+        seen = {item.history_id for item in services if item.active or at in item.known}
         return [item for item in services if item.history_id not in seen]
 
     def _twins_on(self, at: int, services: list[Item]) -> dict[str, list[Item]]:
@@ -199,7 +206,7 @@ class Renames:
                 step
                 for items in waiting
                 for item in items
-                if item.history_id != old.history_id or old.is_removed
+                if not _is_sibling(item, old)
                 for step in (*self._graph.find(item, "start"), *(self._graph.probes(item) if has_probes else ()))
                 if step.index in self._kept and (step.node == at or not step.is_probe)
             ]
@@ -237,6 +244,12 @@ class Renames:
         for task in DOWN:
             if (step := self._graph.find_on(old, task, at)) is not None:
                 step.flags |= BUSY
+
+
+def _is_sibling(item: Item, old: Item) -> bool:
+    """Are they instances of one clone, or the same resource?"""
+    is_numbered = without_number(old.history_id) != old.history_id and item.clone is not None
+    return item.base_id == without_number(old.history_id) and (is_numbered or not old.is_removed)
 
 
 def _release_stops(probe: Step, *, is_held: bool) -> None:
