@@ -56,6 +56,8 @@ class Migrating:
     def fail_to(self) -> None:
         """migrate_to failed: the resource is active here, and perhaps on the target, too."""
         target = self._target
+        if self._is_own and self._has_event_after(self._node.index, self._result):
+            return  # The target was stopped first, or is probed again. Its times prove nothing: clocks may differ.
         arrival = self._arrival()
         if not self._is_superseded(target, arrival):
             if target is not None and self._is_online(target) and not self._is_to_probe(target):

@@ -72,6 +72,20 @@ def test_a_migration_is_found_although_the_clock_of_its_target_is_ahead(ahead_ms
     assert world.active_on("vm") == [dc]
 
 
+def test_a_migration_that_failed_on_a_node_whose_clock_is_ahead_is_recovered_once() -> None:
+    """Each later stop on the target seems to be older than the migration."""
+    world = settled(3)
+    dc, source = pair(world)
+    world.host(source).jump_wall(3_600_000)
+    world.host(source).agents.broken.add(("vm", "migrate_to"))
+    for node in (source, other(world, dc, source), dc):
+        prefer(world, node)
+        world.run(5_000)
+    began = world.timeline.now
+    world.run(5_000)
+    assert (world.active_on("vm"), starts(world, "vm", began)) == ([dc], [])
+
+
 def test_a_target_is_probed_again_although_its_last_probe_had_expected_the_resource() -> None:
     """That result counts as a failure, but says that the resource is stopped like any other."""
     arrivals, target = Arrivals(Orders()), NodeId("n2")
