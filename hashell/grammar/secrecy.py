@@ -5,12 +5,14 @@ from __future__ import annotations
 from fnmatch import fnmatchcase
 
 from hashelld.cib.document import Cib, Object, key_of
-from hashelld.model.secrecy.names import OTHER_STARS, STARS
-from hashelld.model.secrecy.texts import REFERENCE, masked_value
+from hashelld.model.secrecy.names import OTHER_STARS, STARS, is_secret
+from hashelld.model.secrecy.texts import REFERENCE, masked_value, secrets_of_value
 from hashelld.model.secrecy.values import SIGNS, masked, rewritten, texts_in
 
 
 STARRED = (STARS.encode(),)
+_STAND_IN = "x0x"
+"""Takes the place of stars, to find out whether a secret belongs there."""
 
 
 def obscured(cib: Cib, patterns: tuple[str, ...]) -> Cib:
@@ -72,11 +74,13 @@ def starred(item: Object, before: Object | None) -> list[str]:
 
 
 def _is_masked(name: str, value: str, earlier: list[str]) -> bool:
-    """Stars alone, stars where a secret would be masked, or stars in the place of a part of an earlier value."""
+    """Stars alone, stars where a secret would be masked, or stars in a value that had a secret or other text there."""
     if value.lstrip().startswith("#"):
         return False  # A comment.
     value = value.replace(OTHER_STARS, STARS)
-    if (name and value == STARS) or masked_value(name, value.replace(STARS, "x")) == value:
+    if (name and value == STARS) or _STAND_IN in secrets_of_value(name, value.replace(STARS, _STAND_IN)):
+        return True
+    if name and not is_secret(name) and any(secrets_of_value(name, old) for old in earlier):
         return True
     head, tail = value.partition(STARS)[0], value.rpartition(STARS)[2]
     return bool(head or tail) and any(old.startswith(head) and old.endswith(tail) for old in earlier)

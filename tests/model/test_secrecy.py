@@ -65,6 +65,7 @@ def test_a_text_gives_its_secrets_away(text: str, expected: str) -> None:
         "token=3000 password=… password={password}",
         "-o credentials=/etc/smb.cred,vers=3",
         "add --show-secrets to see them",
+        "ansible --ask-pass all",
     ],
 )
 def test_other_texts_stay(text: str) -> None:

@@ -12,11 +12,15 @@ from hashelld.model.pattern import pattern
 STARS: Final = "******"
 OTHER_STARS: Final = "****** (another one)"
 """In a difference: a secret that has changed."""
-STEMS: Final = ("pass", "secret", "token", "key", "community", "_kg", "-kg", "credential", "cookie", "pwd", "psk")
+STEMS: Final = (
+    *("pass", "secret", "token", "key", "community", "_kg", "-kg", "credential", "cookie", "pwd", "psk"),
+    "cli_auth",
+)
 """The name of each secret contains one of these. A text without them needs no closer look."""
 _SECRET: Final = pattern(
     r"passw|passphrase|passcode|secret|(?:api|private)[_-]?key|(?:token|community|credentials?|cookie)\Z"
-    r"|[_-](?:key|kg)\Z|(?:access|account|app|auth|license)key\Z|(?:\A|[_.-]|db|auth|user|admin)(?:pass|pwd|psk)\Z",
+    r"|[_-](?:key|kg)\Z|(?:access|account|app|auth|license)key\Z|(?:\A|[_.-]|db|auth|user|admin)(?:pass|pwd|psk)\Z"
+    r"|\A(?:sshpass|rediscli_auth)\Z",
     re.IGNORECASE,
 )
 _HARMLESS: Final = pattern(

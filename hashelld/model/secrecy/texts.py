@@ -6,12 +6,13 @@ Each function takes `hide`, which gets a secret and returns what stands in its p
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Final
 
 from hashelld.model.pattern import pattern
 from hashelld.model.secrecy.names import OTHER_STARS, STARS, has_stem, is_secret
+from hashelld.model.secrecy.programs import Span, has_option, passwords_in
 
 
 Hide = Callable[[str], str]
@@ -19,8 +20,19 @@ Hide = Callable[[str], str]
 REFERENCE: Final = "secret:"
 """A value that begins so names the file of a secret, and is no secret itself."""
 _URL: Final = pattern(r"""(://[^\s/:@"]{0,256}:)(?!\d+[/?,])([^\s"]{1,512}?)(?=@[^\s@/"]{0,256}(?:[\s/"]|\Z))""")
+_HOOK: Final = pattern(
+    r"https?://(?:hooks\.[\w.:-]{1,256}/(?:services/|workflows/|triggers/|hooks/)?|api\.telegram\.org/bot"
+    r"|hc-ping\.com/|ntfy\.sh/|events\.(?:eu\.)?pagerduty\.com/integration/"
+    r"|[\w.:@*-]{1,256}(?:/[\w.-]{1,64}){0,2}?/(?:(?:web)?hooks?|webhookb2)/)([\w/@:%+=.~*-]*[\w/=*-])"
+)
+"""The address of a web hook. Whoever knows its path can post there."""
+_USER_NAMES: Final = ("user", "username")
+_OF_SHARE: Final = pattern(r"""(?<![\w?&-])user(?:name)?=[^\s,%="']{1,256}%((?:(?!&quot;|\\["']|</\w)[^\s,"'])+)""")
+"""`username=NAME%PASSWORD` among the options of mount.cifs."""
 _NAMED: Final = pattern(
-    r"(?<![\w.-])(?:([\w.-]{1,200})=|(--(?:[a-z-]{1,40}-)?(?:passw(?:or)?d|passphrase|community)) +(?!-))"
+    r"(?<![\w.-])(?:([\w.-]{1,200})="
+    r"|(--(?!(?:ask|no|single|two|with)-)(?:[a-z-]{1,40}-)?"
+    r"(?:pass(?:w(?:or)?d|phrase)?|community|token|secret|api-?key)) +(?!-))"
 )
 _QUOTED: Final = pattern(r"""(\\"|&quot;)(.*?)(?:\1|$)|\$?(["'])((?:\\.|(?!\3)[^\\\n])*)(?:\3|\\?$)""", re.MULTILINE)
 _BARE: Final = pattern(r"(?:(?!</\w)\S)*")
@@ -48,28 +60,50 @@ def stars(_secret: str) -> str:
 
 def masked_value(name: str, value: str, hide: Hide = stars) -> str:
     """The value of a parameter or attribute as it may be shown."""
+    if name in _USER_NAMES:
+        return masked_text(f"{name}={value}", hide).partition("=")[2]
     if not is_secret(name):
         return masked_text(value, hide)
     return value if value.startswith(REFERENCE) or value in ("", STARS, OTHER_STARS) else hide(value)
 
 
 def masked_text(text: str, hide: Hide = stars) -> str:
-    """Any text, without the secrets that stand beside their names, in XML, or in URLs."""
+    """Any text, without the secrets that stand beside their names, in XML, in URLs, or in command lines."""
+    text = _masked_spans(text, passwords_in(text), hide)
     if "://" in text and "@" in text:
         text = _URL.sub(lambda found: found[1] + masked_value("password", found[2], hide), text)
+    if "://" in text:
+        text = _masked_spans(text, (found.span(1) for found in _HOOK.finditer(text)), hide)
+    if "%" in text and "user" in text:
+        text = _masked_spans(text, (found.span(1) for found in _OF_SHARE.finditer(text)), hide)
     if ("=" not in text and "--" not in text) or not has_stem(text):
         return text
     if "<" in text:
         text = _TAG.sub(lambda found: _masked_tag(found[0], hide), text)
     parts, done = [], 0
     for found in _NAMED.finditer(text):
-        if found.start() >= done and is_secret(name := found[1] or found[2]):
+        name = found[1] or found[2]
+        if found.start() >= done and is_secret(name) and not _is_path_at(name, text, found.end()):
             start, end = _value_at(text, found.start(), found.end())
             value = text[start:end]
             if _PLACEHOLDER.match(value) is None and not _is_harmless(name, value):
                 parts += [text[done:start], masked_value(name, value, hide)]
                 done = end
     return "".join((*parts, text[done:]))
+
+
+def _masked_spans(text: str, spans: Iterable[Span], hide: Hide) -> str:
+    parts, done = [], 0
+    for start, end in spans:
+        if end > done and _PLACEHOLDER.match(text[start:end].strip("\"'\\")) is None:
+            parts += [text[done:start], hide(text[start:end])] if start >= done else []
+            done = end
+    return "".join((*parts, text[done:]))
+
+
+def _is_path_at(name: str, text: str, at: int) -> bool:
+    """Is it clear from its beginning that the value is a file? Its end is not searched: many more may follow in it."""
+    return text.startswith("/", at) if name == "credentials" else name == "--key" and bool(_KEY_FILE.match(text, at))
 
 
 def _is_harmless(name: str, value: str) -> bool:
@@ -115,7 +149,7 @@ def _value_at(text: str, name_at: int, at: int) -> tuple[int, int]:
 
 def masked_command(line: str, hide: Hide = stars) -> str:
     """A command line of hashell or of one of the compatible programs, as it may be stored and shown."""
-    if not has_stem(line):
+    if not has_stem(line) and not has_option(line) and "%" not in line:
         return masked_text(line, hide)
     spans = [found.span() for found in _WORD.finditer(line)]
     words = [_PIECE.sub(_unquoted, line[start:end]) for start, end in spans]
@@ -125,7 +159,8 @@ def masked_command(line: str, hide: Hide = stars) -> str:
         if masked != word:
             parts += [line[done:start], _quoted(masked)] if masked else []
             done = end
-    return "".join((*parts, line[done:]))
+    line = "".join((*parts, line[done:]))
+    return _masked_spans(line, passwords_in(line), hide)  # A command of several words, as `cluster run` takes it.
 
 
 def masked_words(words: Sequence[str]) -> str:

@@ -12,6 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashelld.model.secrecy.names import STEMS
+from hashelld.model.secrecy.programs import OPTION_SIGNS
 from hashelld.model.secrecy.texts import masked_value, secrets_of_value
 
 
@@ -19,7 +20,7 @@ T = TypeVar("T")
 Change = Callable[[str, str], str]
 """Gets the name of a value, which is empty for other texts, and the text. Returns what stands in its place."""
 
-SIGNS: Final = (*(stem.encode() for stem in STEMS), b"://")
+SIGNS: Final = tuple(msgspec.json.encode(sign)[1:-1] for sign in (*STEMS, *OPTION_SIGNS, "://", "%"))
 """The JSON of a value with a secret contains one of these."""
 _BY_NAME: Final = frozenset(
     {"fields", "attributes", "parameters", "meta", "utilization", "effective", "private", "options"}
