@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import platform
-import re
 import time
 import zlib
 from collections.abc import Mapping
@@ -14,61 +11,40 @@ from typing import Annotated, Final
 import msgspec
 
 from hashell.client.demo_folder import demo_of
+from hashell.cluster.report.collect import collect, sources_of
+from hashell.cluster.report.contents import Answers, Contents, Gathered, contents, plain_name
 from hashell.errors import HashellError, Refused, Usage
 from hashell.files import create_file, install_file, is_pipe_or_terminal, write_file
 from hashell.grammar.kinds import Use, number, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
-from hashell.views.redaction.typed import without_secrets
-from hashelld import __version__
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.reasons import known_in
-from hashelld.cib.xml.write import XmlImpossible, write_xml
-from hashelld.model.controls import clean, clean_json
-from hashelld.model.secrecy.names import STARS
-from hashelld.model.secrecy.values import secrets_in
-from hashelld.wire.client import (
-    PROTOCOL,
-    GetHistory,
-    GetLog,
-    HistoryIs,
-    LogIs,
-    StatusIs,
-)
+from hashelld.model.secrecy.texts import REFERENCE
+from hashelld.model.secrecy.values import texts_in
+from hashelld.model.secret import referred
+from hashelld.model.wording import listed
+from hashelld.wire.client import GetHistory, GetLog, HistoryIs, LogIs
 
 
 FOLDER: Final = "hashell-report"
 ENTRIES_ASKED: Final = 1_000
 _BLOCK: Final = 512
-_README: Final = """\
-A report of the cluster {cluster}, as {node} saw it at {moment}.
-
-configuration.crm  the configuration in the language of the shell
-configuration.xml  the same as Pacemaker writes it
-status.json        nodes, votes, history of operations, fail counts, what was dropped
-history.json       who changed what and when, newest last
-incidents.json     failures, outages, fencings and lost nodes, newest last; missing if there were none
-daemon.log         the newest lines of the log of {node}'s {software}
-versions.txt       of the programs, and of the machine on which this was made
-
-Values whose names tell that they are secrets (passwd, password, secret, token, ...) are
-replaced by {stars}, and so are the same values elsewhere, unless they are names or ordinary words.
-Names of nodes, addresses and paths are as they are: check the contents before you send it.
-{notes}"""
 
 
 Archive = Annotated[str, path("the archive to write (default: a new one in this folder)", Use.WRITE)]
-Lines = Annotated[int, number("how many lines of the log to include (default: 1000)", 100, 1000, 10_000)]
+Lines = Annotated[int, number("how many lines of each log and boot to include (default: 1000)", 100, 1000, 10_000)]
 
 
 @command("report", examples=("report", "report /tmp/web.tar.gz", "report --lines 200"), changes=True)
 def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_000) -> Outcome:
-    """Create an archive for support: configuration, status, history, log and versions. Secrets are masked.
+    """Create an archive for support: a timeline, configuration, status, history, and the journals of all nodes.
 
-    Only you can read the file (mode 0600). It has the log of one daemon: create a report on every node whose log
-    matters. An existing file is replaced only with --force.
+    Its README begins with the timeline. The journals of hashelld and sbd, also of earlier boots, come by ssh from all
+    nodes that answer, even if the daemon of this node is down. hashell-troubleshooting(7) has more.
+
+    Secrets are masked. Commands and recipients of alerts in which none was found are listed, for you to check. Only you
+    can read the file (mode 0600). An existing file is replaced only with --force.
     """
     if file == "-":
         raise Usage("report FILE: an archive is not printed")
@@ -76,88 +52,97 @@ def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_00
         raise Usage("--lines needs a number that is not negative")
     session.options.asks_for_secrets = False  # The archive is meant for others.
     with session.progress.waiting("collecting configuration, status, history and log"):
-        status, cib = session.status(), session.applied().cib
-        known = session.expect(GetHistory(ENTRIES_ASKED, with_incidents=True, with_agents=True), HistoryIs)
-        files = contents(status, cib, known, _log_of(session, lines), session.client.software)
-    path = FilePath(file) if file else FilePath(demo_of(session.client.socket), default_name(status))
-    data = archive(files, status.wall_ms // 1000, is_packed=path.suffix in (".gz", ".tgz"))
+        gathered, warnings = _gather(session, lines)
+        made = contents(gathered)
+    path = FilePath(file) if file else FilePath(demo_of(session.client.socket), default_name(gathered))
+    data = archive(made.files, gathered.at_ms // 1000, is_packed=path.suffix in (".gz", ".tgz"))
     write_private(path, data, replaces=session.options.force)
-    listed = "".join(f"\n  {name:<18} {len(text)} bytes" for name, text in files.items())
-    return Message(
-        text=f"Wrote {path}. Check the contents before you send it:{listed}",
-        data={"file": str(path), "contents": {name: len(text) for name, text in files.items()}},
-    )
+    return _told(path, gathered, made, warnings)
 
 
-def default_name(status: StatusIs) -> str:
+def default_name(gathered: Gathered) -> str:
     """The file's name: of the cluster, the node and the moment, in the present directory."""
-    named = "-".join(part for part in (status.cluster, status.node) if part)
-    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(status.wall_ms // 1000))
-    return f"{FOLDER}-{re.sub(r'[^A-Za-z0-9_.-]', '_', named)}-{moment}.tar.gz"
+    named = "-".join(part for part in (gathered.cluster, gathered.node) if part)
+    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(gathered.at_ms // 1000))
+    return f"{FOLDER}-{plain_name(named)}-{moment}.tar.gz"
 
 
-def _log_of(session: Session, lines: int) -> tuple[str, ...] | str:
-    """The daemon's newest lines, or why there are none."""
+def _gather(session: Session, lines: int) -> tuple[Gathered, tuple[str, ...]]:
+    """What can be had, and warnings of what should have been there. Without journals, the daemon has to answer."""
+    notes, warnings = [], []
+    try:
+        answers, no_log = _answers(session, lines)
+    except HashellError as silence:
+        answers, sources = None, sources_of(session, None)
+        if not sources.members:
+            raise
+        why = " ".join(str(silence).split())
+        warnings.append(
+            "The daemon has not answered, so configuration, status and history are missing, and secrets in the "
+            f"journals are masked only where their form shows them. {why}"
+        )
+    else:
+        sources = sources_of(session, answers.status)
+        notes += [f"There is no daemon.log: {no_log}"] if no_log else []
+        notes += [f"There are no journals: {sources.why_none}."] if sources.why_none else []
+
+    def waiting_for(nodes: list[str]) -> None:
+        session.progress.update(f"reading the journal of {listed(nodes)}")
+
+    journals = () if session.options.dry_run else collect(sources, lines, waiting_for)
+    warnings += [problem for journal in journals for problem in journal.problems]
+    gathered = Gathered(
+        cluster=answers.status.cluster if answers else sources.cluster,
+        node=answers.status.node if answers else sources.runner.own,
+        at_ms=answers.status.wall_ms if answers else time.time_ns() // 1_000_000,
+        software=session.client.software or "hashelld",
+        answers=answers,
+        journals=journals,
+        missing=(*warnings, *notes),
+    )
+    return gathered, tuple(warnings)
+
+
+def _answers(session: Session, lines: int) -> tuple[Answers, str]:
+    """What the daemon tells, and why its log is missing."""
+    status, cib = session.status(), session.applied().cib
+    history = session.expect(GetHistory(ENTRIES_ASKED, with_incidents=True, with_agents=True), HistoryIs)
+    log, no_log = _log_of(session, lines)
+    return Answers(status=status, cib=cib, history=history, log=log, stashed=_stashed(session, cib)), no_log
+
+
+def _log_of(session: Session, lines: int) -> tuple[tuple[str, ...], str]:
+    """The daemon's newest lines, and why there are none."""
     try:
         answer = session.ask(GetLog(lines))
     except HashellError as error:
-        return str(error)
+        return (), str(error)
     if isinstance(answer, LogIs):
-        return answer.lines
-    return getattr(answer, "text", "") or "the daemon does not tell its log"
+        return answer.lines, ""
+    return (), getattr(answer, "text", "") or "the daemon does not tell its log"
 
 
-def contents(
-    status: StatusIs, cib: Cib, known: HistoryIs, log: tuple[str, ...] | str, software: str = "hashelld"
-) -> dict[str, bytes]:
-    """The files of the archive in their order, without secrets."""
-    entries = known.entries
-    secrets = known_in(cib, more=secrets_in((entries, status)), nodes=(view.node for view in status.nodes))
-    is_told = not isinstance(log, str)
-    moment = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(status.wall_ms // 1000))
-    readme = _README.format(
-        cluster=status.cluster or "without a name",
-        node=status.node or "a file",
-        moment=moment,
-        software=software or "hashelld",
-        stars=STARS,
-        notes="" if is_told else f"\nThere is no daemon.log: {log}\n",
-    )
-    masked_cib = without_secrets(cib, secrets)
-    texts = {
-        "README": readme,
-        "configuration.crm": format_cib(masked_cib),
-        "configuration.xml": _xml(masked_cib),
-        "daemon.log": "".join(f"{secrets.masked_free(line)}\n" for line in log) if is_told else "",
-        "history.json": _json(without_secrets(entries, secrets)),
-        "incidents.json": _json(without_secrets(known.incidents, secrets)) if known.incidents else "",
-        "status.json": _json(without_secrets(status, secrets)),
-        "versions.txt": _versions(status, software),
+def _stashed(session: Session, cib: Cib) -> tuple[str, ...]:
+    """The daemon masks them in what agents print, but a service may write to the journal by itself."""
+    names = {referred(text) for _name, text in texts_in(cib, (REFERENCE.encode(),))}
+    return tuple(session.probes.secret(name)[0] for name in names if name and session.client.has_cluster)
+
+
+def _told(path: FilePath, gathered: Gathered, made: Contents, warnings: tuple[str, ...]) -> Message:
+    sizes = {name: len(data) for name, data in made.files.items()}
+    width = max(18, *map(len, sizes))
+    lines = [f"Wrote {path}. Check the contents before you send it:"]
+    lines += [f"  {name:<{width}} {size} bytes" for name, size in sizes.items()]
+    lines += ["Nothing is masked in these values. Make sure that they hold no secret:"] if made.unmasked else []
+    lines += [f"  {one.place}: {one.value}" for one in made.unmasked]
+    data: dict[str, object] = {
+        "file": str(path),
+        "contents": sizes,
+        "timeline": [{"at_ms": one.at_ms, "text": one.text} for one in made.timeline],
+        "missing": list(gathered.missing),
+        "unmasked": msgspec.to_builtins(made.unmasked),
     }
-    return {name: clean(text).encode(errors="replace") for name, text in texts.items() if text}
-
-
-def _xml(cib: Cib) -> str:
-    try:
-        return write_xml(cib, is_exact=False)
-    except XmlImpossible as impossible:
-        return f"<!-- {impossible} -->\n"
-
-
-def _json(value: object) -> str:
-    return clean_json(msgspec.json.format(msgspec.json.encode(value), indent=2).decode()) + "\n"
-
-
-def _versions(status: StatusIs, software: str) -> str:
-    system = os.uname()
-    told = {
-        "hashell": __version__,
-        software or "hashelld": status.daemon_version or "(none answers)",
-        "protocol": str(PROTOCOL),
-        "python": platform.python_version(),
-        "system": f"{system.sysname} {system.release} {system.machine}",
-    }
-    return "".join(f"{name} {version}\n" for name, version in told.items())
+    return Message(text="\n".join(lines), data=data, warnings=warnings)
 
 
 def archive(files: Mapping[str, bytes], moment: int, *, is_packed: bool) -> bytes:

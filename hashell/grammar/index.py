@@ -25,7 +25,7 @@ ROWS: Final = r"""
 - pcs hashell.commands.pcs
   Carry out a command line of pcs, and say what hashell's own command is.
 - report hashell.commands.report
-  Create an archive for support: configuration, status, history, log and versions. Secrets are masked.
+  Create an archive for support: a timeline, configuration, status, history, and the journals of all nodes.
 - schema hashell.commands.schema
   Print the JSON Schema of everything that --json prints: answers, events and errors. It needs no cluster.
 - simulate hashell.commands.simulate

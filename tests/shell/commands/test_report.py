@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from hashell.commands.report import archive, contents
+from hashell.cluster.report.contents import Answers, Gathered, contents
+from hashell.commands.report import archive
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.wire import client as wire
@@ -137,7 +138,8 @@ def test_the_archive_explains_a_missing_log(tmp_path: Path) -> None:
 def test_archives_of_the_same_data_are_identical(shell: Shell) -> None:
     status, cib = shell.client.ask(wire.GetStatus()), shell.client.cib
     assert isinstance(status, wire.StatusIs)
-    files = contents(status, cib, wire.HistoryIs(tuple(shell.client.entries)), ("line",))
+    answers = Answers(status=status, cib=cib, history=wire.HistoryIs(tuple(shell.client.entries)), log=("line",))
+    files = contents(Gathered(cluster="test", node="node1", at_ms=1, answers=answers)).files
     one, two = (archive(files, 1, is_packed=True) for _ in range(2))
     assert one == two
     with tarfile.open(fileobj=io.BytesIO(archive(files, 1, is_packed=False))) as opened:
