@@ -71,7 +71,7 @@ def _gather(session: Session, lines: int) -> tuple[Gathered, tuple[str, ...]]:
     """What can be had, and warnings of what should have been there. Without journals, the daemon has to answer."""
     notes, warnings = [], []
     try:
-        answers, no_log = _answers(session, lines)
+        told, no_log = _answers(session, lines)
     except HashellError as silence:
         answers, sources = None, sources_of(session, None)
         if not sources.members:
@@ -82,7 +82,7 @@ def _gather(session: Session, lines: int) -> tuple[Gathered, tuple[str, ...]]:
             f"journals are masked only where their form shows them. {why}"
         )
     else:
-        sources = sources_of(session, answers.status)
+        answers, sources = told, sources_of(session, told.status)
         notes += [f"There is no daemon.log: {no_log}"] if no_log else []
         notes += [f"There are no journals: {sources.why_none}."] if sources.why_none else []
 

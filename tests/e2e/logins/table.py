@@ -28,7 +28,7 @@ OF_NODES = (
     *("cluster init --ssh", "cluster run", "cluster copy", "cluster diff", "cluster diff --checksum"),
     *("cluster start", "cluster stop", "cluster restart", "cluster enable", "cluster disable"),
     *("script verify", "script run", "resource secret stash", "cluster health --fencing"),
-    *("cluster backup", "cluster restore", "cluster reconfigure", "cluster rolling"),
+    *("cluster backup", "cluster restore", "cluster reconfigure", "cluster rolling", "report"),
     *("cluster sbd setup", "cluster sbd", "cluster health", "cluster readiness", "--host"),
 )
 OF_VOTES = (

@@ -120,6 +120,12 @@ def test_copy_and_diff_carry_every_byte(walk: Walk) -> None:
     ]
 
 
+def test_a_report_has_the_journals_of_all_nodes(walk: Walk) -> None:
+    told = walk.json("report", "/root/report.tar")["data"]
+    assert told["missing"] == []
+    assert {f"hashelld started on {name}." for name in NAMES} <= {one["text"] for one in told["timeline"]}
+
+
 def test_the_key_is_replaced_as_the_manual_says(walk: Walk) -> None:
     old = walk.sh("node1", f"cat {KEY}")
     new = walk.sh("node1", f"{ENVIRONMENT}/bin/hashelld keygen /root/new.key >/dev/null; cat /root/new.key")
