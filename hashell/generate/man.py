@@ -106,6 +106,8 @@ Secrets are shown as `******`: on the screen, in pipes, with `--json`, in errors
 - The value of a parameter or an attribute whose name contains `passw`, `passphrase` or `secret`, or ends in `_key`,
   `_pass`, `token`, `community`, `credentials`, `cookie` or `_kg`. Names that end in `_file` or `_script` are none.
 - The password in a URL, and such a `NAME=VALUE` inside another value.
+- A password in the command line of a well-known program, such as `mysql -pPASSWORD`, `redis-cli -a PASSWORD` or
+  `curl -u USER:PASSWORD`; the one in `username=USER%PASSWORD` of a CIFS mount; and the path of a web hook.
 
 These commands print secrets without being asked, because programs read them; but not in a dry run:
 """

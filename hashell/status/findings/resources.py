@@ -140,7 +140,7 @@ def blocked_by_failure(facts: Facts) -> Iterator[Finding]:
         if parts and block.has_failed:
             is_missed = any(_is_down(facts, one) or _is_in_doubt(facts, one) for one in parts)
             text = f"{name} is blocked: {block.reason}. The cluster does not stop, restart or move it"
-            text += f": mend the cause, then run resource cleanup {name}"
+            text += f": fix the cause, then run resource cleanup {name}"
             yield _about(name, parts, CRITICAL, "stopped" if is_missed else "blocked", "BLOCKED", text)
 
 
