@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import heapq
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from collections.abc import Set as AbstractSet
 from typing import Final, NamedTuple
 
@@ -60,6 +60,7 @@ class TransitionRun:
         self._by_key: dict[Key, list[int]] = {}
         self._restarts = _prompt_restarts(actions, self._unlock)
         self._done = 0
+        self._left_out: set[int] = set()
         self._is_aborted = False
         roots = [index for index, blockers in enumerate(self._blockers) if blockers == 0]
         reached = self._reachable(roots)
@@ -182,6 +183,7 @@ class TransitionRun:
                 if self._blockers[waiting] > 0:
                     self._blockers[waiting] = _NEVER
                     left_out.append(waiting)
+        self._left_out.update(left_out)
 
     def _take_back(self, index: int) -> bool:
         """Note that an action has ended; False if it was not under way."""
@@ -195,13 +197,12 @@ class TransitionRun:
             count_down(self._probes, action.node)
         return True
 
-    @property
-    def has_effects(self) -> bool:
-        """Does it do more than notify, and let nodes go that leave resources running?"""
-        return any(
-            action.kind is not ActionKind.PSEUDO and action.operation != "notify" and LEFT_RUNNING not in action.meta
-            for action in self._transition.actions
-        )
+    def effects(self) -> Iterator[Action]:
+        """Its actions, without those that were given up, only notify, or let a node go with its resources running."""
+        for index, action in enumerate(self._transition.actions):
+            is_idle = action.kind is ActionKind.PSEUDO or action.operation == "notify" or LEFT_RUNNING in action.meta
+            if not is_idle and index not in self._left_out:
+                yield action
 
     @property
     def in_flight(self) -> frozenset[int]:

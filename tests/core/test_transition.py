@@ -189,8 +189,16 @@ def notify(kind: str, *after: int) -> Action:
 
 
 def test_a_transition_of_notifications_alone_has_no_effects():
-    assert not execution(notify("pre"), step(0, kind=ActionKind.PSEUDO)).has_effects
-    assert execution(notify("pre"), step(0)).has_effects
+    assert not any(execution(notify("pre"), step(0, kind=ActionKind.PSEUDO)).effects())
+    assert any(execution(notify("pre"), step(0)).effects())
+
+
+def test_what_was_given_up_has_no_effects() -> None:
+    """Otherwise the DC would make the same plan again at once, for as long as a node cannot leave."""
+    run = execution(step(kind=ActionKind.SHUTDOWN), step(0, kind=ActionKind.SHUTDOWN))
+    run.ready()
+    run.give_up(0)
+    assert (run.is_finished, any(run.effects())) == (True, False)
 
 
 def on(node: str, operation: str, *after: int, resource: str = "r") -> Action:

@@ -468,21 +468,15 @@ class Controller:
                 self._state.note("plan.done", number=self.transition_number)
                 self._execution, self._disproof = None, ""
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
-                if (execution.has_effects and not self._would_plan_the_same()) or self._has_news:
+                if self._has_changed_something(execution) or self._has_news:
                     self.nodes.replan("the last plan was carried out", is_routine=True)
             if not ready:
                 return
 
-    def _would_plan_the_same(self) -> bool:
-        """Does the newest plan only have ends of daemons that no entry of the log follows?
-
-        These are this DC's own end, those that leave resources running, and those of nodes that cannot leave yet.
-        """
-        staying = {self._state.node, *self.nodes.kept}
-        return all(
-            (one.kind is ActionKind.SHUTDOWN and one.node in staying) or LEFT_RUNNING in one.meta
-            for one in self._transition.actions
-        )
+    def _has_changed_something(self, execution: TransitionRun) -> bool:
+        """If not, the next plan would be the same. To let this DC's own daemon end changes nothing that plans see."""
+        own_end = ActionKind.SHUTDOWN, self._state.node
+        return any((one.kind, one.node) != own_end for one in execution.effects())
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
         """Order the notifications that abandoned transitions owe: no later plan would send them."""

@@ -150,7 +150,7 @@ class DryRun:
     def _walk(self) -> None:
         """Order all that is ready."""
         for _ in range(RESULTS_MAX):
-            if self._execution is None or (self._execution.is_finished and self._execution.has_effects):
+            if self._execution is None or (self._execution.is_finished and any(self._execution.effects())):
                 self._plans += 1
                 self._transition = plan(self.view())
                 self._execution = TransitionRun(self._transition, Limits(RESULTS_MAX))
@@ -159,7 +159,7 @@ class DryRun:
             ready = self._execution.ready(ending, self._orders.looked_at)
             for index, action in ready:
                 self._order(index, action)
-            if not ready and not (self._execution.is_finished and self._execution.has_effects):
+            if not ready and not (self._execution.is_finished and any(self._execution.effects())):
                 return
         raise Violation(7, "plans follow each other without end")
 
