@@ -7,9 +7,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator
-from typing import Final
-
-import msgspec
+from typing import Final, NamedTuple
 
 from hashelld.model.pattern import pattern
 from hashelld.model.secrecy.names import is_secret
@@ -34,8 +32,8 @@ class _Value(enum.Enum):
     NONE = enum.auto()
 
 
-class _Program(msgspec.Struct, frozen=True):
-    """Programs with the same options."""
+class _Program(NamedTuple):
+    """Programs with the same options. It is no `Struct`, because even `hashell --version` loads this module."""
 
     names: str
     options: dict[str, _Value]
