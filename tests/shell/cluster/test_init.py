@@ -118,7 +118,7 @@ def test_existing_files_are_replaced_only_with_force(tmp_path: Path) -> None:
         "node1",
         "node1=host.example",
         "node1=",
-        "1node=127.0.0.1",
+        ".node=127.0.0.1",
         "node1=127.0.0.1 node1=127.0.0.2",
         "a=127.0.0.1 --port 70000",
         "a=127.0.0.1 b=127.0.0.2 --arbiter c",

@@ -147,7 +147,7 @@ def test_add_keeps_the_quorum_modes() -> None:
     assert config_files.names_in(after) == ("a", "b")
 
 
-@pytest.mark.parametrize("words", ["node3", "node3=", "node3=host.example", "3=127.0.0.3", "node3=127.0.0.3,"])
+@pytest.mark.parametrize("words", ["node3", "node3=", "node3=host.example", ".3=127.0.0.3", "node3=127.0.0.3,"])
 def test_add_needs_a_name_and_addresses(tmp_path: Path, words: str) -> None:
     said(Shell(), f"cluster init {THREE} --own node1 --dir {tmp_path}")
     with pytest.raises(Usage):
