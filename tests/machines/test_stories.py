@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import json
 import re
 import shlex
 from collections.abc import Iterator
@@ -10,10 +11,12 @@ from pathlib import Path
 
 import pytest
 
+from hashell.views.as_json import to_json
 from tests.labs.loopback import run_program
 from tests.machines import stories
 from tests.machines.stories import drbd, steps
 from tests.machines.stories.table import SETTINGS, chosen, names
+from tests.shell.memory import Shell
 
 
 def commands() -> Iterator[tuple[str, ...]]:
@@ -51,3 +54,10 @@ def test_the_configuration_of_the_service_is_accepted(tmp_path: Path):
     cib = str(tmp_path / "cib.xml")
     run_program("hashell", "--cib", cib, "--force", "configure", "load", "replace", "-", text=steps.SERVICE).ok()
     assert "group store data vip app" in run_program("hashell", "--cib", cib, "configure", "show").out
+
+
+def test_the_node_of_the_service_is_read_from_a_status():
+    shell = Shell("primitive app systemd:app\nlocation home app 10: node2\nproperty stonith-enabled=false\n")
+    assert steps.started_on(json.loads(to_json(shell.run("status")))) == ["node2"]
+    shell.run("resource stop app")
+    assert steps.started_on(json.loads(to_json(shell.run("status")))) == []

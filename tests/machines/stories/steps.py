@@ -62,17 +62,24 @@ def status(machine: Machine) -> dict:
     return json.loads(ran.out) if ran.code == 0 else {}
 
 
+def started_on(shown: dict) -> list[str]:
+    """The nodes on which a status calls the service started."""
+    rows = (one for one in shown.get("instances", []) if (one["agent"], one["role"]) == ("systemd:app", "Started"))
+    return [node for row in rows for node in row["nodes"]]
+
+
 def wait_until_whole(lab: Lab) -> Machine:
-    """All machines have booted, `status` calls them online, and the client is served. Returns the one that serves."""
+    """All machines have booted and the client is served, and `status` agrees. Returns the machine that serves."""
     lab.on_all(Machine.wait_for_boot)
-    server = lab.served()
 
     def is_whole() -> bool:
-        nodes = status(lab.other_than(server)).get("nodes", [])
-        return [node["state"] for node in nodes] == ["online"] * len(lab.machines)
+        server = lab.served()
+        shown = status(lab.other_than(server))
+        states = [node["state"] for node in shown.get("nodes", [])]
+        return states == ["online"] * len(lab.machines) and started_on(shown) == [server.name]
 
-    wait_until(is_whole, LIMIT_S, "all nodes are online", 2.0)
-    server.run("hashell --wait cluster wait_for_startup; hashell status")
+    wait_until(is_whole, LIMIT_S, "status has all nodes online, and the service on the node that serves", 2.0)
+    lab.served().run("hashell --wait cluster wait_for_startup; hashell status")
     return lab.served()
 
 
