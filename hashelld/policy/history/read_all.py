@@ -74,7 +74,8 @@ def _read_node(notes: Observation, node: Node) -> None:
             item.void_on += (node.index,)
         elif item is not None and not (is_cut and _is_harmless(node, item)):
             _read_item(notes, item, node, results, is_idle=is_idle)
-            if name in outdated and node.index not in item.active:
+            is_outdated = name in outdated and node.index not in item.active
+            if is_outdated or (not is_idle and _has_only_monitors(notes, results)):
                 item.known.discard(node.index)
     if notes.situation.settings.locks_on_shutdown and node.view is not None:
         for resource, since_ms in node.view.status.locks.items():
@@ -103,6 +104,15 @@ def _read_item(notes: Observation, item: Item, node: Node, results: list[ActionR
     reading = Reading(notes, item, node)
     reading.read(results)
     conclude(reading)
+
+
+def _has_only_monitors(notes: Observation, results: list[ActionResult]) -> bool:
+    """Has a recurring monitor succeeded after a cleanup, before the probe? That does not replace the probe.
+
+    Its result disappears when a stop begins, and only the result of a start or probe reveals changed parameters.
+    """
+    is_own = not notes.situation.view.feature_set
+    return is_own and bool(results) and all(one.interval_ms and not one.is_failed for one in results)
 
 
 def _is_harmless(node: Node, item: Item) -> bool:
