@@ -23,7 +23,7 @@ SERVICE = f"""
 primitive data ocf:heartbeat:Filesystem params device={SHARED} directory=/srv/data fstype=ext4 options=_netdev \\
     op start timeout=60s op stop timeout=60s op monitor interval=60s timeout=60s
 primitive vip ocf:hashell:Address params ip=10.0.0.100 op monitor interval=10s
-primitive app systemd:app op monitor interval=30s
+primitive app systemd:app op start timeout=100s op stop timeout=100s op monitor interval=30s timeout=100s
 group store data vip app meta resource-stickiness=100
 """
 """With `_netdev`, systemd takes the disk for one of iSCSI, and unmounts it early at a shutdown."""
