@@ -115,8 +115,14 @@ def supervised(
     pets, end = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
     parent = os.getpid()
     gather_orphans()
-    child = os.fork()
-    if child == 0:
+    # Signals wait until the parent has its handlers. Otherwise one could kill both processes and leave the resources.
+    mask = signal.pthread_sigmask(signal.SIG_BLOCK, (*_FORWARDED, signal.SIGCHLD))
+    try:
+        child = os.fork()
+        watcher = _Parent(child, pets, Vigil(timeout_ms), clock, state) if child else None
+    finally:
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+    if watcher is None:
         end_with_parent()
         os.close(pets)
         if os.getppid() != parent:
@@ -126,7 +132,7 @@ def supervised(
     if realtime:
         raise_priority()
         OomScore().lower()
-    return _Parent(child, pets, Vigil(timeout_ms), clock, state).run()
+    return watcher.run()
 
 
 class _Parent:

@@ -198,17 +198,18 @@ def body(watchdog):
     script = "setsid sh -c 'sleep 600 >/dev/null 2>&1 & echo $! $$; exec sleep 600 >/dev/null 2>&1' & exit 0"
     agent = subprocess.Popen(["sh", "-c", script], stdout=subprocess.PIPE, start_new_session=True, text=True)
     words = agent.stdout.readline().split()
-    if sys.argv[1] != "unarmed":
+    if sys.argv[1] not in ("unarmed", "idle"):
         watchdog.arm()
     print(os.getpid(), *words, flush=True)
     if sys.argv[1] == "disarm":
         watchdog.disarm()
     if sys.argv[1] == "end":
         watchdog.end()
-    if sys.argv[1] in ("hang", "end"):
+    if sys.argv[1] in ("hang", "end", "idle"):
         Event().wait()
     return 7
 
+os.register_at_fork(after_in_parent=sys.stdin.readline)
 sys.exit(supervised(1_000, Clock(), "/a/state/of/nobody", body, realtime=False))
 """
 
@@ -216,9 +217,11 @@ sys.exit(supervised(1_000, Clock(), "/a/state/of/nobody", body, realtime=False))
 class Family:
     """A parent, its child, and two processes that detached themselves from an agent of the child."""
 
-    def __init__(self, what: str) -> None:
+    def __init__(self, what: str, early_signal: int = 0) -> None:
+        """The parent stands still right after its fork until the child runs. It gets `early_signal` at that point."""
         self._parent = subprocess.Popen(
             [sys.executable, "-c", PROGRAM, what],
+            stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
@@ -227,6 +230,8 @@ class Family:
         assert self._parent.stdout is not None
         self.child, *self.detached = (int(word) for word in self._parent.stdout.readline().split())
         assert len(self.detached) == 2
+        self.kill(early_signal)
+        print(file=self._parent.stdin, flush=True)
 
     def end(self) -> tuple[int, str]:
         """Wait for the parent's end. Returns its exit code and messages."""
@@ -254,11 +259,11 @@ def is_alive(pid: int) -> bool:
 
 
 @pytest.fixture
-def family() -> Iterator[Callable[[str], Family]]:
+def family() -> Iterator[Callable[..., Family]]:
     made: list[Family] = []
 
-    def make(what: str) -> Family:
-        made.append(Family(what))
+    def make(what: str, early_signal: int = 0) -> Family:
+        made.append(Family(what, early_signal))
         return made[-1]
 
     yield make
@@ -307,6 +312,14 @@ def test_signals_reach_the_daemon_and_its_parent_ends_with_it(
     found.kill(number)
     assert found.end()[0] == ENDED  # This body has no signal handler, so the signal ended it.
     assert not is_alive(found.child)
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGUSR1])
+def test_a_signal_right_after_the_fork_reaches_the_daemon(
+    family: Callable[[str, int], Family], number: signal.Signals
+) -> None:
+    found = family("idle", number)  # The watchdog is not armed, so only the signal can end the daemon.
+    assert found.end()[0] == 128 + number
 
 
 def test_a_daemon_does_not_outlive_its_parent(family: Callable[[str], Family]) -> None:
