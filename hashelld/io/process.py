@@ -159,16 +159,16 @@ class Processes:
         own = {TOKEN_VARIABLE: token, NODE_VARIABLE: self._journal.state}
         environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
         try:
-            with self.oom_score.as_inherited():
-                if account is None:
-                    pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment)
-                else:
-                    wanted = launcher_input(effect.argv, environment)
-                    pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
+            if account is None:
+                pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment)
+            else:
+                wanted = launcher_input(effect.argv, environment)
+                pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
         except (OSError, ValueError) as failure:
             self._journal.ended(effect.run)
             reason = failure.strerror if isinstance(failure, OSError) else str(failure)
             return AgentEnded(run=effect.run, rc=None, error=f"{effect.argv[0]}: {reason}")
+        self.oom_score.restore(pid)
         self._journal.started(effect.run, pid)
         try:
             run = _Run(effect, resolved, pid, self._files.moved_up(watch(pid)), outputs, now)
@@ -246,7 +246,6 @@ class Processes:
         self._runs.clear()
         self._epoll.close()
         os.close(self._bell)
-        self.oom_score.close()
 
     def _objection(self, effect: RunAgent, stdin: str, account: Account | None) -> str:
         path = effect.argv[0] if effect.argv else ""
