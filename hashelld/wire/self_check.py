@@ -1,0 +1,50 @@
+"""What a node has found out about itself and tells all others, so that every node foresees a takeover alike."""
+
+from typing import Final
+
+import msgspec
+
+from hashelld.model.ids import Millis, NodeId
+
+
+AGENT: Final = "agent"
+UNIT: Final = "unit"
+SECRET: Final = "secret"
+INTERFACE: Final = "interface"
+
+
+class Lack(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """Something without which a node cannot run some resources, or call some fencing devices."""
+
+    kind: str
+    """One of the names above. A later release may send others."""
+    name: str
+    """The agent, the unit, the name of the secret, or the interface or network."""
+    resources: tuple[str, ...] = ()
+    """The ids of the primitives that need it."""
+    why: str = ""
+    """What is wrong, if it is there but cannot be used."""
+
+
+class SbdDisk(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A disk on which the node's sbd looks for poison pills."""
+
+    path: str
+    is_readable: bool = False
+    uuid: str = ""
+    """From its header, like the times. They stay as they were read last if the disk is lost."""
+    msgwait_ms: Millis = 0
+    watchdog_ms: Millis = 0
+
+
+class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """The last result of one node."""
+
+    lacks: tuple[Lack, ...] = ()
+    is_arbiter_heard: bool = False
+    """The network arbiter is connected to this node, or the quorum disk answers it."""
+    sbd_disks: tuple[SbdDisk, ...] = ()
+    silent: tuple[tuple[NodeId, ...], ...] = ()
+    """For each of its links, the peers that it hears over another link, but not over this one."""
+    unreached_pings: tuple[str, ...] = ()
+    """The ping nodes and groups that do not answer it."""
