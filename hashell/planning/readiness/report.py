@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
@@ -13,8 +13,10 @@ from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.unpromised import held_takeover
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
+from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
+from hashelld.wire.self_check import Lack
 
 
 GoOn = Callable[[Part, int, int], bool]
@@ -28,10 +30,12 @@ def examine(
     names: Collection[str] = (),
     go_on: GoOn | None = None,
     is_quick: bool = False,
+    more_lacks: Mapping[NodeId, Sequence[Lack]] | None = None,
 ) -> Readiness:
     """The readiness of a cluster for the loss of each of its parts, or of those with these `names`.
 
     With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named.
+    `more_lacks` count like those that the nodes tell themselves.
     """
     if status.quorum == HIDDEN_QUORUM:
         raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be told.")
@@ -39,7 +43,7 @@ def examine(
         return Readiness(is_ready=False, summary=f"the cluster has no quorum now ({status.quorum.reason})")
     if held := held_takeover(view.cib, status):
         return Readiness(is_ready=False, summary=held)
-    cluster = Cluster(view, status, is_quick=is_quick)
+    cluster = Cluster(view, status, is_quick=is_quick, more_lacks=more_lacks)
     known = list(parts_of(cluster))
     _demand(names, [part.name for part in known])
     parts = [part for part in known if not names or part.name in names]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property, partial, reduce
 
 import msgspec
@@ -29,6 +29,7 @@ from hashelld.takeover.priority_delay import claim_delay_ms
 from hashelld.takeover.votes import Decision
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import StatusIs
+from hashelld.wire.self_check import Lack
 from hashelld.wire.setup import Timers
 
 
@@ -54,13 +55,20 @@ class Cluster:
     """A cluster as it is once it has done what it is about to do."""
 
     def __init__(
-        self, view: ClusterView, status: StatusIs, *, is_quick: bool = False, idle: Situation | None = None
+        self,
+        view: ClusterView,
+        status: StatusIs,
+        *,
+        is_quick: bool = False,
+        idle: Situation | None = None,
+        more_lacks: Mapping[NodeId, Sequence[Lack]] | None = None,
     ) -> None:
         """With `is_quick`, one plan is enough if it brings all services back.
 
         `idle` is the view with its histories read, if it is known that nothing is left to do.
         """
         self.status = status
+        self.more_lacks = more_lacks or {}
         self.is_pacemaker = bool(view.feature_set)
         self.has_fencing = properties(view.cib).has_fencing
         self.coverage = Coverage(view.cib, status)
