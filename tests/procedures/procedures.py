@@ -1,0 +1,175 @@
+"""The procedures, as hashelld-operation(7) tells them. Each also checks that it has had its effect."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+
+from tests.labs.hosts.netns import KEY
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.waiting import wait_until
+from tests.procedures.clusters import WATCHDOG, Cluster, init_words
+from tests.procedures.site import DISKS, HERE, Site
+
+
+NEW = "node3"
+TOML = "/etc/hashell/hashelld.toml"
+BACKUP = "/srv/shop.backup"
+
+
+def init(site: Site, cluster: Cluster) -> None:
+    """The walk has interrupted the making of this cluster. The same command must not harm the finished one."""
+    files = f"cat {KEY} {TOML}"
+    before = [site.sh(name, files) for name in site.members]
+    with site.undisturbed():
+        site.give(*init_words(site, cluster)).ok()
+    assert [site.sh(name, files) for name in site.members] == before
+
+
+def add_and_remove(site: Site, _cluster: Cluster) -> None:
+    with site.undisturbed():
+        for name in site.daemons:
+            site.carry_out(*_socket_of(site, name), "cluster", "add", site.named(NEW), on=name)
+        _restart_in_maintenance(site)
+        token = json.loads(site.give("--json", "cluster", "token").ok().out)["data"]["token"]
+        site.carry_out("cluster", "join", token, on=NEW)
+        site.carry_out("cluster", "start", on=NEW)
+        site.give("configure", "node", NEW).ok()
+        site.members.append(NEW)
+        site.await_whole()
+        site.carry_out("resource", "secret", "app", "stash", "password")
+    _use_and_remove(site)
+    if site.status(HERE).quorum.total == 2:
+        site.give("cluster", "quorum", "set", "two_node", "on").ok()
+
+
+def add_and_remove_remote(site: Site, _cluster: Cluster) -> None:
+    with site.undisturbed():
+        site.carry_out("cluster", "add", "--remote", site.named(NEW), is_shown=True)
+        site.members.append(NEW)
+    assert NEW in site.status(HERE).quorum.remotes
+    _use_and_remove(site)
+
+
+def replace(site: Site, _cluster: Cluster) -> None:
+    site.wiped["node2"] += 1
+    site.cut_power("node2")
+    site.await_service(*site.members)
+    site.wipe("node2")
+    with site.undisturbed():
+        site.carry_out("cluster", "replace", "node2", is_shown=True)
+    assert site.sh("node2", f"systemctl is-enabled hashelld; cat {KEY}") == f"enabled\n{site.sh(HERE, f'cat {KEY}')}"
+    site.move_service("node2")
+
+
+def rolling(site: Site, _cluster: Cluster) -> None:
+    patch = f"uname -n >>{site.shared}/patched && test ! -e /run/single.pid"
+    site.carry_out("cluster", "rolling", patch, is_shown=True, once_done=("cluster", "rolling", "--continue"))
+    assert sorted(site.lines("patched")) == sorted(site.members)
+
+
+def reconfigure(site: Site, _cluster: Cluster) -> None:
+    site.sh(HERE, f"sed 's/^timers = .*/&\\ndeadtime = \"7s\"/' {TOML} >/srv/new.toml")
+    with site.undisturbed():
+        site.carry_out("cluster", "reconfigure", "/srv/new.toml", is_shown=True)
+    assert {site.status(name).setup.timers.deadtime_ms for name in site.members} == {7000}
+
+
+def change_arbiter(site: Site, _cluster: Cluster) -> None:
+    old, site.arbiter = site.arbiter, NEW
+    with site.undisturbed():
+        site.carry_out("cluster", "quorum", "set", "arbiter", site.named(NEW), is_shown=True)
+    assert {(told.quorum.arbiter, told.quorum.total) for told in map(site.status, site.members)} == {(NEW, 3)}
+    assert not old or not _unit_of(site, old), "the old arbiter still runs"
+
+
+def rotate_key(site: Site, _cluster: Cluster) -> None:
+    """It is done by hand. After each node, the cluster has to work as it is, and the step is given once more."""
+    old = site.sh(HERE, f"grep -v '^#' {KEY}")
+    new = site.sh(HERE, "hashelld keygen /srv/new.key >/dev/null; grep -v '^#' /srv/new.key")
+    with site.undisturbed():
+        for step, keys in enumerate(((old, new), (new, old), (new,))):
+            for name in site.daemons:
+                _load_keys(site, name, keys)
+                site.interruptions += 1
+                site.give("node", "attribute", HERE, "set", "turn", f"{step}-{name}").ok()
+                site.await_whole()
+                if name != site.daemons[-1]:
+                    wait_until(lambda: _tells_of_keys(site), LIMIT_S, "status tells of the change of the key", 1)
+                _load_keys(site, name, keys)
+        wait_until(lambda: not _tells_of_keys(site), LIMIT_S, "status no longer tells of the key", 1)
+        _restart_in_maintenance(site)
+
+
+def set_sbd_up(site: Site, cluster: Cluster) -> None:
+    with site.undisturbed():
+        site.carry_out("cluster", "sbd", "setup", *DISKS, *WATCHDOG, is_shown=cluster is not Cluster.SBD)
+    site.give("cluster", "sbd").ok()
+
+
+def back_up_and_restore(site: Site, cluster: Cluster) -> None:
+    with site.undisturbed():
+        site.carry_out("cluster", "backup", BACKUP, "--force")
+        site.give("node", "attribute", HERE, "set", "after-the-backup", "1").ok()
+        site.give("maintenance", "on").ok()
+        site.await_whole()
+        site.give("cluster", "stop", *site.daemons).ok()
+        if cluster is Cluster.TICKET:
+            site.carry_out("cluster", "restore", BACKUP)
+            site.give("cluster", "ticket", "grant", "site").ok()
+            site.give("maintenance", "off").ok()
+        else:
+            site.carry_out("cluster", "restore", BACKUP, "--end-maintenance")
+    assert "after-the-backup" not in site.give("configure", "show").ok().out
+
+
+PROCEDURES: dict[str, Callable[[Site, Cluster], None]] = {
+    "init": init,
+    "add-remove": add_and_remove,
+    "remote": add_and_remove_remote,
+    "replace": replace,
+    "rolling": rolling,
+    "reconfigure": reconfigure,
+    "arbiter": change_arbiter,
+    "key": rotate_key,
+    "sbd": set_sbd_up,
+    "backup-restore": back_up_and_restore,
+}
+WITH_NEW_MACHINE = ("add-remove", "remote", "arbiter")
+
+
+def _use_and_remove(site: Site) -> None:
+    site.move_service(NEW)
+    site.carry_out("cluster", "stop", NEW)
+    site.members.remove(NEW)
+    site.await_service(*site.members)
+    with site.undisturbed():
+        site.carry_out("cluster", "remove", NEW)
+    quorum = site.status(HERE).quorum
+    assert NEW not in (*quorum.voters, *quorum.remotes)
+
+
+def _restart_in_maintenance(site: Site) -> None:
+    site.give("maintenance", "on").ok()
+    site.give("cluster", "restart", *site.daemons).ok()
+    site.await_whole()
+    site.give("maintenance", "off").ok()
+
+
+def _unit_of(site: Site, name: str) -> str:
+    """`hashelld` or `hashelld@shop`; empty if no daemon runs."""
+    return site.sh(name, "systemctl list-units --plain --no-legend --state=running 'hashelld*'").partition(".")[0]
+
+
+def _socket_of(site: Site, name: str) -> tuple[str, ...]:
+    return ("--socket", f"/run/hashell/{unit}.sock") if "@" in (unit := _unit_of(site, name)) else ()
+
+
+def _load_keys(site: Site, name: str, keys: tuple[str, ...]) -> None:
+    unit = wait_until(lambda: _unit_of(site, name), LIMIT_S, f"a daemon runs on {name}", LOOK_S)
+    site[name].write("/etc/hashell/shop.cluster.key" if "@" in unit else KEY, "\n".join((*keys, "")), 0o600)
+    site.sh(name, f"systemctl reload {unit}")
+
+
+def _tells_of_keys(site: Site) -> bool:
+    return any("key" in one["text"] for one in site.findings() or ())
