@@ -158,6 +158,12 @@ class DaemonSocket:
         folder, _, name = self.path.rpartition("/")
         if name.startswith("hashelld@"):
             return f". Start it with systemctl start {name.removesuffix('.sock')}, or {other}"
+        noted = f"{self._config.rpartition('/')[0]}/reconfigure.json"
+        if self.path == SOCKET_DEFAULT and os.path.exists(noted):  # noqa: PTH110 - as above
+            return (
+                ". A procedure that restarts all daemons is under way, or was interrupted. If it was, give its command "
+                "again, or go back to the old files with hashell cluster reconfigure --back."
+            )
         if os.path.exists(self._config):  # noqa: PTH110 - as above
             whose = "it" if self.path == SOCKET_DEFAULT else "this machine's daemon"
             return f". Start {whose} with hashell cluster start, or {other}"

@@ -18,8 +18,8 @@ import msgspec
 from hashell.planning.activity import under_way
 from hashell.planning.readiness.voters import Voters
 from hashell.planning.stale_copies import stale_copies
-from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import Cib
+from hashelld.cib.procedures import Procedure, records_in
 from hashelld.cib.properties import properties
 from hashelld.model.ids import Epoch, NodeId, Version, without_number
 from hashelld.wire.client import StatusIs
@@ -58,6 +58,8 @@ class Concern(enum.Enum):
     MAINTENANCE = enum.auto()
     ROLLING = enum.auto()
     """A rolling run has not ended."""
+    PROCEDURE = enum.auto()
+    """Another procedure has not ended."""
 
 
 class Objection(msgspec.Struct, frozen=True):
@@ -75,7 +77,7 @@ class Snapshot:
     """The cluster at one moment, as hashelld or Pacemaker reports it."""
 
     def __init__(self, status: StatusIs, cib: Cib) -> None:
-        """`cib` is the applied configuration. An empty one hides STALE_COPY, MAINTENANCE and ROLLING."""
+        """`cib` is the applied configuration. An empty one hides STALE_COPY, MAINTENANCE and all procedures."""
         self.status = status
         self.cib = cib
 
@@ -156,12 +158,14 @@ class Snapshot:
         yield from (Objection(Concern.BLOCKED, text) for text in status.blocked)
 
     def _of_configuration(self) -> Iterator[Objection]:
+        records = records_in(self.cib)
         if properties(self.cib).is_in_maintenance:
-            text = "the cluster is in maintenance, so nothing is moved or recovered: maintenance off"
+            advice = "" if any(one.holds_maintenance for one in records) else ": maintenance off"
+            text = f"the cluster is in maintenance, so nothing is moved or recovered{advice}"
             yield Objection(Concern.MAINTENANCE, text)
-        if self.cib.find(ROLLING) is not None:
-            text = "a rolling run is under way, or has stopped before its end: use cluster rolling --continue first"
-            yield Objection(Concern.ROLLING, text)
+        for one in records:
+            concern = Concern.ROLLING if one.procedure is Procedure.ROLLING else Concern.PROCEDURE
+            yield Objection(concern, f"{one.text}: first use {one.again}, or give it up with {one.way_out}")
 
 
 def status_in(printed: Mapping[str, Any]) -> StatusIs:

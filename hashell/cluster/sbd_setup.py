@@ -16,8 +16,9 @@ from typing import Final
 
 from hashell.cluster.config_files import DEFAULT_DIR, command_of, make_token, names_in, read_token
 from hashell.cluster.machines import machines_of
+from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.reconfigure import plan as reconfiguring
-from hashell.cluster.reconfigure.run import reconfigure
+from hashell.cluster.reconfigure.run import is_unfinished, reconfigure
 from hashell.cluster.sbd.device import fencing_edits, pill_devices
 from hashell.cluster.sbd.examine import examine, hosts_of, nodes_of
 from hashell.cluster.sbd.one_node import shared_disks
@@ -25,6 +26,7 @@ from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.sbd.service import TIE, has_mode
 from hashell.cluster.service import service_script
 from hashell.errors import Failed, HashellError, Refused, TimedOut
+from hashell.grammar.words import join
 from hashell.outcomes import CRITICAL, Message
 from hashell.planning.wait import settle
 from hashell.refusals import refuse_missing
@@ -32,6 +34,7 @@ from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
+from hashelld.cib.procedures import Procedure
 from hashelld.cib.properties import properties
 from hashelld.config.file import DEFAULT_PATH, load
 from hashelld.config.problems import ConfigError
@@ -58,11 +61,23 @@ def set_up_sbd(session: Session, request: SbdRequest, *, is_agreed_to: bool = Fa
         raise Refused(
             "cluster sbd setup is for hashelld. On Pacemaker, use its crm cluster init sbd or pcs stonith sbd."
         )
-    toml, status, cib = machines.toml(), None, Cib()
+    with recorded(session, Procedure.SBD, again=_command_of(request)) as run:
+        return _set_up(session, request, run, is_agreed_to=is_agreed_to)
+
+
+def _command_of(request: SbdRequest) -> str:
+    watchdog = ("--watchdog", request.watchdog) if request.watchdog else ()
+    timeout = ("--watchdog-timeout", f"{request.watchdog_s}s") if request.watchdog_s else ()
+    return join(["cluster", "sbd", "setup", *request.disks, *watchdog, *timeout])
+
+
+def _set_up(session: Session, request: SbdRequest, run: Recording, *, is_agreed_to: bool) -> Message:
+    toml, status, cib = machines_of(session).toml(), None, Cib()
+    is_resumed = bool(toml) and is_unfinished(session)  # Daemons may be down then, in the maintenance of step 2.
     try:
         status, cib = session.status(), session.applied().cib
     except HashellError:
-        if not has_mode(toml):  # With this mode, the daemons may be down for lack of sbd.
+        if not (is_resumed or has_mode(toml)):  # With this mode, the daemons may be down for lack of sbd.
             raise
     if status is not None:
         refuse_missing(status.missing(SBD))
@@ -70,14 +85,16 @@ def set_up_sbd(session: Session, request: SbdRequest, *, is_agreed_to: bool = Fa
     workers = [name for name in names_in(toml) if command_of(toml, name) != "arbiter"]
     hosts = hosts_of(session, (status and nodes_of(status)) or workers)
     work = Preparation(session, hosts, request, cib, config.deadtime_ms)
-    restarts = bool(work.outdated) or not has_mode(toml)
-    _refuse_risks(work, cib, config, status if restarts else None)
+    restarts = is_resumed or bool(work.outdated) or not has_mode(toml)
+    _refuse_risks(work, config, status if restarts and not is_resumed else None)
+    needs_maintenance = _require_maintenance(work, cib) if status or not is_resumed else False
     starting = (
         'restart the daemons in maintenance, with mode = "sbd" and after sbd' if restarts else "start sbd and hashelld"
     )
     session.options.tells_effects = False
     deeds = (*work.deeds(), starting, "configure the fencing device and its timeout, and enable fencing")
     session.intend(*deeds, question="" if is_agreed_to else work.question)
+    run.turn(holds_maintenance=needs_maintenance or None)
     try:
         work.carry_out()
         warnings: tuple[str, ...] = ()
@@ -112,7 +129,7 @@ def _config() -> DaemonConfig:
         raise Refused(f"cluster sbd setup has to run on a node, as root: {error}") from None
 
 
-def _refuse_risks(work: Preparation, cib: Cib, config: DaemonConfig, status: StatusIs | None) -> None:
+def _refuse_risks(work: Preparation, config: DaemonConfig, status: StatusIs | None) -> None:
     """`status` is given if the daemons have to restart."""
     taken = config.disk and os.path.realpath(config.disk.path)
     if shared := [path for path in work.paths if os.path.realpath(path) == taken]:
@@ -120,6 +137,10 @@ def _refuse_risks(work: Preparation, cib: Cib, config: DaemonConfig, status: Sta
     online = () if status is None else [one.node for one in status.nodes if one.online]
     if status is not None and (away := [node for node in work.machines if node not in online]):
         raise Refused(f"{stated(away, 'is not online')}: use cluster start first. Nothing was changed.")
+
+
+def _require_maintenance(work: Preparation, cib: Cib) -> bool:
+    """Does all the work need the user's maintenance? Raises `Refused` if so, and it is not on."""
     moved = [one.id for one in pill_devices(cib) if disks_of(one) and set(disks_of(one)) != set(work.paths)]
     if (moved or work.outdated) and not properties(cib).is_in_maintenance:
         what = (
@@ -129,6 +150,7 @@ def _refuse_risks(work: Preparation, cib: Cib, config: DaemonConfig, status: Sta
             f"{what}, and meanwhile a pill might not be read. Nothing was changed. "
             "Use maintenance on, then this command, then maintenance off."
         )
+    return bool(moved or work.outdated)
 
 
 def _await_nodes(session: Session, nodes: tuple[str, ...]) -> None:

@@ -27,6 +27,7 @@ from hashelld.cib.edit import apply
 from hashelld.cib.lang.diagnostic import errors, render
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.procedures import with_records_of, without_records
 from hashelld.model.ids import is_id
 from hashelld.model.wording import counted
 
@@ -117,7 +118,7 @@ def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
     live = session.live
     with session.on_cluster():
         meant, notes = with_agents_values(session, saved.original, with_members(session, saved.original, saved.cib))
-    edits = difference(saved.original, meant if notes else saved.cib)
+    edits = difference(saved.original, meant if notes else with_records_of(saved.original, saved.cib))
     taken, conflicts = rebase(saved.original, live.cib, edits)
     if conflicts:
         names = " ".join(one.id for one in conflicts)
@@ -186,7 +187,7 @@ def cib_import(session: Session, path: Path, shadow: NewName | None = None) -> O
 @command(LEVEL, "export", examples=("cib export cib.xml", "cib export - test", "cib export all.crm"), changes=True)
 def cib_export(session: Session, path: OutputPath, shadow: ShadowName = "") -> Outcome:
     """Save a shadow (by default the configuration in use) as CIB XML, or to a .crm file in the configure language."""
-    cib = _meant(session, shadow)[1].cib if shadow else session.applied().cib
+    cib = without_records(_meant(session, shadow)[1].cib if shadow else session.applied().cib)
     text = format_cib(cib) if path.endswith(".crm") else as_xml(cib)
     if path == "-":
         return Listing(text=text, language="xml")

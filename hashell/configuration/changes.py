@@ -102,11 +102,12 @@ def with_other_nodes(session: Session, before: Cib, after: Cib) -> Cib:
 def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier: bool = False) -> tuple[Cib, Notes]:
     """Leave what agents have written as it is in `before`; with a note for the user if that makes a difference.
 
-    The same holds for the properties that Pacemaker's tools only show. A CIB file has no cluster behind it, and so no
-    agents.
+    The same holds for the properties that Pacemaker's tools only show, and for the records of procedures. A CIB file
+    has no cluster behind it, and so no agents.
     """
     from hashelld.answers.own_properties import was_shown, without_own
     from hashelld.cib.agents_values import keeping
+    from hashelld.cib.procedures import with_records_of
 
     if not session.live_client.has_cluster or not session.client.software:
         return after, ()
@@ -116,7 +117,7 @@ def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier:
         before, after, (session.live if session.shadow else session.applied()).by_agents, is_earlier=is_earlier
     )
     note = f"Left as agents have written it: {shortened(kept.names, NAMED_MAX)}."
-    return kept.cib, (note,) if kept.names else ()
+    return with_records_of(before, kept.cib), (note,) if kept.names else ()
 
 
 def noted(said: Message, notes: Notes) -> Message:

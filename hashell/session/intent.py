@@ -33,6 +33,8 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     """Changes other than commits."""
     events: tuple[Event, ...] = ()
     """What else happens to the cluster. The first comes with the edits, each further one when the cluster is idle."""
+    stops: tuple[str, ...] = ()
+    """The nodes whose running daemons are stopped or restarted."""
     question: str = ""
     """What the user has to agree to in any case, also in a script."""
     warnings: tuple[str, ...] = ()

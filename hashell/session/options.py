@@ -15,6 +15,8 @@ class Options(msgspec.Struct, kw_only=True):
     """Answer yes to all questions."""
     force: bool = False
     """Ignore objections, but not errors."""
+    is_force_implied: bool = False
+    """The user has not given --force: pcs or a tool of Pacemaker has set `force`, to act as its original."""
     dry_run: bool = False
     """Change nothing, and tell what would happen."""
     is_script: bool = False
@@ -33,6 +35,11 @@ class Options(msgspec.Struct, kw_only=True):
     """The user has given --show-secrets. Then every command prints them, also in a dry run."""
     width: int = 80
     """The columns for texts that commands lay out themselves, such as help."""
+
+    @property
+    def is_forced_by_user(self) -> bool:
+        """Has the user given --force? Only that lets a change cross a procedure."""
+        return self.force and not self.is_force_implied
 
     def choose_secrecy(self, command: str) -> None:
         """Turn the session's `shows_secrets` into that of a command, given by its full name."""

@@ -67,6 +67,7 @@ class Session:
         "gate",
         "has_waited",
         "is_finished",
+        "is_in_procedure",
         "lasting_options",
         "level",
         "meant_to_stop",
@@ -123,7 +124,7 @@ class Session:
         """Is it an error if that file does not exist? It counts as empty for a command that would create it."""
         self.gate: Callable[[Session, Intent], None] | None = None
         """Sees each change of the current command before it is made."""
-        self.is_finished = False
+        self.is_finished = self.is_in_procedure = False
         self.window = Window()
         self.on_leave: Callable[[], bool] | None = None
         self._ask_user = ask_user
@@ -369,6 +370,7 @@ class Session:
         edits: tuple[Edit, ...] = (),
         requests: tuple[wire.Request, ...] = (),
         events: tuple[Event, ...] = (),
+        stops: tuple[str, ...] = (),
         question: str = "",
         warnings: tuple[str, ...] = (),
     ) -> None:
@@ -377,9 +379,22 @@ class Session:
         This is needed for a change of several steps, and for one that is not a request, a file or the draft.
         """
         intent = Intent(deeds=deeds, edits=edits, requests=requests, events=events, question=question, is_whole=True)
-        self._admit(msgspec.structs.replace(intent, warnings=warnings))
+        self._admit(msgspec.structs.replace(intent, stops=stops, warnings=warnings))
+
+    @contextmanager
+    def in_procedure(self) -> Iterator[None]:
+        """The changes are the steps of a procedure, which has itself made sure that it crosses no other one."""
+        before, self.is_in_procedure = self.is_in_procedure, True
+        try:
+            yield
+        finally:
+            self.is_in_procedure = before
 
     def _admit(self, intent: Intent) -> None:
+        if self.client.has_cluster and not (self.is_in_procedure or self.options.is_forced_by_user):
+            from hashell.session.crossing import refuse_crossing
+
+            refuse_crossing(intent, self.applied, has_force=not self.options.is_force_implied)
         if self.gate is not None:
             self.gate(self, intent)
         elif self.options.dry_run:

@@ -8,7 +8,9 @@ from msgspec.structs import replace
 
 from hashell.cluster.backup.contents import Backup
 from hashell.cluster.backup.layout import Layout, tie_order_of
+from hashell.cluster.backup.tickets import lacking_grants
 from hashell.cluster.backup.words import about_agents, made_text
+from hashell.cluster.procedures.recording import Recording
 from hashell.cluster.waiting import await_status
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
@@ -20,6 +22,7 @@ from hashell.status.unmet_changes import troubles
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
+from hashelld.cib.procedures import with_records_of, without_records
 from hashelld.cib.properties import MAINTENANCE, NoQuorum, properties
 from hashelld.cib.setting import unset_property
 from hashelld.model.node import Node
@@ -36,9 +39,10 @@ CHANGE_MS: Final = 60_000
 class NewCluster:
     """The cluster whose daemons a restore has started."""
 
-    __slots__ = ("_backup", "_layout", "_session")
+    __slots__ = ("_backup", "_layout", "_run", "_session")
 
-    def __init__(self, session: Session, backup: Backup, layout: Layout) -> None:
+    def __init__(self, session: Session, backup: Backup, layout: Layout, run: Recording) -> None:
+        self._run = run
         self._session = session
         self._backup = backup
         self._layout = layout
@@ -47,14 +51,15 @@ class NewCluster:
         """Give it the configuration and the quorum modes, and wait until it has looked for all resources."""
         session = self._session
         status = self._await_all()
+        self._run.turn(holds_maintenance=True)
         session.progress.event(f"all nodes are online; the DC is {status.dc}")
-        now = session.applied().cib
+        now = without_records(session.applied().cib)
         if all(one == Node(id=one.id, kind=one.kind) for one in now.nodes) and len(now.nodes) == len(now.objects):
             self._commit(self._layout.configuration)
         elif not self._is_loaded(now):
             raise Refused(
                 "The cluster of an earlier restore runs, and its configuration was changed since. To restore all the "
-                "same, stop it first: cluster stop --all."
+                "same, stop it first: cluster stop --all --force."
             )
         session.progress.event(
             f"it has the configuration: {counted(len(self._backup.configuration.objects), 'object')}"
@@ -68,7 +73,7 @@ class NewCluster:
         """Has an earlier run made the commit? Agents may have written attributes and properties since."""
         wanted = self._layout.configuration
         is_same = (now.resources, now.constraints) == (wanted.resources, wanted.constraints)
-        return is_same and properties(now).is_in_maintenance
+        return is_same and (properties(now).is_in_maintenance or self._run.earlier is not None)
 
     def _await_all(self) -> StatusIs:
         """A node that starts after the others have founded the cluster is without its vote for a moment."""
@@ -97,7 +102,7 @@ class NewCluster:
         options, applied = session.options, session.applied()
         session.options = replace(options, force=True, tells_effects=False, wait=False)
         try:
-            session.commit(difference(applied.cib, cib), base=applied.version)
+            session.commit(difference(applied.cib, with_records_of(applied.cib, cib)), base=applied.version)
         finally:
             session.options = options
 
@@ -124,19 +129,25 @@ class NewCluster:
 
     def in_maintenance(self) -> Message:
         """What was found running, and what to do next."""
+        if not properties(self._session.applied().cib).is_in_maintenance:
+            return self.end_maintenance()  # An earlier run has ended it.
+        danger = lacking_grants(self._session)
         lines, data = self._running()
         text = (
             f"{self._restored()}, in maintenance: it starts, stops and monitors nothing.",
             *(("Found running:", *lines) if lines else ("No resource was found running.",)),
             "To see what it would start: hashell maintenance off --dry-run",
-            "To end the maintenance:     hashell maintenance off --wait",
+            f"{'Only after the grant:' if danger else 'To end the maintenance:':<28}hashell maintenance off --wait",
         )
-        warnings = (*filter(None, (about_agents(self._backup),)), *self._failures())
+        warnings = (*filter(None, (danger, about_agents(self._backup))), *self._failures())
         return Message(text="\n".join(text), data={**data, "is_in_maintenance": True}, warnings=warnings)
 
     def end_maintenance(self) -> Message:
         """Let the cluster act, and wait until it is idle. Raises `Failed` if a resource does not run that should."""
         session, saved = self._session, self._backup.configuration
+        if lacking_grants(session):
+            held = self.in_maintenance()
+            return replace(held, text=f"The maintenance was not ended, because of a ticket.\n{held.text}", is_bad=True)
         lines, before = self._running()
         session.progress.text(
             "\n".join(("", "Found running:", *lines)) if lines else "\nNo resource was found running."
@@ -144,21 +155,24 @@ class NewCluster:
         session.progress.heading("End the maintenance")
         is_restored = "The cluster is restored, and the restore need not be repeated. See: hashell status"
         try:
-            now = session.applied().cib
+            now = without_records(session.applied().cib)
             is_untouched = now == self._layout.configuration and not properties(saved).is_in_maintenance
             session.before = session.status()
-            self._commit(saved if is_untouched else apply(now, unset_property(now, MAINTENANCE)))
+            if properties(now).is_in_maintenance:
+                self._commit(saved if is_untouched else apply(now, unset_property(now, MAINTENANCE)))
             session.touched = frozenset(one.id for one in saved.resources)
             settle(session, session.committed)
             wrong = troubles(session)
         except HashellError as error:
+            self._run.undone()
             raise (TimedOut if isinstance(error, TimedOut) else Failed)(f"{error}\n{is_restored}") from None
         except KeyboardInterrupt:
-            session.progress.warn(is_restored)
+            session.progress.warn("The cluster is restored. To wait for its resources, repeat the command.")
             raise
         finally:
             session.before = None
         if wrong:
+            self._run.undone()
             raise Failed("\n".join(("The maintenance has ended, but:", *wrong, is_restored)))
         lines, data = self._running()
         text = (f"{self._restored()}.", *(("Running:", *lines) if lines else ("No resource runs.",)))

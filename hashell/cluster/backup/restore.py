@@ -7,6 +7,7 @@ The order makes it safe, wherever it is interrupted:
 2. Every node gets its files, and then a mark. A daemon that runs while all nodes have the mark is one of the new
    cluster, so the same command can go on from here.
 3. The daemons found a cluster without resources. One commit brings the configuration together with maintenance.
+4. The marks are removed. The record of the procedure, in the new cluster, stands for them until the end.
 """
 
 from __future__ import annotations
@@ -14,6 +15,8 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Iterator
+
+from msgspec.structs import replace
 
 from hashell.client.connect import BackEnd, connect
 from hashell.cluster.backup import disk, scripts
@@ -23,6 +26,7 @@ from hashell.cluster.backup.new_cluster import NewCluster
 from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
+from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.sbd.service import RENEW
@@ -31,23 +35,32 @@ from hashell.cluster.ssh.answer import Answer, error_of
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Failed, HashellError, Refused, TimedOut
+from hashell.grammar.words import join
 from hashell.outcomes import Message
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
+from hashelld.cib.procedures import Procedure
 from hashelld.model.wording import listed
 
 
-def restore(session: Session, backup: Backup, *, ends_maintenance: bool) -> Message:
+def restore(session: Session, backup: Backup, file: str, *, ends_maintenance: bool) -> Message:
     """Check the machines, and create the cluster. A dry run tells what the backup holds, and what was found."""
     layout = layout_of(backup)
     _require_machines(session)
     if (arbiter := arbiter_service(backup, layout, machines_of(session).runner())).instance:
         layout = layout_of(backup, arbiter)
-    work = _Restore(session, backup, layout)
+    again = join(["cluster", "restore", file, *["--end-maintenance"] * ends_maintenance])
+    mark = f"{backup.made_ms}-{backup.digest}"
+    with recorded(session, Procedure.RESTORE, again=again, source=mark, is_repair=True) as run:
+        work = _Restore(session, backup, layout, run, mark)
+        return _check_and_restore(session, backup, work, ends_maintenance=ends_maintenance)
+
+
+def _check_and_restore(session: Session, backup: Backup, work: _Restore, *, ends_maintenance: bool) -> Message:
     found = work.obstacles()
     if ends_maintenance and backup.by_agents and not session.options.force:
         found.append(f"{about_agents(backup)} Leave out --end-maintenance and look first, or add --force.")
-    warnings = (*backup.missing, *layout.notes, *work.cautions())
+    warnings = (*backup.missing, *work.cautions())
     if session.options.dry_run:
         deeds = [] if found else work.deeds(ends_maintenance=ends_maintenance)
         verdict = "A restore would be refused:" if found else "Nothing was changed. A restore would:"
@@ -91,12 +104,13 @@ def _question(backup: Backup) -> str:
 class _Restore:
     """One restore, from the look at the machines to the end."""
 
-    def __init__(self, session: Session, backup: Backup, layout: Layout) -> None:
+    def __init__(self, session: Session, backup: Backup, layout: Layout, run: Recording, mark: str) -> None:
         self._session = session
         self._backup = backup
         self._layout = layout
         self._runner = machines_of(session).runner()
-        self._mark = f"{backup.made_ms}-{backup.digest}"
+        self._run = run
+        self._mark = mark
         self._aside = f"before-restore-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
         self._kept: dict[str, str] = {}
         """For each machine, the folder with what was replaced."""
@@ -104,7 +118,8 @@ class _Restore:
         self._disk = b""
         """What the quorum disk held."""
         with session.progress.waiting("checking the nodes"):
-            self._survey: Survey = Surveyor(backup, layout, self._runner).survey()
+            survey = Surveyor(backup, layout, self._runner).survey()
+        self._survey: Survey = replace(survey, recorded=run.earlier.source if run.earlier else "")
         self._config = layout.nodes[self._survey.own].config
         self._is_begun = self._survey.is_begun(self._mark)
 
@@ -150,7 +165,8 @@ class _Restore:
                 yield name, self._survey.nodes[name].place or self._runner.own, node.config.disk.path
 
     def cautions(self) -> Iterator[str]:
-        """What may keep the daemons from meeting."""
+        """Where the files differ from the saved ones, and what may keep the daemons from meeting."""
+        yield from self._layout.notes
         for name, machine in self._survey.nodes.items():
             if machine.facts.firewall:
                 yield f"On {name}, {machine.facts.firewall} blocks port {self._layout.nodes[name].config.own.port}."
@@ -173,7 +189,7 @@ class _Restore:
 
     def carry_out(self, *, ends_maintenance: bool) -> Message:
         """All steps. A failure or Ctrl-C tells in which state the nodes are."""
-        cluster = NewCluster(self._session, self._backup, self._layout)
+        cluster = NewCluster(self._session, self._backup, self._layout, self._run)
         unfinished = "The restore is not complete, and has started no resource. Repeat the command to complete it."
         try:
             if not self._is_begun:
@@ -189,7 +205,7 @@ class _Restore:
             raise
         told = cluster.end_maintenance() if ends_maintenance else cluster.in_maintenance()
         data = {**contents_data(self._backup), **told.data, "kept": self._kept}
-        return Message(text=f"\n{told.text}", data=data, warnings=told.warnings)
+        return Message(text=f"\n{told.text}", data=data, warnings=told.warnings, is_bad=told.is_bad)
 
     def _prepare(self) -> None:
         progress = self._session.progress

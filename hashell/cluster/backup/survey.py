@@ -56,11 +56,14 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
     nodes: dict[str, Machine]
     former: dict[str, Machine]
     """Nodes of the old cluster that the backup does not have."""
+    recorded: str = ""
+    """The mark in the record of an unfinished restore, if the running cluster has one. It outlasts the nodes' marks."""
 
     def is_begun(self, mark: str) -> bool:
         """Has a restore with this mark started its daemons? They are not those of the old cluster then."""
         nodes = self.nodes.values()
-        return all(one.mark == mark for one in nodes) and any(one.has_daemon for one in nodes)
+        is_marked = self.recorded == mark or all(one.mark == mark for one in nodes)
+        return is_marked and any(one.has_daemon for one in nodes)
 
 
 def arbiter_service(backup: Backup, layout: Layout, runner: Runner) -> Service:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from functools import partial
-from typing import Final
 
 from msgspec.structs import replace
 
@@ -25,22 +24,17 @@ from hashell.cluster.ssh.ways import first_fitting
 from hashell.cluster.votes import present
 from hashell.errors import Refused
 from hashell.session.session import Session
-from hashell.status.findings.nodes import ROLLING
 from hashelld import __version__
 from hashelld.cib.agents_values import keeping
 from hashelld.cib.digest import digest
-from hashelld.cib.document import Cib, Properties
+from hashelld.cib.document import Cib
+from hashelld.cib.procedures import ProcedureRecord, records_in, without_records
 from hashelld.config.values import DaemonConfig
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.wording import counted, listed
 from hashelld.wire.client import CibIs, StatusIs
 from hashelld.wire.log import DISK, Electorate
-
-
-_ROLLING_LEFT_OUT: Final = (
-    "cluster rolling was under way. Its record is left out, but a node that it had put into standby is in standby."
-)
 
 
 def take(session: Session) -> Backup:
@@ -69,15 +63,14 @@ def take(session: Session) -> Backup:
         electorate, guessed = _electorate(status, applied.cib, config)
         others, unread = _others(read, config, electorate, status.quorum.remotes, folder, machines.toml())
     sbd = _sbd(session, status) if config.uses_sbd and not is_own_daemon else None
-    cib = Cib(tuple(one for one in applied.cib.objects if not (isinstance(one, Properties) and one.id == ROLLING)))
-    rolling = () if cib == applied.cib else (_ROLLING_LEFT_OUT,)
+    cib, unfinished = without_records(applied.cib), map(_half_done, records_in(applied.cib))
     backup = Backup(
         cluster=status.cluster,
         made_ms=status.wall_ms,
         made_on=status.node,
         release=__version__,
         version=str(applied.version),
-        missing=(*_doubts(status), *rolling, *guessed, *left_out, *unread),
+        missing=(*_doubts(status), *unfinished, *guessed, *left_out, *unread),
         electorate=electorate,
         remotes=tuple(sorted(status.quorum.remotes)),
         folder=folder,
@@ -88,6 +81,12 @@ def take(session: Session) -> Backup:
         configuration=cib,
     )
     return replace(backup, missing=(*backup.missing, *_unusable(backup)))
+
+
+def _half_done(record: ProcedureRecord) -> str:
+    """It is only a warning: a record that somebody has forgotten must not end the nightly backups."""
+    state = f"{record.node} is in standby" if record.holds_standby else "the nodes may be changed only in part"
+    return f"The backup was made before {record.title} had ended, so {state}. Make another one after its end."
 
 
 def _sbd(session: Session, status: StatusIs) -> SavedSbd:

@@ -18,6 +18,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from typing import Final
 
+from hashell.cluster.procedures.recording import running
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import FAILED, OLD, Nodes
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
@@ -72,6 +73,7 @@ class Change:
         "_session",
         "_sockets",
         "_within_s",
+        "is_undone",
         "warnings",
     )
 
@@ -86,6 +88,8 @@ class Change:
         """May a daemon have been stopped?"""
         self._has_lapses = False
         """Has a step of the way back failed on a node?"""
+        self.is_undone = False
+        """Have all nodes got their old files back after a failure?"""
         self.warnings: list[str] = []
 
     def forward(self) -> None:
@@ -105,6 +109,7 @@ class Change:
                 reason = _reason(failure)
                 self._tell(self._session.progress.warn, f"{reason}. Going back to the old files.")
                 self._go_back(f"{reason}.\nThe way back has failed, too: ", {FAILED: self._plan.new})
+                self.is_undone = not self._has_lapses
                 left = "stays in maintenance, as it was" if self._before.was_in_maintenance else "is not in maintenance"
                 nodes = "But for what follows, the nodes" if self._has_lapses else "All nodes"
                 told = f"{reason}.\n{nodes} have their old files, and the cluster {left}."
@@ -148,6 +153,7 @@ class Change:
             unaware = [node for node, knows in known.items() if knows is False or not (knows or self._is_touched)]
             return NotYet(stated(unaware, "does not know of the maintenance")) if unaware else None
 
+        self._turn(holds_maintenance=True)
         with self._step(HOLD):
             session.forget()
             try:
@@ -176,12 +182,18 @@ class Change:
         """The files agree in timers and addresses, so the other daemons can run on while one restarts."""
         self._is_touched = True
         for node in self._sockets:
+            self._turn(node)
             with self._step(TURN.format(node)):
                 before = status_now(self._session)
                 own = {path: contents[node] for path, contents in files.items()}
                 self._judge(self._nodes.start({node: own}, SCRIPT_S + self._within_s), is_needed=True)
                 _wait(partial(self._rejoined, node, before), self._within_s)
+        self._turn()
         _wait(self._idle, PROBES_S)
+
+    def _turn(self, node: str = "", *, holds_maintenance: bool | None = None) -> None:
+        if (run := running(self._session)) is not None:
+            run.turn(node, holds_maintenance=holds_maintenance)
 
     def _rejoined(self, node: str, before: StatusIs) -> NotYet | None:
         try:
@@ -254,6 +266,7 @@ class Change:
             self._session.forget()
             self._commit(self._ending)
             self.warnings += self._nodes.forget(SCRIPT_S)
+            self._turn(holds_maintenance=self._before.was_in_maintenance)
 
     def _ending(self) -> tuple[Edit, ...]:
         cib, value = self._session.applied().cib, self._before.maintenance_value
@@ -298,8 +311,9 @@ def _stuck(reason: str) -> Failed:
         "The cluster may still be in maintenance: resources run on, but nothing is monitored or recovered.\n"
         "  To go on, on any node:    the same command\n"
         "  For the old files:        cluster reconfigure --back\n"
-        "  If a node stays down:     make sure that it is off; then node fence NODE --confirm, and maintenance off\n"
-        "  If all nodes are online:  maintenance off"
+        "  If a node stays down:     make sure that it is off; then node fence NODE --confirm, and "
+        "maintenance off --force\n"
+        "  If all nodes are online:  maintenance off --force, and then the same command"
     )
 
 

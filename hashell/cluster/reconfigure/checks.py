@@ -191,8 +191,3 @@ def unformed(status: StatusIs, members: Collection[str], online: Collection[str]
 def unsettled(status: StatusIs) -> str:
     """What the cluster is doing; empty if it is idle."""
     return next((one.text for one in Snapshot(status, Cib()).objections() if one.concern in _WORK), "")
-
-
-def of_configuration(status: StatusIs, cib: Cib) -> list[str]:
-    """What the configuration says against a change that has not begun yet, such as a rolling run."""
-    return [one.text for one in Snapshot(status, cib).objections_of_configuration(_BORNE)]

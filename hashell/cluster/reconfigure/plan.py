@@ -42,6 +42,10 @@ _TRIAL: Final = re.compile(rf"hashelld: {re.escape(DEFAULT_PATH)}\.\w+(:\d+)?: "
 """How `hashelld check` names the copy that it was given. Its lines are not those of the user's file."""
 
 
+class NothingToUndo(Refused):
+    """--back has found no unfinished change."""
+
+
 class ReconfigureRequest(msgspec.Struct, frozen=True, kw_only=True):
     """What the user asks for."""
 
@@ -163,7 +167,7 @@ class Planner:
         if here.record is not None and self._counts(here.record):
             return here.record
         if self._request.goes_back:
-            raise Refused(f"No change is under way. To undo the last one: cluster reconfigure {OLD}")
+            raise NothingToUndo(f"No change is under way. To undo the last one: cluster reconfigure {OLD}")
         if (present := self._members()) != members and here.record is not None:
             self._nodes.routes.clear()
             return self._survey(own, msgspec.structs.replace(here, record=None), present)
@@ -287,7 +291,6 @@ class Planner:
         A node that cannot join because of its timers is what this command mends.
         """
         session = self._session
-        _refuse(*checks.of_configuration(session.status(), session.applied().cib))
         inactive = [node for node, one in self._surveys.items() if not one.is_active]
         _refuse(*([stated(inactive, f"does not run {UNIT}: use cluster start first")] if inactive else ()))
         online = (session.status().node,) if _have_other_timings(old) else tuple(old)

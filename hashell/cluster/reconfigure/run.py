@@ -6,25 +6,53 @@ import fcntl
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
+from typing import Final
 
 import msgspec
 
 from hashell.cluster.machines import machines_of
+from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.reconfigure.change import SCRIPT_S, STEPS, STEPS_BACK, Change
 from hashell.cluster.reconfigure.nodes import LOCK, OLD, Nodes
-from hashell.cluster.reconfigure.plan import Planner, ReconfigurePlan, ReconfigureRequest
+from hashell.cluster.reconfigure.plan import NothingToUndo, Planner, ReconfigurePlan, ReconfigureRequest
 from hashell.errors import Refused
 from hashell.files import create_file
 from hashell.outcomes import Message
 from hashell.session.session import Session
+from hashelld.cib.procedures import Procedure
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.model.wording import listed
 
 
-def reconfigure(session: Session, request: ReconfigureRequest, within_s: float) -> Message:
-    """Check a change of hashelld.toml and, unless this is a dry run, carry it out."""
+BACK: Final = "cluster reconfigure --back"
+
+
+def reconfigure(session: Session, request: ReconfigureRequest, within_s: float, again: str = BACK) -> Message:
+    """Check a change of hashelld.toml and, unless this is a dry run, carry it out.
+
+    `again` ends it after an interruption. The way back is also open if the change was a step of another procedure.
+    """
+    machines_of(session).require_system("cluster reconfigure")
+    with recorded(session, Procedure.RECONFIGURE, again=again, is_repair=request.goes_back) as run:
+        try:
+            return _carry_out(session, request, within_s, run)
+        except NothingToUndo:
+            if run.earlier is not None and run.earlier.again == BACK:
+                return Message(text="The nodes have their old files already.", data={"changed": False, "needed": False})
+            run.undone()
+            raise
+
+
+def is_unfinished(session: Session) -> bool:
+    """Has a change of the files not come to its end? This machine knows that, also while no daemon runs.
+
+    A procedure with such a step then has to call `reconfigure` with the same request, before it needs a daemon.
+    """
+    return Nodes(machines_of(session).runner()).survey_here().record is not None
+
+
+def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, run: Recording) -> Message:
     machines = machines_of(session)
-    machines.require_system("cluster reconfigure")
     if not machines.toml():
         session.status()  # If no daemon answers either, that error tells how to create a cluster.
         raise Refused(f"cluster reconfigure has to run on a node, as root: {DEFAULT_PATH} cannot be read here.")
@@ -42,10 +70,12 @@ def reconfigure(session: Session, request: ReconfigureRequest, within_s: float) 
         session.options.tells_effects = False  # The maintenance is no news, and nothing is given up.
         session.intend(f"restart hashelld on {listed(plan.new)} with other files")
         change = Change(session, nodes, plan, within_s)
-        if request.goes_back:
-            change.back()
-        else:
-            change.forward()
+        run.turn()
+        try:
+            (change.back if request.goes_back else change.forward)()
+        finally:
+            if change.is_undone:
+                run.undone()
     files = "its old file" if request.goes_back else f"its new file; the old one is {OLD}"
     done = f"On {listed(node for node in plan.new if node in nodes.routes)}, hashelld runs with {files}."
     still = ("The cluster stays in maintenance, as it was before.",) * plan.record.before.was_in_maintenance

@@ -13,13 +13,13 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.errors import Refused
-from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.procedures import Procedure
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.undecodable import UNDECODABLE
 
 
-SET: Final = ROLLING
+SET: Final = Procedure.ROLLING.set_id
 _PREFIX: Final = "rolling-"
 """All sets of properties share their names."""
 _IN_JSON: Final = ("instances", "homes", "gaps")

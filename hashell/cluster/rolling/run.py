@@ -10,12 +10,13 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.caller import go_on_with
+from hashell.cluster.procedures.processes import pid_of
 from hashell.cluster.rolling.hosts import AFTER_BOOT, Hosts, Silence
 from hashell.cluster.rolling.order import Turn, rehearse
 from hashell.cluster.rolling.outages import incidents_of, outages_of, past_of, places_of, with_gaps
 from hashell.cluster.rolling.record import SET, RollingRecord, Stage, record_in
 from hashell.cluster.rolling.record_store import Displaced, RecordStore
-from hashell.cluster.rolling.snapshot import STANDBY, Kind, Obstacle, RollingSnapshot
+from hashell.cluster.rolling.snapshot import STANDBY, Kind, Obstacle, RollingSnapshot, has_lasting_standby
 from hashell.cluster.rolling.summary import BY_INCIDENTS, BY_OPERATIONS, Summary, advice_of, message_of, position_of
 from hashell.cluster.rolling.turn import Rebooting, Turns, counting
 from hashell.configuration.failback import fail_back
@@ -113,7 +114,7 @@ class Run:
             return f"{node} reboots, and then goes on with a rolling run." * (is_due and not insists)
         is_alive = record.process != self._hosts.process() and self._hosts.is_alive(node, record.process)
         if not isinstance(is_alive, Silence):
-            return f"A rolling run is under way on {node} (process {record.process.partition('.')[0]})." * is_alive
+            return f"A rolling run is under way on {node} (process {pid_of(record.process)})." * is_alive
         if node not in snapshot.members or insists:
             return ""
         return f"A rolling run may be under way on {node} ({is_alive.reason}). If you know that it is not, add --force."
@@ -140,15 +141,15 @@ class Run:
         if self._session.options.force and not request.only_goes_on:
             record = replace(record, instances={})  # The user accepts the cluster as it is.
         if request.nodes and set(request.nodes) != set(begun.nodes):
-            raise Refused(f"A rolling run over {listed(begun.nodes)} has not ended.\n{advice_of(begun)}")
+            raise Refused(f"A rolling run over {listed(begun.nodes)} has not ended.\n{self._advice(begun)}")
         if request.only_goes_on:
             if begun.unpatched and (not request.line or request.digest != begun.command):
                 why = f"It has stopped: {begun.failure}." if begun.failure else "It was interrupted."
-                raise Refused(f"The rolling run needs its command. {why}\n{advice_of(begun)}")
+                raise Refused(f"The rolling run needs its command. {why}\n{self._advice(begun)}")
             return record
         if request.reboots != begun.reboots and set(begun.unpatched) != set(begun.nodes):
             how = "with" if begun.reboots else "without"
-            raise Refused(f"A rolling run {how} --reboot has not ended: go on {how} it.\n{advice_of(begun)}")
+            raise Refused(f"A rolling run {how} --reboot has not ended: go on {how} it.\n{self._advice(begun)}")
         return replace(record, command=request.digest, reboots=request.reboots)
 
     def _checked(
@@ -199,6 +200,10 @@ class Run:
 
     def carry_out(self) -> Message:
         """Begin a run, or go on with it."""
+        with self._session.in_procedure():
+            return self._lead_or_follow()
+
+    def _lead_or_follow(self) -> Message:
         if not self._request.only_goes_on:
             return self._lead(self.plan())
         while True:
@@ -268,7 +273,14 @@ class Run:
             with suppress(HashellError):  # The next shell then finds that this one has ended.
                 released = replace(record, runner="", process="", failure=told)
                 self._store.save(None if is_empty else released, limit_ms=RELEASE_MS)
-        return "No node was patched." if is_empty else advice_of(record)
+        return "No node was patched." if is_empty else self._advice(record)
+
+    def _advice(self, record: RollingRecord) -> str:
+        """Somebody may have ended the standby with --force."""
+        is_in_standby = True
+        with suppress(HashellError):
+            is_in_standby = has_lasting_standby(self._session.applied().cib, record.node)
+        return advice_of(record, is_in_standby=is_in_standby)
 
     def _reboot_here(self) -> Message:
         """The shell ends here. A service goes on after the boot."""
@@ -342,7 +354,7 @@ class Run:
                 if record is None:
                     return self._last_summary(snapshot, seen)
                 if seen is not None and record.failure and not record.runner:
-                    raise Failed(f"The rolling run has stopped: {record.failure}.\n{advice_of(record)}")
+                    raise Failed(f"The rolling run has stopped: {record.failure}.\n{self._advice(record)}")
                 if seen is None or not record.runner or clock.now() >= asked_s + ALIVE_S:
                     if not self._taken(record, snapshot):
                         return None
@@ -390,6 +402,10 @@ class Run:
 
     def abort(self) -> Message:
         """Delete the record. A shell that carries the run out notices that before its next step."""
+        with self._session.in_procedure():
+            return self._abort()
+
+    def _abort(self) -> Message:
         session = self._session
         snapshot = self._store.snapshot()
         if snapshot.cib.find(SET) is None:

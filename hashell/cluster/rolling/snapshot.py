@@ -75,7 +75,12 @@ BORNE: Final = frozenset(
         Concern.ROLLING,
     }
 )
-_KINDS: Final = {Concern.OFFLINE: Kind.DAMAGE, Concern.FAILURE: Kind.DAMAGE, Concern.MAINTENANCE: Kind.FINAL}
+_KINDS: Final = {
+    Concern.OFFLINE: Kind.DAMAGE,
+    Concern.FAILURE: Kind.DAMAGE,
+    Concern.PROCEDURE: Kind.DAMAGE,
+    Concern.MAINTENANCE: Kind.FINAL,
+}
 """The other concerns may pass by themselves."""
 
 

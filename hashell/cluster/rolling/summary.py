@@ -89,12 +89,12 @@ def position_of(record: RollingRecord) -> str:
     return " ".join(parts + [f"Still to come: {listed(record.waiting)}."] * bool(record.waiting))
 
 
-def advice_of(record: RollingRecord) -> str:
+def advice_of(record: RollingRecord, *, is_in_standby: bool) -> str:
     """How to go on with a run that has stopped."""
     again = (
         "give the command again, on any node; you may correct it" if record.unpatched else "cluster rolling --continue"
     )
-    in_standby = record.node and record.stage is not Stage.SETTLE
+    in_standby = is_in_standby and record.node and record.stage is not Stage.SETTLE
     lines = [position_of(record), f"{record.node} stays in standby." * bool(in_standby)]
     lines += [f"To go on: {again}", "To give up: cluster rolling --abort"]
     return "\n".join(filter(None, lines))

@@ -169,6 +169,10 @@ class Turns:
         if node == self._hosts.own:
             self._await_member(node)  # The record can be changed only through its daemon.
         store.save(replace(store.record, stage=Stage.REBOOT if store.record.reboots else Stage.JOIN, boot=job.began))
+        if store.wait(
+            "waiting for the cluster", lambda: not store.snapshot().has_flag(node, STANDBY), store.patience_ms
+        ):
+            raise Failed("somebody ended its standby while the command ran: check the services that have started there")
 
     def _job(self, node: str, kind: str, offset: int | None = None) -> Job:
         """A look at a machine. It is waited for, because an update may restart sshd or the network."""
@@ -280,6 +284,8 @@ class Turns:
         self._await_member(node)
         snapshot = store.wait_idle(f"waiting for the probes on {node}", unready, store.within_ms)
         record = with_gaps(store.record, snapshot)
+        if not snapshot.has_flag(node, STANDBY):
+            self._progress.warn(f"Somebody has ended the standby of {node} before the end of its turn.")
         if record.passing_standby and STANDBY not in snapshot.transient(node):
             store.session.expect(SetAttribute(node=NodeId(node), name=STANDBY, value="on"), Done)
             store.wait_idle(

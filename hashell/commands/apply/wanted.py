@@ -14,8 +14,8 @@ from hashell.configuration.changes import with_agents_values
 from hashell.configuration.files import from_xml, in_old_order, with_objects, with_statements
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
-from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import Cib, Object, key_of
+from hashelld.cib.procedures import SET_IDS
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.node import Node
 
@@ -51,7 +51,7 @@ def wanted_by(session: Session, sources: Sources, request: ApplyRequest, before:
     if words is not None:
         pruning.refuse_empty(session, sources, words, given)
         selected, more = pruning.prunable(session, words, before, given)
-        selected, told = selected - {ROLLING}, (*told, *more)
+        selected, told = selected.difference(SET_IDS), (*told, *more)
     base = Cib(tuple(found for found in before.objects if isinstance(found, Node) or found.id not in selected))
     if sources.xml:
         loaded = with_objects(session, before, base, read, origin)

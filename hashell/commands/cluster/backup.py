@@ -104,7 +104,7 @@ def cluster_restore(
     if unpack is not None:
         return _unpacked(backup, unpack, is_dry=dry_run)
     if not check:
-        return restore(session, backup, ends_maintenance=end_maintenance)
+        return restore(session, backup, file, ends_maintenance=end_maintenance)
     warnings = (*backup.missing, *layout_of(backup).notes)
     return Message(
         text=f"{name_of(file)} is whole:\n{contents_text(backup)}", data=contents_data(backup), warnings=warnings

@@ -22,6 +22,7 @@ from hashell.session.intent import Event
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
+from hashelld.cib.properties import properties
 from hashelld.cib.resources import resource_names_of
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted, listed, stated
@@ -123,6 +124,7 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     session.intend(
         _DEEDS.get(verb, f"{verb} hashelld on {{}}").format(listed(names)),
         events=_events(session, verb, names),
+        stops=_running(session, names) if verb in ("stop", "restart") else (),
         question=question and f"{warning} {question}".strip(),
     )
     if takes_turns:
@@ -135,6 +137,17 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
         text += f" This shell goes on through {other}."
     done = Message(text=text, data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
+
+
+def _running(session: Session, names: tuple[str, ...]) -> tuple[str, ...]:
+    """The nodes whose daemons the cluster would miss. The restart of one that is offline is a repair."""
+    try:
+        status = session.status()
+    except HashellError:
+        return ()
+    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+    offline = {view.node for view in status.nodes if not view.online} - heard
+    return tuple(name for name in names if name not in offline)
 
 
 def _remotes_first(session: Session, names: tuple[str, ...]) -> tuple[str, ...]:
@@ -269,6 +282,9 @@ def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> st
     if is_all or (voting and quorum.total and (quorum.votes - voting) * 2 <= quorum.total):
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"
+        if properties(session.applied().cib).is_in_maintenance:
+            rest = " The rest has no quorum." * (leaving < total)
+            return f"Stop {what}?{rest} The cluster is in maintenance, so resources are left running, unmonitored."
         return (
             f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop.{_unled(session, nodes)}"
         )

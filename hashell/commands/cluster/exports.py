@@ -21,6 +21,7 @@ from hashell.migration.notices import Messages
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
+from hashelld.cib.procedures import without_records
 from hashelld.config.reading import text_in
 from hashelld.model.text import TOML
 
@@ -101,7 +102,7 @@ def _origin(session: Session, folder: str) -> Origin:
         read_file(file, TOML),
         file,
         os.uname().nodename,
-        session.applied().cib,
+        without_records(session.applied().cib),
         quorum=session.status().quorum if session.client.has_cluster else None,
         interfaces={row[3].partition("/")[0]: row[1] for row in words if len(row) > 3},
     )

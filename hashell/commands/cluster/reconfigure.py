@@ -9,6 +9,7 @@ from hashell.errors import Incomplete, Usage
 from hashell.files import name_of, read_file
 from hashell.grammar.kinds import Use, flag, path, span
 from hashell.grammar.registry import command
+from hashell.grammar.words import join
 from hashell.outcomes import Outcome
 from hashell.session.session import Session
 from hashelld.model.text import TOML
@@ -62,6 +63,6 @@ def cluster_reconfigure(
     if within <= 0:
         raise Usage("--within needs some time, such as 1min: no cluster forms at once.")
     text = None if file is None else read_file(file, TOML)
-    return reconfigure(
-        session, ReconfigureRequest(text=text, called=name_of(file or ""), timers=timers, goes_back=back), within / 1000
-    )
+    request = ReconfigureRequest(text=text, called=name_of(file or ""), timers=timers, goes_back=back)
+    words = ["cluster", "reconfigure", *filter(None, (file, timers and "--timers", timers, "--back" * back))]
+    return reconfigure(session, request, within / 1000, join(words))

@@ -13,6 +13,7 @@ from hashell.status.entries import at_version, find
 from hashelld.cib.diff import Conflict, difference, rebase, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply, touched
+from hashelld.cib.procedures import SET_IDS
 from hashelld.model.wording import stated
 from hashelld.wire.client import CibIs, GetCib
 
@@ -38,6 +39,7 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
         # Agents write to nodes and properties that no commit in the log has made.
         then = apply(then, tuple(Put(one) for one in exact.objects if one.id in written))
         unknown = tuple(name for name in unknown if name not in written)
+    unknown = tuple(name for name in unknown if name not in SET_IDS)
     if unknown and not session.options.force:
         what = stated(unknown, "was then")
         raise Refused(f"The log is too short to tell what {what}. With --force, that stays as it is now.")
@@ -61,7 +63,7 @@ def configure_revert(session: Session, version: VersionRef) -> Outcome:
     """
     entries = all_entries(session)
     at = find(entries, version)
-    changed, found = touched(entries[at].edits), entries[at].version
+    changed, found = touched(entries[at].edits).difference(SET_IDS), entries[at].version
     if not changed:
         raise Refused(f"Version {found} did not change the configuration.")
     before, after = (_known(session, found.serial + step) for step in (-1, 0))

@@ -66,8 +66,9 @@ def listed(session: Session, _call: Call) -> Reply:
     return Answer("".join(f"{name}\n" for name in session.shadow_names()))
 
 
-def commit(_session: Session, call: Call) -> Reply:
-    """As in crmsh, only errors stand against the commit."""
+def commit(session: Session, call: Call) -> Reply:
+    """As in crmsh, only errors stand against the commit, and a procedure that it would cross."""
+    session.options.is_force_implied = not session.options.force
     return [["cib", "commit", *call.names, "--force", "--yes"]]
 
 

@@ -50,7 +50,8 @@ def _shadow(socket: str, name: str) -> Cluster:
 
 
 def _session(socket: str) -> Session:
-    return Session(OneShotClient(socket), Options(force=True, yes=True, tells_effects=False), shows_waits=True)
+    options = Options(force=True, is_force_implied=True, yes=True, tells_effects=False)
+    return Session(OneShotClient(socket), options, shows_waits=True)
 
 
 def _cluster_of(socket: str, file: str = "") -> Cluster:

@@ -217,7 +217,8 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
     from hashell.compat.pcs.equivalents import commands
 
     own = commands(job.cib, changed.cib, job.agents)
-    session.options = replace(session.options, force=True)
+    is_forced = session.options.is_forced_by_user or "--force" in job.given
+    session.options = replace(session.options, force=True, is_force_implied=not is_forced)
     settled = session.commit(edits)
     more = (settled.warning,) if settled.warning else ()
     return Message(

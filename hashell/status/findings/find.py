@@ -29,7 +29,6 @@ _SOURCES: Final[tuple[Source, ...]] = (
     nodes.links,
     nodes.absent,
     nodes.resting,
-    nodes.rolling,
     fencing.attempts,
     fencing.devices,
     resources.doubles,
@@ -74,12 +73,22 @@ def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
             found += source(facts) if has_plans or source not in _PLANNING else ()
         except Unplannable as failure:
             facts.failure = failure
-    return in_order((*found, *cluster.unexamined(facts)))
+    return in_order(_with_procedures(facts, (*found, *cluster.unexamined(facts))))
 
 
 def find_without_resources(facts: Facts) -> tuple[Finding, ...]:
     """What can be told although the policy engine fails at the configuration."""
-    return in_order(one for source in (*_OF_NODES, cluster.unexamined) for one in source(facts))
+    found = (one for source in (*_OF_NODES, cluster.unexamined) for one in source(facts))
+    return in_order(_with_procedures(facts, found))
+
+
+def _with_procedures(facts: Facts, found: Iterable[Finding]) -> Iterable[Finding]:
+    """The id of every procedure's record begins like this."""
+    if not any(one.id.startswith("hashell-") for one in facts.cib.objects):
+        return found
+    from hashell.status.findings.procedures import with_procedures
+
+    return with_procedures(facts, found)
 
 
 def in_order(findings: Iterable[Finding]) -> tuple[Finding, ...]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from math import ceil
 from typing import Final
 
-from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding, NodeLine
+from hashell.outcomes import CRITICAL, WARNING, Finding, NodeLine
 from hashell.status.findings.facts import Facts, some
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
@@ -15,8 +15,6 @@ from hashelld.wire.client import LinkStatus, told_outside
 from hashelld.wire.work import CONFIRMATION, LEFT_OUT, RESTART_GRACE, Takeover
 
 
-ROLLING: Final = "hashell-rolling"
-"""The set of properties in which `cluster rolling` keeps its record."""
 _ABSENT: Final = frozenset({"offline", "pending", "arbiter lost"})
 _UNHEARD: Final = "is its daemon running, and do UDP and TCP on the cluster's port reach it?"
 
@@ -124,13 +122,6 @@ def resting(facts: Facts) -> Iterator[Finding]:
             yield Finding(
                 WARNING, "maintenance", "PAUSED", text, node=name, resources=there, command=f"node ready {name}"
             )
-
-
-def rolling(facts: Facts) -> Iterator[Finding]:
-    """A rolling run explains a standby. One that was forgotten would make the next one skip nodes."""
-    if facts.cib.find(ROLLING) is not None:
-        text = "a rolling run is under way, or has stopped before its end"
-        yield Finding(NOTE, "notice", "NOTICE", text, command="cluster rolling --continue")
 
 
 def links(facts: Facts) -> Iterator[Finding]:

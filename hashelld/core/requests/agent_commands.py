@@ -22,6 +22,7 @@ from hashelld.agents.shims.requests import (
 from hashelld.answers.crm_attribute import OF_NODES, asked_value, edits_of, no_owner, printed
 from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
+from hashelld.cib.crossing import Disturbance, crossing
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.cib.moves import ban, move_edits
@@ -68,6 +69,8 @@ class AgentCommands:
             if node is None:
                 return AgentTold(NOT_FOUND, err=f"{ask.words[0]}: Could not map name={slot.owner} to a UUID\n")
             wish = msgspec.structs.replace(wish, slot=msgspec.structs.replace(slot, owner=node))
+        if isinstance(wish, Set) and not ask.resource and (refusal := self._crossing(wish)):
+            return AgentTold(ERROR, err=f"{ask.words[0]}: {refusal}\n")
         if slot.place is Place.STATUS:
             return wish
         return self._get(ask.words[0], wish) if isinstance(wish, Get) else self._set(ask, wish)
@@ -125,6 +128,15 @@ class AgentCommands:
                 return _cluster_map(self._machines.state.settings.cluster_name, full, number)
 
     # Changes.
+
+    def _crossing(self, wish: Set) -> str:
+        """A person's command must not cross a procedure. That of an agent may: it protects a resource."""
+        slot = wish.slot
+        if slot.place is Place.STATUS:
+            change = Disturbance(attributes=((slot.owner or self._own, slot.name, wish.value),))
+        else:
+            change = Disturbance(edits=edits_of(self._cib, wish, self._own) or ())
+        return crossing(self._cib, change, has_force=False)
 
     def _set(self, ask: AgentAsk, wish: Set) -> AgentTold | MakeCommit:
         edits = edits_of(self._cib, wish, self._own)

@@ -16,7 +16,6 @@ from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
 from hashell.planning.preview import active
 from hashell.session.intent import Intent
-from hashell.status.findings.nodes import ROLLING
 from hashelld.config.file import to_settings
 from hashelld.config.timers import TIMER_SETS
 from hashelld.config.values import DaemonConfig
@@ -179,12 +178,6 @@ def test_a_cluster_has_formed_when_its_nodes_are_heard_and_stay(state: dict, pre
     assert checks.unformed(status, ("node1", "node3"), ("node1", "node3"), Before()) == ""
     assert checks.unformed(status, ("node1",), ("node1", "node4"), Before()) == "node4 is not online"
     assert checks.unsettled(status) == "the cluster is not idle: executing"
-
-
-def test_a_rolling_run_is_in_the_way_but_maintenance_is_not() -> None:
-    session = Shell(f"property maintenance-mode=true\nproperty {ROLLING}: run=1\n").session
-    (objection,) = checks.of_configuration(session.status(), session.applied().cib)
-    assert "cluster rolling --continue" in objection
 
 
 def test_a_floating_address_is_no_address_of_a_node() -> None:

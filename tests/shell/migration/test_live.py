@@ -17,7 +17,6 @@ from hashell.migration.live.run import acts, turned
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.live.steps import Move, steps_of, unwanted
 from hashell.migration.live.targets import bound_resources
-from hashell.status.findings.nodes import ROLLING
 from hashell.views.as_json import to_json
 from hashelld.cib.lang.lower import read_cib
 from tests.shell.memory import Shell
@@ -100,9 +99,9 @@ class Ready:
 
 
 def test_no_move_begins_during_a_rolling_run():
-    session = Shell(f"property {ROLLING}: run=1\n").session
+    session = Shell("property hashell-rolling: run=1\n").session
     nodes = Asked(session, record().members, "node1")
-    with pytest.raises(Refused, match=r"Nothing was changed.*\na rolling run is under way"):
+    with pytest.raises(Refused, match=r"Nothing was changed.*\na rolling run is unfinished"):
         Move(session, nodes, record(), HASHELLD_STACK, Ready())._check()
 
 

@@ -13,6 +13,7 @@ from typing import Final, Protocol
 import msgspec
 
 from hashell.cluster.machines import machines_of
+from hashell.cluster.procedures.processes import STAMPS, is_running, own_process
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.frame import PROGRAMS_FOLDER, Rights, standalone
@@ -36,7 +37,6 @@ _AFTER_BOOT: Final = Script.beside(__file__, "after_boot.sh")
 _ENABLE: Final = Script.beside(__file__, "enable.sh")
 _KEEP: Final = Script.beside(__file__, "keep.sh")
 _SUMMARY: Final = Script.beside(__file__, "summary.sh")
-_PROCESS: Final = Script.beside(__file__, "process.sh")
 _START_SERVICE: Final = Script.beside(__file__, "start_service.sh")
 
 
@@ -110,7 +110,7 @@ class SshHosts:
         machines = machines_of(session)
         machines.require_system("cluster rolling")
         self._runner = machines.runner()
-        self._common = _COMMON.given(system_folder=folder, after_boot_unit=AFTER_BOOT)
+        self._common = STAMPS + _COMMON.given(system_folder=folder, after_boot_unit=AFTER_BOOT)
         is_pacemaker, socket = session.client.software == "Pacemaker", session.client.socket
         self._service = "pacemaker.service" if is_pacemaker else UNIT
         self._cluster = ("--cluster", "pacemaker") if is_pacemaker else ("--socket", os.path.realpath(socket))
@@ -168,12 +168,12 @@ class SshHosts:
 
     def process(self) -> str:
         """The name of this shell's process."""
-        return self._read(self.own, _PROCESS.given(pid=os.getpid())).text("process") or str(os.getpid())
+        return own_process(self._runner)
 
     def is_alive(self, node: str, process: str) -> bool | Silence:
         """Does this process still run?"""
-        told = self._read(node, _PROCESS.given(pid=process.partition(".")[0]))
-        return Silence(why) if (why := _failure(told)) else process in told.texts("process")
+        found = is_running(self._runner, node, process)
+        return Silence(found) if isinstance(found, str) else found
 
     def keep(self, summary: bytes) -> str:
         """Store the summary of a run on this machine."""

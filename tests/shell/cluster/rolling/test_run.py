@@ -64,7 +64,7 @@ def test_a_failure_stops_at_the_first_node_and_a_corrected_command_goes_on_elsew
     with pytest.raises(Failed, match=r"(?s)stopped at node2: the command ended with exit code 1.*--abort"):
         site.roll("false", reboots=True)
     assert (site.deeds, site.in_standby) == (["node2: false"], ["node2"])
-    assert "a rolling run is under way, or has stopped" in repr(site.shell.run("status"))
+    assert "a rolling run is unfinished; it is the turn of node2" in repr(site.shell.run("status"))
     with pytest.raises(Refused, match=r"needs its command\. It has stopped: the command ended with exit code 1"):
         site.roll(only_goes_on=True)
     site.roll("true", reboots=True, on="node2")
@@ -75,7 +75,7 @@ def test_a_failure_stops_at_the_first_node_and_a_corrected_command_goes_on_elsew
 
 def test_an_instance_that_is_stopped_for_its_turn_counts_as_promotable_afterwards() -> None:
     site = Site()
-    site.shell.run("node standby node1")
+    site.shell.run("node standby node1 --force")
     with pytest.raises(Failed):
         site.roll("false", nodes=("node2", "node3"))
     site.score("node1", None)
@@ -89,7 +89,7 @@ def test_a_node_that_was_put_online_by_hand_is_emptied_again() -> None:
     site = Site()
     with pytest.raises(Failed):
         site.roll("false")
-    site.shell.run("node online node2")
+    site.shell.run("node online node2 --force")
     site.roll("true")
     assert (len(site.deeds), site.in_standby) == (4, [])
 
