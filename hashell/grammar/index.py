@@ -261,7 +261,7 @@ cluster qdisk hashell.commands.cluster.qdisk
 cluster quorum hashell.commands.cluster.quorum
   Show the votes and whether there is a quorum, or change votes and modes.
 cluster readiness hashell.commands.cluster.readiness
-  Say whether the services would survive the loss of each node, link, fencing device and arbiter.
+  Say whether the services would survive the loss of each node, link, fencing device, disk and arbiter.
 cluster reconfigure hashell.commands.cluster.reconfigure
   Change timers, addresses or links in the hashelld.toml of all nodes, while their resources run on.
 cluster remove hashell.commands.cluster.nodes

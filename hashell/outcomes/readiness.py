@@ -63,6 +63,8 @@ class LossKind(enum.Enum):
     DEVICE = "device"
     ARBITER = "arbiter"
     PING = "ping"
+    DISK = "disk"
+    """One of SBD's."""
 
 
 class Survival(enum.Enum):
@@ -82,7 +84,7 @@ class Loss(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     survival: Survival
     cause: str = ""
-    """What concerns all services: quorum, fencing, split or only-link; `text` says it in words."""
+    """What concerns all services: quorum, fencing, lack, reset, only-disk, split or only-link; `text` has the words."""
     text: str = ""
     advice: str = ""
     services: tuple[Fate, ...] = ()

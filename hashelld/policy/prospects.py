@@ -110,6 +110,23 @@ class Prospects:
         parts = [part for part in top.primitives() if part.base_id == name] or list(top.primitives())
         return any(part.target is not Stage.STOPPED or part.stays_stopped for part in parts if not part.is_removed)
 
+    def may_get(self, node: NodeId, name: str) -> bool:
+        """Is a primitive active on a node, or does the configuration allow it there?"""
+        at = next((one.index for one in self._situation.nodes if one.id == node), None)
+        items = self._instances.get(name)
+        if at is None or not items or name in self._situation.obstacles:
+            return False
+        item = items[0]
+        bar = self._of(item.parent if item.parent and item.parent.kind is Kind.GROUP else item).get(at)
+        return bar is None or not bar.is_configured or bar.is_likely or any(at in one.active for one in items)
+
+    @cached_property
+    def _instances(self) -> dict[str, list[Item]]:
+        found: dict[str, list[Item]] = {}
+        for item in self._situation.primitives():
+            found.setdefault(item.base_id, []).append(item)
+        return found
+
     def is_active(self, name: str) -> bool:
         """Does any part of a resource count as active?"""
         top = self._situation.named(name)

@@ -360,8 +360,9 @@ class Shell:
         answers: bool | None = None,
         options: Options | None = None,
         shadows: Shadows | None = None,
+        nodes: Iterable[str] = NODES,
     ) -> None:
-        self.client = MemoryClient(text)
+        self.client = MemoryClient(text, nodes)
         self.questions: list[str] = []
         ask_user = None if answers is None else self._answer
         self._answers = bool(answers)

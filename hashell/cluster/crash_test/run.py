@@ -102,7 +102,8 @@ def _objections_to(test: str, task: Task, cib: Cib, before: CrashSnapshot) -> tu
     """Problems that prevent this test."""
     match test:
         case "split":
-            return () if before.has_quorum_without(task.node) else (_no_quorum_without(task.node),)
+            has_quorum = before.has_quorum_without(task.node)
+            return before.lacking_without(task.node) if has_quorum else (_no_quorum_without(task.node),)
         case "fence":
             node = NodeId(task.target)
             found = [] if properties(cib).has_fencing else ["fencing is disabled (stonith-enabled)"]
@@ -110,7 +111,7 @@ def _objections_to(test: str, task: Task, cib: Cib, before: CrashSnapshot) -> tu
                 found.append(f"there is no active fencing device{': try demo fencing on' if task.is_demo else ''}")
             if not before.has_quorum_without(node):
                 found.append(_no_quorum_without(node))
-            return tuple(found)
+            return tuple(found) or before.lacking_without(node)
         case "resource":
             return _objections_to_resource(task, cib, before)
         case _:

@@ -6,7 +6,10 @@ from collections import Counter
 from typing import Final
 
 from hashell.cluster.fitness import Snapshot
+from hashell.planning.lacks import Lacks
 from hashell.planning.preview import active
+from hashell.planning.readiness.sbd_disks import SbdDisks
+from hashell.planning.readiness.takeover import Cluster
 from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import ActionResult
@@ -29,6 +32,7 @@ class CrashSnapshot(Snapshot):
 
     def __init__(self, status: StatusIs, view: ClusterView) -> None:
         super().__init__(status, view.cib)
+        self._view = view
         self.places: tuple[Place, ...] = active(view)
         self.done = frozenset(
             _done(node.node, one) for node in status.nodes for one in node.status.operations if _is_done(one)
@@ -40,6 +44,17 @@ class CrashSnapshot(Snapshot):
     def count(self) -> Counter[tuple[str, str]]:
         """The number of active instances, by resource and role."""
         return Counter((resource, role) for resource, _node, role in self.places)
+
+    def lacking_without(self, node: NodeId) -> tuple[str, ...]:
+        """What the other nodes lack to fence this one, or to take its services."""
+        if not Lacks(self.status).nodes and not any(
+            map(SbdDisks(self.status, tuple(self.members)).unread, self.members)
+        ):
+            return ()
+        cluster = Cluster(self._view, self.status)
+        takeover = cluster.going_on_with(cluster.voters.present - {node})
+        fencing = [takeover.obstacle] if takeover.obstacle and takeover.obstacle.cause == "fencing" else []
+        return tuple(f"{one.text}; {one.advice}" for one in fencing or takeover.missing)
 
     def nodes_of(self, resource: str) -> tuple[str, ...]:
         """The nodes where a resource is active."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 import msgspec
 
@@ -60,13 +60,14 @@ def survey_of(hosts: Hosts, cib: Cib) -> tuple[dict[str, Machine], dict[str, str
     return hosts.survey(wanted)
 
 
-def examine(session: Session) -> Examined:
-    """Ask the nodes that are online."""
+def examine(session: Session, reporting: Collection[str] = ()) -> Examined:
+    """Ask the nodes that are online. `reporting` is that of `findings`."""
     status, cib = session.status(), session.applied().cib
     nodes = nodes_of(status)
     online = {status.node, *(one.node for one in status.nodes if one.online)}
     machines, silent = survey_of(hosts_of(session, (node for node in nodes if node in online)), cib)
-    found = list(findings(cib, machines, nodes, UNIT if session.client.software == HASHELLD else "corosync.service"))
+    unit = UNIT if session.client.software == HASHELLD else "corosync.service"
+    found = list(findings(cib, machines, nodes, unit, reporting))
     for why in dict.fromkeys(silent.values()):
         text = f"sbd was not examined on {listed(node for node in silent if silent[node] == why)}: {why}"
         found.append(Finding(NOTE, "risk", "RISK", text, advice="run this as root on a node, or on each"))
@@ -74,8 +75,12 @@ def examine(session: Session) -> Examined:
 
 
 def sbd_findings(session: Session) -> tuple[Finding, ...]:
-    """What is wrong with SBD, if the cluster relies on it."""
-    return examine(session).findings if is_used(session) else ()
+    """What is wrong with SBD, if the cluster relies on it, besides what the status tells."""
+    if not is_used(session):
+        return ()
+    setup = session.status().setup
+    reporting = [] if setup is None else [node for node, check in setup.checks.items() if check.sbd_disks]
+    return examine(session, reporting).findings
 
 
 def with_sbd(readiness: Readiness, found: Sequence[Finding]) -> Readiness:

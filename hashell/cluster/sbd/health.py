@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
 from hashell.cluster.sbd.device import enough_s, is_covered, pill_devices, short_timeouts, slot_name
@@ -30,13 +30,18 @@ def used_disks(cib: Cib, machine: Machine) -> tuple[str, ...]:
     return tuple(dict.fromkeys(named)) or own
 
 
-def findings(cib: Cib, machines: Mapping[str, Machine], nodes: Sequence[str], unit: str) -> Iterator[Finding]:
-    """What is wrong with SBD. `machines` are those of `nodes` that are online; `unit` runs the cluster on them."""
+def findings(
+    cib: Cib, machines: Mapping[str, Machine], nodes: Sequence[str], unit: str, reporting: Collection[str] = ()
+) -> Iterator[Finding]:
+    """What is wrong with SBD. `machines` are those of `nodes` that are online; `unit` runs the cluster on them.
+
+    The daemons of the `reporting` nodes tell of their disks themselves: what follows from that is left out.
+    """
     nodes = [node for node in nodes if is_covered(cib, node)]
     machines = {node: one for node, one in machines.items() if node in nodes}
     yield from _processes(cib, machines, unit)
     for node, machine in machines.items():
-        yield from _reading(cib, node, machine)
+        yield from _reading(cib, node, machine, is_reporting=node in reporting)
     seen = [(node, path, one.disks[path]) for node, one in machines.items() for path in used_disks(cib, one)]
     sound = [(node, path, disk) for node, path, disk in seen if disk.header is not None]
     yield from _sameness(cib, machines)
@@ -46,7 +51,7 @@ def findings(cib: Cib, machines: Mapping[str, Machine], nodes: Sequence[str], un
     yield from _timeouts(timeouts)
     if timeouts:
         yield from _patience(cib, max(timeouts.values(), key=lambda one: one.msgwait))
-    if sound:
+    if sound and not (reporting and len(used_disks(cib, machines[sound[0][0]])) == 1):
         yield from _count(cib, machines[sound[0][0]], unit)
 
 
@@ -97,7 +102,7 @@ def _processes(cib: Cib, machines: Mapping[str, Machine], unit: str) -> Iterator
         yield Finding(NOTE, "risk", "RISK", text, command=_SET_UP, advice="it sets SBD_DELAY_START")
 
 
-def _reading(cib: Cib, node: str, machine: Machine) -> Iterator[Finding]:
+def _reading(cib: Cib, node: str, machine: Machine, *, is_reporting: bool) -> Iterator[Finding]:
     """The node can use each disk, and its sbd reads the slot to which its pills go."""
     paths, name = used_disks(cib, machine), slot_name(cib, node)
     if not paths:
@@ -105,7 +110,7 @@ def _reading(cib: Cib, node: str, machine: Machine) -> Iterator[Finding]:
             f"neither the fencing device nor {machine.file} on {node} names a disk", command=f"{_SET_UP} DISK"
         )
     lost = [path for path in paths if machine.disks[path].header is None] if machine.is_installed else []
-    for path in lost:
+    for path in () if is_reporting else lost:
         text = f"on {node}, the SBD disk {path} {machine.disks[path].flaw or 'has no header of sbd'}"
         if 2 * len(lost) >= len(paths):
             yield _no_fence(f"{text}: {node} cannot fence", "repair the disk or the way to it")

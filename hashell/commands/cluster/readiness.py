@@ -29,16 +29,17 @@ def _parts(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
         arbiter = setup.electorate.network_arbiter or (setup.electorate.arbiter and QUORUM_DISK)
         found += [Candidate(link.address, "link") for link in setup.links]
         found += [Candidate(name, "ping node") for name in setup.pings]
+        found += [Candidate(disk.path, "SBD disk") for check in setup.checks.values() for disk in check.sbd_disks]
         found += [Candidate(arbiter, "arbiter")] if arbiter else []
     return list({one.text: one for one in found}.values())
 
 
-PartName = Annotated[str, Kind(name="part", help="a node, link, fencing device or arbiter", offer=_parts)]
+PartName = Annotated[str, Kind(name="part", help="a node, link, fencing device, SBD disk or arbiter", offer=_parts)]
 
 
 @command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1"))
 def cluster_readiness(session: Session, *part: PartName) -> Outcome:
-    """Say whether the services would survive the loss of each node, link, fencing device and arbiter.
+    """Say whether the services would survive the loss of each node, link, fencing device, disk and arbiter.
 
     For one loss at a time, it plans as the cluster would: with its votes, fencing devices, constraints and failure
     counts. It shows which services would come back where and about how soon, which would not and why, and what to do.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 
+from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.recovery import Recovery
 from hashell.planning.stale_copies import StaleCopy
 from hashelld.cib.moves import is_move
@@ -23,12 +24,16 @@ from hashelld.policy.state.stages import Stage
 class Causes:
     """Explains the last plan of a recovery."""
 
-    def __init__(self, recovery: Recovery, lost: Collection[NodeId], stale: Collection[StaleCopy]) -> None:
+    def __init__(
+        self, recovery: Recovery, lost: Collection[NodeId], stale: Collection[StaleCopy], lacks: Lacks
+    ) -> None:
         assert recovery.plan is not None
         self._situation = recovery.plan.situation
         self._blocked = {str(one.resource): one.reason for one in reversed(recovery.blocked)}
         self._others = [node for node in self._situation.nodes if node.id not in lost]
         self._lost = lost
+        self._lacks = lacks
+        self._failed = set(recovery.failed.values())
         self._stale = [one for one in stale if one.node not in lost]
 
     def of_stopped(self, service: str, part: str) -> tuple[str, str]:
@@ -41,6 +46,8 @@ class Causes:
             return f"{part} is not managed", f"run resource manage {service}, or end its maintenance"
         if stale := self._stale_for(top):
             return stale.text, stale.advice
+        if missing := self._missing_for(top):
+            return missing.text, missing.advice
         why = self._blocked.get(item.history_id) or Objections(self._situation).why_nowhere(item)
         for node in self._lost:  # That goes without saying.
             offline = f"{re.escape(node)} is offline"
@@ -56,6 +63,8 @@ class Causes:
             return self.of_stopped(service, next(top.primitives()).base_id)
         if stale := self._stale_for(top):
             return stale.text, stale.advice
+        if missing := self._missing_for(top):
+            return missing.text, missing.advice
         reasons: dict[str, dict[str, None]] = {}
         for one in placed:
             assert one.home is not None
@@ -68,6 +77,18 @@ class Causes:
         needed = _needed(self._situation, top) if self._stale else ()
         unserved = {one.base_id for one in needed} - {one.base_id for one in needed if one.next is Stage.PROMOTED}
         return next((one for one in self._stale if one.primitive in unserved), None)
+
+    def _missing_for(self, top: Item) -> Missing | None:
+        """What has made the service fail, or what it needs, on a node that would have taken it otherwise."""
+        needed = _needed(self._situation, top) if self._lacks.nodes else []
+        for node in self._others:
+            for missing in filter(None, (self._lacks.of(node.id, item.base_id) for item in needed)):
+                if missing in self._failed or (missing.has_failed and self._is_open(node, needed)):
+                    return missing
+        return None
+
+    def _is_open(self, node: Node, needed: list[Item]) -> bool:
+        return node.is_usable and not any(next(_forbidding(self._situation, item, node), None) for item in needed)
 
     def _advice(self, top: Item) -> str:
         """The first remedy that would open a node: for the service itself, or for what it has to run with."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import Final
 
 from hashelld.cib.properties import properties
@@ -39,28 +39,36 @@ class Durations:
                     self._on_node[*key, node.node] = result.duration_ms
                     self._anywhere[key] = max(result.duration_ms, self._anywhere.get(key, 0))
         self._fenced = {one.device: one.duration_ms for one in status.fenced if one.ok and one.operation != "on"}
+        checks = () if status.setup is None else status.setup.checks.values()
+        self._msgwait_ms = max((disk.msgwait_ms for check in checks for disk in check.sbd_disks), default=0)
         self.assumed: dict[str, None] = {}
         """What was not measured: `start of web`, `fencing with ipmi`."""
 
     def fencing_ms(self, cover: Cover) -> Millis:
-        """How long it takes to fence a node through its first level, with the delays of the devices."""
+        """How long it takes to fence a node through its first level, with the delays of the devices and msgwait."""
         if cover.means is Means.WATCHDOG or not cover.levels:
             return cover.watchdog_ms
         level = cover.levels[0]
         delay_ms = sum((device.delay_base_ms + device.delay_max_ms) // 2 for device in level)
+        delay_ms += self._msgwait_ms * sum(device.is_pill for device in level)
         measured_ms = self._fenced.get(",".join(device.id for device in level))
         if measured_ms is not None:
             return max(measured_ms, delay_ms)
-        self.assumed.update(dict.fromkeys(f"fencing with {device.id}" for device in level))
-        return delay_ms + ASSUMED_MS * len(level)
+        unknown = [device for device in level if not (device.is_pill and self._msgwait_ms)]
+        self.assumed.update(dict.fromkeys(f"fencing with {device.id}" for device in unknown))
+        return delay_ms + ASSUMED_MS * len(unknown)
 
-    def ends_ms(self, transition: Transition, began_ms: Millis, covers: Mapping[NodeId, Cover]) -> list[Millis]:
-        """When each action would end, if no more than batch-limit of them run at once."""
+    def ends_ms(
+        self, transition: Transition, began_ms: Millis, covers: Mapping[NodeId, Cover], undone: Container[int] = ()
+    ) -> list[Millis]:
+        """When each action would end, if no more than batch-limit of them run at once. The `undone` take no time."""
         ends: list[Millis] = []
         slots = [began_ms] * min(self._batch, len(transition.actions))
-        for action in transition.actions:
+        for at, action in enumerate(transition.actions):
             ready_ms = max((ends[first] for first in action.after), default=began_ms)
-            if action.kind is ActionKind.FENCE and action.node and action.node in covers and action.operation != "on":
+            if at in undone:
+                ends.append(ready_ms)
+            elif action.kind is ActionKind.FENCE and action.node and action.node in covers and action.operation != "on":
                 delay_ms = delay_of(action)
                 is_cut = FENCING_DEVICE in action.meta
                 ends.append(ready_ms + delay_ms + (ASSUMED_MS if is_cut else self.fencing_ms(covers[action.node])))

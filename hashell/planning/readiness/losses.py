@@ -1,4 +1,4 @@
-"""The loss of one node, link, fencing device or arbiter."""
+"""The loss of one node, link, fencing device, SBD disk or arbiter."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from collections.abc import Callable, Iterator
 import msgspec
 from msgspec.structs import replace
 
-from hashell.outcomes.readiness import QUORUM_DISK, Loss, LossKind, Survival
+from hashell.outcomes.readiness import QUORUM_DISK, Loss, LossKind, Survival, Wait
+from hashell.planning.readiness.links import Links
 from hashell.planning.readiness.takeover import Cluster, Takeover
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.references import names_in
@@ -17,7 +18,6 @@ from hashelld.model.wording import listed, stated
 from hashelld.policy import whatif
 from hashelld.takeover.coverage import Means
 from hashelld.takeover.devices import configured_devices
-from hashelld.wire.setup import Link
 
 
 class Part(msgspec.Struct, frozen=True):
@@ -35,12 +35,15 @@ def parts_of(cluster: Cluster) -> Iterator[Part]:
     if voters.arbiter is not None and voters.is_arbiter_heard:
         yield Part(LossKind.ARBITER, QUORUM_DISK if voters.arbiter == voters.disk else voters.arbiter, _arbiter)
     yield from (Part(LossKind.PING, name, _ping) for name in sorted(voters.pings))
-    for link in setup.links if setup is not None and len(cluster.nodes) > 1 else ():
-        if _joined_by(link):
-            yield Part(LossKind.LINK, link.address, _link)
+    if setup is not None and len(cluster.nodes) > 1:
+        links = Links(cluster.status)
+        yield from (
+            Part(LossKind.LINK, one.address, _link) for at, one in enumerate(setup.links) if links.is_working(at)
+        )
     for device in configured_devices(cluster.view.cib) if cluster.has_fencing else ():
         if not device.is_stopped and device.id not in cluster.broken:
             yield Part(LossKind.DEVICE, device.id, _device)
+    yield from (Part(LossKind.DISK, name, _sbd_disk) for name in cluster.disks.names)
 
 
 def _loss(kind: LossKind, name: str, takeover: Takeover) -> Loss:
@@ -96,7 +99,7 @@ def _with_needed_nodes(cluster: Cluster, loss: Loss, side: frozenset[NodeId], si
 
 def _device(cluster: Cluster, name: str) -> Loss:
     """The device answers nobody any more. Resources that depend on it stop once its monitor has failed."""
-    cib, present = cluster.view.cib, cluster.voters.present
+    cib = cluster.view.cib
     is_tied = cib.parent_of(name) is not None or any(
         not isinstance(one, Location) and name in names_in(one) for one in cib.constraints
     )
@@ -106,32 +109,54 @@ def _device(cluster: Cluster, name: str) -> Loss:
         for node in cluster.nodes:
             view = whatif.ended(view, whatif.Ended(ResourceId(name), "start", 0, node, 1))
         takeover = cluster.recovered(view)
-    loss = _loss(LossKind.DEVICE, name, takeover)
+    return _with_unfenceable(_loss(LossKind.DEVICE, name, takeover), cluster, cluster, name)
+
+
+def _with_unfenceable(loss: Loss, before: Cluster, after: Cluster, *broken: str) -> Loss:
+    """Name the nodes that can be fenced now, but not after this loss."""
+    present = before.voters.present
     bare = [
         node
-        for node in (cluster.nodes if len(cluster.nodes) > 1 else ())
-        if cluster.cover(node, present - {node}, (name,)).means is Means.NONE
-        and cluster.cover(node, present - {node}).means is not Means.NONE
+        for node in (before.nodes if len(before.nodes) > 1 and before.has_fencing else ())
+        if after.cover(node, present - {node}, broken).means is Means.NONE
+        and before.cover(node, present - {node}).means is not Means.NONE
     ]
     return _weakened(loss, f"{listed(bare)} could not be fenced") if bare else loss
 
 
-def _joined_by(link: Link) -> frozenset[NodeId]:
-    return frozenset(link.peers).difference(link.silent)
+def _sbd_disk(cluster: Cluster, name: str) -> Loss:
+    """No node reads the disk any more. After its watchdog's timeout, sbd resets those that have too few left."""
+    after = cluster.without_disk(name)
+    reset = [node for node in cluster.nodes if after.disks.is_reset(node)]
+    if not reset:
+        return _with_unfenceable(_loss(LossKind.DISK, name, Takeover()), cluster, after)
+    takeover = after.going_on_with(cluster.voters.present.difference(reset), Wait("sbd", cluster.disks.watchdog_ms))
+    loss, unread = _loss(LossKind.DISK, name, takeover), cluster.disks.unread(reset[0])
+    advice = "use three disks on separate storage: cluster sbd setup DISK DISK DISK"
+    advice = f"repair {listed(unread)}, or the way to it from {reset[0]}; see: cluster sbd" if unread else advice
+    if len(reset) == len(cluster.nodes):
+        loss = replace(loss, survival=Survival.FAILS)
+        text = "sbd resets all nodes"
+    else:
+        text = f"sbd resets {listed(reset)}" + f", and {loss.text}" * bool(loss.text)
+    fates = (
+        replace(one, why=text, advice=advice) if one.why and one.why == loss.text else one for one in loss.services
+    )
+    cause = "reset" if unread else "only-disk"
+    return replace(_weakened(loss, text), cause=cause, text=text, advice=advice, services=tuple(fates))
 
 
 def _link(cluster: Cluster, address: str) -> Loss:
-    """The whole network of a link fails. Nodes stay together if the answering node hears them over another one."""
+    """The whole network of a link fails. Nodes stay together if they hear each other over another one."""
     assert cluster.status.setup is not None
-    voters, links = cluster.voters, cluster.status.setup.links
+    voters, links = cluster.voters, Links(cluster.status)
     machines = voters.present - {voters.disk} if not cluster.is_pacemaker else frozenset(cluster.nodes)
-    others = [link for link in links if link.address != address and _joined_by(link) & machines]
-    together = machines & {cluster.status.node, *(peer for link in others for peer in _joined_by(link))}
-    if together == machines:
+    sides = links.sides_without([link.address for link in cluster.status.setup.links].index(address), machines)
+    if len(sides) == 1:
         return replace(_loss(LossKind.LINK, address, Takeover()), text="the nodes talk over another link")
-    loss = _split(cluster, address, [together, *(frozenset({node}) for node in sorted(machines - together))])
-    if len(links) > 1:
-        silent = sorted(machines - together)
+    loss = _split(cluster, address, sides)
+    if links.count > 1:
+        silent = sorted(machines - max(sides, key=len))
         return replace(loss, advice=f"repair the other links: {stated(silent, 'is')} heard only over this one")
     # One address may stand for bonded cables and two switches, which cannot be seen from here.
     advice = "unless this network is redundant, give each node an address in a second one"
@@ -139,10 +164,12 @@ def _link(cluster: Cluster, address: str) -> Loss:
 
 
 def _split(cluster: Cluster, address: str, sides: list[frozenset[NodeId]]) -> Loss:
-    """The cluster falls apart into these sides. The quorum disk votes with the DC."""
+    """The cluster falls apart into these sides. The quorum disk votes with the DC, if that reaches it."""
     voters = cluster.voters
     extra = voters.present.difference(*sides)
-    sides = [side | extra if cluster.status.dc in side else side for side in sides]
+    reaching = [node for node in cluster.full_nodes if not voters.without_arbiter({node})]
+    holder = cluster.status.dc if cluster.status.dc in reaching else next(iter(reaching), None)
+    sides = [side | extra if holder in side else side for side in sides]
     able = [side for side in sides if not side.isdisjoint(cluster.full_nodes) and voters.has_quorum(side)]
     policy = properties(cluster.view.cib).no_quorum
     if cluster.is_pacemaker and policy is NoQuorum.IGNORE:

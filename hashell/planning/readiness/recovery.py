@@ -9,10 +9,12 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.durations import Durations
 from hashell.planning.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import ActionKind
+from hashelld.model.history import OCF_ERR_INSTALLED
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
@@ -22,6 +24,8 @@ from hashelld.takeover.coverage import Cover, Means
 
 _SCORE: Final = "master-"
 _UP: Final = frozenset({"start", "promote", "migrate_from"})
+_ROUNDS_PER_FAILURE: Final = 3
+"""A node that lacks something takes a plan each for the start, the stop and its fencing."""
 
 
 class Recovery(msgspec.Struct, frozen=True, kw_only=True):
@@ -35,6 +39,8 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     """When each instance was last started or promoted."""
     fenced_ms: Millis = 0
     """When the last node was fenced; 0 if none was."""
+    failed: dict[tuple[str, NodeId], Missing] = {}
+    """The instances of which an operation has failed, because their node lacks something."""
 
 
 def recover(
@@ -44,9 +50,10 @@ def recover(
     *,
     began_ms: Millis = 0,
     scored: frozenset[str] = frozenset(),
-    rounds: int = ROUNDS_MAX,
+    lacks: Lacks | None = None,
+    rounds: int | None = None,
 ) -> Recovery:
-    """Let every action succeed, except the fencing of nodes that `covers` has no means for.
+    """Let every action succeed, except what `lacks` prevent, and the fencing of nodes that `covers` has no means for.
 
     The agents of the resources in `scored` are expected to give each instance that starts a promotion score.
     """
@@ -54,16 +61,23 @@ def recover(
     up_ms: dict[tuple[str, NodeId], Millis] = {}
     fenced_ms = 0
     plan, transition = None, Transition()
-    for one in rounds_until_idle(view, unfenceable, limit=rounds, carry=partial(_carry_out_with_scores, scored=scored)):
+    failed: dict[tuple[str, NodeId], Missing] = {}
+    limit = rounds or ROUNDS_MAX + _ROUNDS_PER_FAILURE * len(lacks.nodes if lacks else ())
+    for one in rounds_until_idle(view, unfenceable, limit=limit, carry=partial(_carry_out, scored=scored, lacks=lacks)):
         plan, transition, view = one.plan, one.transition, one.after
-        ends = durations.ends_ms(transition, began_ms, covers)
-        for action, end_ms in zip(transition.actions, ends, strict=True):
+        undone = _undone(transition, lacks)
+        ends = durations.ends_ms(transition, began_ms, covers, undone)
+        for at, (action, end_ms) in enumerate(zip(transition.actions, ends, strict=True)):
+            if missing := undone.get(at):
+                failed[action.resource or "", missing.node] = missing
+            if at in undone:
+                continue
             if action.kind is ActionKind.FENCE and action.operation != "on":
                 fenced_ms = max(fenced_ms, end_ms)
             elif action.kind is ActionKind.RESOURCE and action.operation in _UP and action.resource and action.node:
                 up_ms[action.resource, action.node] = end_ms
         began_ms = max(ends, default=began_ms)
-    return Recovery(view=view, plan=plan, blocked=transition.blocked, up_ms=up_ms, fenced_ms=fenced_ms)
+    return Recovery(view=view, plan=plan, blocked=transition.blocked, up_ms=up_ms, fenced_ms=fenced_ms, failed=failed)
 
 
 def scored_by_agents(view: ClusterView) -> frozenset[str]:
@@ -72,11 +86,25 @@ def scored_by_agents(view: ClusterView) -> frozenset[str]:
     return frozenset(name.removeprefix(_SCORE) for name in names if name.startswith(_SCORE))
 
 
-def _carry_out_with_scores(view: ClusterView, transition: Transition, scored: frozenset[str]) -> ClusterView:
+def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | None]:
+    """The actions that fail, each with its cause, and those that wait for them in vain."""
+    undone: dict[int, Missing | None] = {}
+    if lacks is None or not lacks.nodes:
+        return undone
+    for at, action in enumerate(transition.actions):
+        if any(first in undone for first in action.after):
+            undone[at] = None
+        elif missing := lacks.against(action):
+            undone[at] = missing
+    return undone
+
+
+def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str], lacks: Lacks | None) -> ClusterView:
     """Instances that have started get the lowest promotion score: one that runs already is preferred."""
-    view = carry_out(view, transition)
+    undone = _undone(transition, lacks)
+    view = carry_out(view, transition, {transition.actions[at].label: OCF_ERR_INSTALLED for at in undone})
     scores: dict[NodeId | None, dict[str, str]] = {}
-    for action in transition.actions if scored else ():
+    for action in (one for at, one in enumerate(transition.actions if scored else ()) if at not in undone):
         if action.kind is ActionKind.RESOURCE and action.operation == "start" and action.resource in scored:
             scores.setdefault(action.node, {})[f"{_SCORE}{action.resource}"] = "1"
     nodes = (

@@ -15,6 +15,7 @@ from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
+from hashelld.policy.prospects import Prospects, located
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 from hashelld.wire.self_check import Lack
 
@@ -61,7 +62,7 @@ def examine(
             (one.resource, one.node, one.role) for all_ in cluster.running.services.values() for one in all_
         ),
         assumed=tuple(cluster.durations.assumed) if any(loss.after_ms is not None for loss in losses) else (),
-        notes=(*_missing(cluster), *_unknown(cluster, losses)),
+        notes=(*_missing(cluster), *_lacking(cluster, losses), *_unknown(cluster, losses)),
         is_detailed=bool(names),
     )
 
@@ -70,7 +71,7 @@ def _demand(names: Collection[str], known: list[str]) -> None:
     for name in names:
         if name not in known:
             hint = did_you_mean(name, known) or f"these are: {', '.join(known)}"
-            raise NoSuch(f"there is no node, link, fencing device or arbiter '{name}' that works now; {hint}")
+            raise NoSuch(f"there is no node, link, fencing device, disk or arbiter '{name}' that works now; {hint}")
 
 
 def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> str:
@@ -99,6 +100,10 @@ def _missing(cluster: Cluster) -> Iterator[str]:
         yield stated(absent, "is not online")
     if voters.arbiter is not None and not voters.is_arbiter_heard:
         yield f"{'the quorum disk' if voters.arbiter == voters.disk else voters.arbiter} does not vote now"
+    if apart := voters.without_arbiter(voters.present):
+        yield f"{listed(apart)} cannot reach {voters.arbiter_called}"
+    for node in filter(cluster.disks.unread, cluster.nodes):
+        yield cluster.disks.unread_text(node)
     if cluster.broken:
         yield stated(sorted(cluster.broken), "has failed")
     for link in status.setup.links if status.setup is not None else ():
@@ -106,6 +111,18 @@ def _missing(cluster: Cluster) -> Iterator[str]:
             yield f"{status.node} does not have its address {link.address}"
         elif link.silent:
             yield stated(link.silent, f"is not heard over link {link.address}")
+
+
+def _lacking(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
+    """What nodes lack, unless a loss has the remedy for it."""
+    if not cluster.lacks.nodes:
+        return
+    told = {loss.advice for loss in losses} | {fate.advice for loss in losses for fate in loss.services}
+    found = cluster.lacks.that_matter(cluster.view.cib, Prospects(located(cluster.view)))
+    untold = [one for one in found if one.advice not in told]
+    yield from (f"{one.text}: {one.advice}" for one in untold[:NAMES_MAX])
+    if len(untold) > NAMES_MAX:
+        yield "more is missing; see: cluster health"
 
 
 def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
@@ -124,3 +141,6 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
     elif status.setup is None:
         pair = ", and two_node" if voters.electorate.two_node else ""
         yield f"votes, timers and links are not known here: one vote for each node is assumed{pair}"
+    elif not cluster.is_pacemaker and (mute := [node for node in cluster.nodes if node not in status.setup.checks]):
+        text = f"{some(mute)} {by_count(len(mute), 'was', 'were')} not asked for agents, secrets and disks"
+        yield f"{text}: hashelld is older there, or has just started"

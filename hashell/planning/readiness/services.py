@@ -31,9 +31,12 @@ class Running(msgspec.Struct, frozen=True):
     down: tuple[str, ...] = ()
     """The services of which a part should run, and works nowhere."""
 
-    def without(self, nodes: Collection[NodeId]) -> Running:
-        """The same, but nothing runs on these nodes."""
-        left = {name: tuple(one for one in active if one.node not in nodes) for name, active in self.services.items()}
+    def without(self, nodes: Collection[NodeId], failed: Collection[tuple[str, NodeId]] = ()) -> Running:
+        """The same, but nothing runs on these nodes, nor do the `failed` instances."""
+        left = {
+            name: tuple(one for one in active if one.node not in nodes and (one.resource, one.node) not in failed)
+            for name, active in self.services.items()
+        }
         return msgspec.structs.replace(self, services=left)
 
     def missing(self, after: Running, service: str) -> str:

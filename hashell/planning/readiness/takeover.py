@@ -3,28 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from functools import cached_property, partial, reduce
+from copy import copy
+from functools import partial, reduce
 
 import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes.readiness import Fate, FateKind, Wait
+from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.causes import Causes
 from hashell.planning.readiness.durations import Durations
 from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents
+from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
 from hashell.planning.stale_copies import mirrored, stale_copies, with_stale_unpromotable
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.wording import listed
+from hashelld.model.wording import listed, stated
 from hashelld.policy import whatif
 from hashelld.policy.no_quorum import demote_everything, stop_everything
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.situation import Situation
 from hashelld.takeover.coverage import Cover, Coverage, Means
 from hashelld.takeover.devices import configured_devices
+from hashelld.takeover.pills import pill_devices
 from hashelld.takeover.priority_delay import claim_delay_ms
 from hashelld.takeover.votes import Decision
 from hashelld.takeover.watchdog import way_out
@@ -34,7 +38,7 @@ from hashelld.wire.setup import Timers
 
 
 class Obstacle(msgspec.Struct, frozen=True):
-    """Why no node takes over. `cause` is `quorum` or `fencing`."""
+    """Why no node takes over, or only at the cost of another. `cause` is that of a `Loss`."""
 
     cause: str
     text: str
@@ -49,6 +53,8 @@ class Takeover(msgspec.Struct, frozen=True, kw_only=True):
     obstacle: Obstacle | None = None
     asked: tuple[str, ...] = ()
     """The devices on which it relies, although no host list says that they know the node."""
+    missing: tuple[Missing, ...] = ()
+    """What makes operations fail on the way."""
 
 
 class Cluster:
@@ -68,7 +74,7 @@ class Cluster:
         `idle` is the view with its histories read, if it is known that nothing is left to do.
         """
         self.status = status
-        self.more_lacks = more_lacks or {}
+        self.lacks = Lacks(status, more_lacks)
         self.is_pacemaker = bool(view.feature_set)
         self.has_fencing = properties(view.cib).has_fencing
         self.coverage = Coverage(view.cib, status)
@@ -93,19 +99,55 @@ class Cluster:
         self.full_nodes = tuple(name for name in self.nodes if not _is_remote(self.view, name))
         """Those of them that can be DC."""
         self.voters = Voters(status, frozenset(self.nodes))
-
-    @cached_property
-    def broken(self) -> frozenset[str]:
+        self.disks = SbdDisks(status, self.nodes)
+        self.broken = self._broken()
         """The fencing devices that have failed, and could not be started again."""
-        failed = {without_number(one.resource) for node in self.view.nodes for one in node.status.failures}
-        return frozenset(one.id for one in configured_devices(self.view.cib) if one.id in failed) - self.running.devices
+
+    def _broken(self) -> frozenset[str]:
+        """A failure says nothing about the device if its node lacks something, or one of SBD's disks."""
+        cib = self.view.cib
+        pills = {one.id for one in pill_devices(cib)}
+        failures = (
+            (node.node, without_number(one.resource)) for node in self.view.nodes for one in node.status.failures
+        )
+        failed = {
+            name
+            for node, name in failures
+            if not self.lacks.of(node, name) and not (name in pills and self.disks.unread(node))
+        }
+        return frozenset(one.id for one in configured_devices(cib) if one.id in failed) - self.running.devices
+
+    def without_disk(self, name: str) -> Cluster:
+        """The same cluster at the moment when no node reads this SBD disk any more."""
+        after = copy(self)
+        after.disks = SbdDisks(self.status, self.nodes, name)
+        return after
 
     def cover(self, node: NodeId, side: frozenset[NodeId], broken: Iterable[str] = ()) -> Cover:
-        """How these voters would fence a node."""
-        return self.coverage.of(node, self.broken.union(broken), frozenset(self.coverage.nodes) - side)
+        """How these voters would fence a node. Only the DC calls devices, so the least able candidate counts."""
+        failed, off = self.broken.union(broken), frozenset(self.coverage.nodes) - side
+        worst = whole = self.coverage.of(node, failed, off)
+        used = [device.id for level in whole.levels for device in level]
+        callers = self.voters.possible_dcs(side)
+        for caller in [one for one in callers if one != node] or callers:
+            if unusable := {name: found for name in used if (found := self._why_unusable(caller, name))}:
+                cover = self.coverage.of(node, failed.union(unusable), off)
+                if cover.means is Means.NONE:
+                    why, advice = next(iter(unusable.values()))
+                    return replace(cover, why=why + ", and it may be the next DC" * (len(callers) > 1), advice=advice)
+                worst = min(worst, cover, key=lambda one: len(one.levels))
+        return worst
 
-    def going_on_with(self, side: frozenset[NodeId]) -> Takeover:
-        """All voters but these are lost."""
+    def _why_unusable(self, caller: NodeId, device: str) -> tuple[str, str] | None:
+        """Why a node cannot call a device, and what to do."""
+        if missing := self.lacks.of(caller, device):
+            return missing.text, missing.advice
+        if self.disks.can_write_pill(caller) or all(one.id != device for one in pill_devices(self.view.cib)):
+            return None
+        return self.disks.unread_text(caller), f"repair the disk, or the way to it from {caller}; see: cluster sbd"
+
+    def going_on_with(self, side: frozenset[NodeId], *before: Wait) -> Takeover:
+        """All voters but these are lost, after the waits `before`."""
         lost = tuple(node for node in dict.fromkeys((*self.full_nodes, *self.nodes)) if node not in side)
         obstacle = self.without_quorum(side)
         if obstacle is not None:
@@ -117,10 +159,10 @@ class Cluster:
         obstacle = obstacle if self.has_fencing else self._unpromised(lost)
         if obstacle is not None and (is_claim or not self.has_fencing):
             return self._outcome(Recovery(view=self.view), lost, obstacle)
-        waits = self._waits(side, lost)
+        waits = [*before, *self._waits(side, lost)]
         if is_claim and covers:
             waits.append(Wait("fencing", self.durations.fencing_ms(covers[lost[0]]) + self._priority_ms(lost[0])))
-        view = reduce(self._lost if covers and not is_claim else whatif.node_down, lost, self.view)
+        view = reduce(partial(self._lost, side) if covers and not is_claim else whatif.node_down, lost, self.view)
         began_ms = sum(wait.ms for wait in waits)
         view = view if view.dc in side else replace(view, dc=min(side.intersection(self.full_nodes)))
         found = self.recovered(view, lost, covers, began_ms, obstacle)
@@ -147,13 +189,18 @@ class Cluster:
         obstacle: Obstacle | None = None,
     ) -> Takeover:
         """What the policy engine makes of a view in which something is lost."""
-        planned = partial(recover, view, self.durations, covers or {}, began_ms=began_ms, scored=self._scored)
+        side = self.voters.present.difference(lost)
+        lacking = side.intersection(self.lacks.nodes, self.nodes) if self.has_fencing else ()
+        all_covers = {node: self.cover(node, side) for node in lacking} | (covers or {})
+        planned = partial(
+            recover, view, self.durations, all_covers, began_ms=began_ms, scored=self._scored, lacks=self.lacks
+        )
         recovery = planned(rounds=1) if self._is_quick else planned()
-        after = running_in(recovery.view).without(lost)
-        if self._is_quick and any(fate.kind.is_down for fate in fates(self.running, after, {})):
+        after = running_in(recovery.view).without(lost, recovery.failed)
+        if self._is_quick and (recovery.failed or any(fate.kind.is_down for fate in fates(self.running, after, {}))):
             recovery = planned()
-            after = running_in(recovery.view).without(lost)
-        found = self._outcome(recovery, lost, obstacle, after)
+            after = running_in(recovery.view).without(lost, recovery.failed)
+        found = self._with_fenced(self._outcome(recovery, lost, obstacle, after), recovery, lost)
         fenced_ms = max(recovery.fenced_ms, began_ms)
         end_ms = max((fate.after_ms or 0 for fate in found.fates), default=0)
         is_watchdog = any(cover.means is Means.WATCHDOG for cover in (covers or {}).values())
@@ -162,6 +209,21 @@ class Cluster:
             Wait("starts", end_ms - fenced_ms),
         )
         return replace(found, waits=tuple(wait for wait in waits if wait.ms > 0))
+
+    def _with_fenced(self, found: Takeover, recovery: Recovery, lost: tuple[NodeId, ...]) -> Takeover:
+        """A node that cannot call an agent fails at the stop, too. It is fenced for that, which may cost the quorum."""
+        missing = tuple(dict.fromkeys(recovery.failed.values()))
+        off = {node.node for node in recovery.view.nodes if not node.online}
+        fenced = {one.node: one for one in sorted(missing, key=lambda one: one.fails_stop) if one.node in off}
+        if fenced and found.obstacle is None:
+            first, side = next(iter(fenced.values())), self.voters.present.difference(lost, fenced)
+            text = f"{first.text}; the stop fails there, so {stated(fenced, 'is fenced')}"
+            if obstacle := self.without_quorum(side):
+                obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", first.advice)
+                found = self._stopped(side, (*lost, *fenced), obstacle)
+            else:
+                found = replace(found, obstacle=Obstacle("lack", text, first.advice))
+        return replace(found, missing=missing)
 
     def without_quorum(self, side: frozenset[NodeId], silent_ping: str = "") -> Obstacle | None:
         """Why these voters may not go on by themselves; None if they may."""
@@ -175,9 +237,14 @@ class Cluster:
         if not voters.has_quorum(side):
             verdict = voters.verdict(side)
             text = f"the rest has no quorum ({verdict.votes} of {verdict.expected} votes)"
+            if voters.arbiter in side and (apart := voters.without_arbiter(side)):
+                text += f": {listed(apart)} cannot reach {voters.arbiter_called}"
+                advice = f"repair the way from {apart[0]} to {voters.arbiter_called}; see cluster quorum on {apart[0]}"
+                return Obstacle("quorum", text, advice)
             return Obstacle("quorum", text, self._more_votes())
         if voters.lacks_pings(side, silent_ping):
-            return Obstacle("quorum", "too few ping nodes answer", "make the ping nodes answer again")
+            text = f"too few ping nodes answer {listed(node for node in self.full_nodes if node in side)}"
+            return Obstacle("quorum", text, "make the ping nodes answer again")
         return None
 
     def _more_votes(self) -> str:
@@ -193,7 +260,7 @@ class Cluster:
             )
         return "add a node or an arbiter, so that no node's votes are needed for a quorum"
 
-    def _lost(self, view: ClusterView, node: NodeId) -> ClusterView:
+    def _lost(self, side: frozenset[NodeId], view: ClusterView, node: NodeId) -> ClusterView:
         """A node is lost. hashelld offers the plan the devices that resources name as their own.
 
         A DC knows only what nodes have reported to it, so its successor does not know what the lost DC ran.
@@ -202,7 +269,10 @@ class Cluster:
             view = whatif.node_down(view, node)
         view = whatif.node_failed(view, node)
         own = () if self.is_pacemaker else self.coverage.cutting(node)
-        can_cut = tuple(name for name in own if name not in self.broken)
+        callers = self.voters.possible_dcs(side)
+        can_cut = tuple(
+            name for name in own if name not in self.broken and not any(self.lacks.of(one, name) for one in callers)
+        )
         return replace(view, nodes=tuple(replace(n, can_cut=can_cut) if n.node == node else n for n in view.nodes))
 
     def _priority_ms(self, node: NodeId) -> int:
@@ -250,7 +320,7 @@ class Cluster:
     ) -> Takeover:
         """The fates of the services. Those that stay down get their own reason, unless there is one for all."""
         after = after or running_in(recovery.view).without(lost)
-        causes = Causes(recovery, lost, self.stale) if obstacle is None else None
+        causes = Causes(recovery, lost, self.stale, self.lacks) if obstacle is None else None
         found = []
         for fate in fates(self.running, after, recovery.up_ms):
             why = advice = ""

@@ -22,15 +22,34 @@ class Voters:
         self.disk = NodeId(self.electorate.arbiter) if self.electorate.arbiter is not None else None
         self.arbiter = self.electorate.network_arbiter or self.disk
         """The voter that runs nothing."""
-        self.is_arbiter_heard = _is_arbiter_heard(status, setup) if self.arbiter is not None else False
+        self.arbiter_called = "the quorum disk" if self.arbiter == self.disk else f"the arbiter {self.arbiter}"
+        self._checks = {} if setup is None else setup.checks
+        self._candidates = frozenset(members).difference(status.quorum.remotes, [self.arbiter])
+        self._with_arbiter = frozenset(filter(self._reaches_arbiter, self._candidates if self.arbiter else ()))
+        self.is_arbiter_heard = bool(self._with_arbiter)
+        """Some node reaches it."""
         self.present = frozenset({*members, *([self.arbiter] if self.arbiter and self.is_arbiter_heard else [])})
-        self.pings = frozenset(name for name, answers in status.quorum.pings.items() if answers)
-        """The ping nodes that answer."""
+        self.pings = frozenset(name for node in self._candidates for name in self._pings_of(node))
+        """The ping nodes that answer some node."""
         self._pings_required = min(1, len(status.quorum.pings)) if setup is None else setup.pings_required
 
     def verdict(self, side: AbstractSet[NodeId]) -> Verdict:
-        """What these voters may do."""
-        return judge(self.electorate, side)
+        """What these voters may do. The arbiter votes only if one of them reaches it."""
+        return judge(self.electorate, side - {self.arbiter} if self._with_arbiter.isdisjoint(side) else side)
+
+    def without_arbiter(self, side: AbstractSet[NodeId]) -> list[NodeId]:
+        """The nodes among these that do not reach the arbiter, although others do."""
+        return sorted((self._candidates & side) - self._with_arbiter) if self.is_arbiter_heard else []
+
+    def possible_dcs(self, side: AbstractSet[NodeId], silent_ping: str = "") -> list[NodeId]:
+        """The nodes of which one is DC if only these voters are left. Only elections and claims ask the ping nodes."""
+        is_enough = self.has_quorum(side - {self.arbiter})
+        able = sorted((self._candidates if is_enough else self._with_arbiter) & side)
+        dc = self._status.dc
+        if dc is not None and dc in able and self.verdict(side).decision is Decision.QUORUM:
+            return [dc]
+        required = 0 if holds_most(self.electorate, side) else self._pings_required
+        return [node for node in able if len(self._pings_of(node) - {silent_ping}) >= required]
 
     def has_quorum(self, side: AbstractSet[NodeId]) -> bool:
         """Can these voters go on? One of a `two_node` pair can, once its peer is off."""
@@ -46,10 +65,19 @@ class Voters:
         return arbiter_of(self.electorate) in side and not self.has_quorum(side - {self.disk})
 
     def lacks_pings(self, side: AbstractSet[NodeId], silent: str = "") -> bool:
-        """Do too few ping nodes answer, if one more is `silent`? Only elections and claims ask them."""
-        has_dc = self._status.dc in side and self.verdict(side).decision is Decision.QUORUM
-        is_asked = not has_dc and not holds_most(self.electorate, side)
-        return is_asked and len(self.pings - {silent}) < self._pings_required
+        """Do too few ping nodes answer each node that could be DC, if one more is `silent`?"""
+        return bool(self._pings_required) and not self.possible_dcs(side, silent)
+
+    def _reaches_arbiter(self, node: NodeId) -> bool:
+        """A node that does not tell is taken to be like the answering one; so it is with ping nodes."""
+        check = self._checks.get(node)
+        return _is_arbiter_heard(self._status, self._status.setup) if check is None else check.is_arbiter_heard
+
+    def _pings_of(self, node: NodeId) -> set[str]:
+        check, pings = self._checks.get(node), self._status.quorum.pings
+        if check is None:
+            return {name for name, answers in pings.items() if answers}
+        return pings.keys() - set(check.unreached_pings)
 
 
 def votes_needed(quorum: QuorumStatus) -> int:

@@ -13,7 +13,18 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from hashell.outcomes import Finding
-from hashell.status.findings import away, cluster, copies, fencing, nodes, past, protection, resources, tickets
+from hashell.status.findings import (
+    away,
+    cluster,
+    copies,
+    fencing,
+    nodes,
+    past,
+    protection,
+    resources,
+    self_checks,
+    tickets,
+)
 from hashell.status.findings.facts import Facts
 from hashell.status.findings.labels import LABELS
 from hashelld.model.unplannable import Unplannable
@@ -43,6 +54,10 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.held_back,
     tickets.tickets,
     copies.stale,
+    self_checks.lacks,
+    self_checks.arbiters,
+    self_checks.links,
+    self_checks.sbd_disks,
     protection.used_up,
     protection.unprotected,
     away.away,
@@ -50,7 +65,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     past.earlier,
 )
 """These are asked after every change of the cluster, so they plan as little as they can."""
-_PLANNING: Final = frozenset({protection.unprotected, away.away, away.unfinished})
+_PLANNING: Final = frozenset({self_checks.lacks, protection.unprotected, away.away, away.unfinished})
 """These may plan. They are not asked while the DC has no plan: they would wait for theirs in vain."""
 _OF_NODES: Final = (cluster.quorum, cluster.unplanned, cluster.settings, nodes.links, nodes.absent, fencing.attempts)
 """These need to know nothing of the resources."""
@@ -73,7 +88,7 @@ def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
             found += source(facts) if has_plans or source not in _PLANNING else ()
         except Unplannable as failure:
             facts.failure = failure
-    return in_order(_with_procedures(facts, (*found, *cluster.unexamined(facts))))
+    return in_order(_with_procedures(facts, (*self_checks.without_repeats(facts, found), *cluster.unexamined(facts))))
 
 
 def find_without_resources(facts: Facts) -> tuple[Finding, ...]:

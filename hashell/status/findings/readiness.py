@@ -25,10 +25,12 @@ def losses(facts: Facts) -> Iterator[Finding]:
         if loss.cause == "fencing" and loss.name in bare:
             continue
         down = [fate for fate in loss.services if fate.kind.is_down and fate.is_managed]
-        if not down and loss.cause in ("fencing", "split"):
-            command = f"cluster readiness {loss.name}"
+        if loss.cause == "only-disk" or (not down and loss.cause in ("fencing", "split", "reset")):
+            kind, command = "disk" if loss.cause == "only-disk" else "unprotected", f"cluster readiness {loss.name}"
             text = f"the cluster would not survive the loss of {loss.called}: {loss.text}"
-            yield Finding(WARNING, "unprotected", "EXPOSED", text, command=command, advice=loss.advice)
+            resources = facts.within(fate.service for fate in down)
+            yield Finding(WARNING, kind, "EXPOSED", text, resources=resources, command=command, advice=loss.advice)
+            continue
         for fate in down:
             if fate.service not in told or loss.kind is not LossKind.NODE:
                 lost, services = alike.setdefault((fate.why, loss.advice or fate.advice), ([], []))

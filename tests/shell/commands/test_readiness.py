@@ -17,6 +17,7 @@ from hashell.views.render import written
 from hashell.views.theme import Theme
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Electorate
+from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.setup import Link, Setup, Timers
 from tests.shell.memory import NODES, WEB, Shell
 
@@ -50,6 +51,7 @@ def shell_of(more: str = "", *links: Link) -> Shell:
     shell = Shell(FENCED + more)
     electorate = Electorate(votes={N1: 1, N2: 1, N3: 1})
     setup = Setup(electorate=electorate, timers=Timers(deadtime_ms=600, election_ms=100), links=links or (ONE, TWO))
+    setup = replace(setup, checks=dict.fromkeys((N1, N2, N3), SelfCheck()))
     shell.client.status = replace(shell.client.status, setup=setup)
     return shell
 

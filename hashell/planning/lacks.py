@@ -1,0 +1,143 @@
+"""What nodes lack for resources and fencing devices, which operations fail for that, and what to do."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final
+
+import msgspec
+
+from hashelld.cib.document import Cib
+from hashelld.model.action import Action, ActionKind
+from hashelld.model.history import CANNOT_RUN
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.secret import SECRETS_DIR
+from hashelld.model.wording import by_count, shortened
+from hashelld.policy.prospects import Prospects
+from hashelld.takeover.devices import configured_devices
+from hashelld.takeover.hosts import assume, reach_of
+from hashelld.wire.client import StatusIs
+from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
+
+
+_NAMED_MAX: Final = 4
+_UNCALLABLE: Final = (AGENT, SECRET)
+"""Without these the daemon cannot call the agent at all, so that a stop fails, too."""
+
+
+class Missing(msgspec.Struct, frozen=True):
+    """What one node lacks for some primitives."""
+
+    node: NodeId
+    lack: Lack
+    resources: tuple[str, ...]
+    has_failed: bool = False
+    """The first of them has failed there already, which rules the node out until a cleanup."""
+
+    @property
+    def text(self) -> str:
+        """The node, the thing, and what needs it."""
+        lack, names = self.lack, shortened(self.resources, _NAMED_MAX)
+        if lack.kind not in (AGENT, UNIT, SECRET, INTERFACE):
+            return f"{self.node} cannot run {names}: {lack.why or f'it lacks the {lack.kind} {lack.name}'}"
+        thing = f"the {lack.kind} {lack.name}"
+        needed = f"which {names} {by_count(len(self.resources), 'needs', 'need')}"
+        if lack.kind == INTERFACE and lack.why:  # Its name may be the address for which there is no interface.
+            return f"{self.node} has no interface for {names} ({lack.why})"
+        if lack.why:
+            return f"{self.node} cannot use {thing}, {needed} ({lack.why})"
+        return f"{self.node} lacks {thing}, {needed}"
+
+    @property
+    def advice(self) -> str:
+        """What to do."""
+        return self._remedy + f", then run resource cleanup {self.resources[0]} {self.node}" * self.has_failed
+
+    @property
+    def fails_stop(self) -> bool:
+        """Does every operation fail, and not only the start?"""
+        return self.lack.kind in _UNCALLABLE
+
+    @property
+    def _remedy(self) -> str:
+        node, kind, name = self.node, self.lack.kind, self.lack.name
+        if kind == SECRET:
+            path = f"{SECRETS_DIR}/{name}"
+            return f"on a node that has it, run cluster copy {shlex.quote(path)} {node}"
+        if kind == UNIT and self.lack.why:
+            return f"on {node}, repair the unit, or run systemctl unmask {shlex.quote(name)} if it is masked"
+        if kind == UNIT:
+            return f"install {name} on {node}, and run systemctl daemon-reload there"
+        if kind == AGENT:
+            return f"install {name} on {node}, or copy it there with cluster copy PATH {node}"
+        if kind == INTERFACE:
+            return f"set the interface up on {node}; ip address shows what is there"
+        return f"correct that on {node}"
+
+
+class Lacks:
+    """What the nodes say that they lack. A node that says nothing is taken to have everything."""
+
+    def __init__(self, status: StatusIs, more: Mapping[NodeId, Sequence[Lack]] | None = None) -> None:
+        checks = {} if status.setup is None else status.setup.checks
+        self._status = status
+        self._told = [(node, lack) for node in sorted(checks) for lack in checks[node].lacks]
+        found = [*self._told, *((node, lack) for node, lacks in (more or {}).items() for lack in lacks)]
+        self._gravest: dict[tuple[str, str], Lack] = {}
+        for node, lack in sorted(found, key=lambda pair: pair[1].kind not in _UNCALLABLE):
+            for name in lack.resources:
+                self._gravest.setdefault((node, name), lack)
+        self.nodes = frozenset(node for node, _ in found)
+        """The nodes that lack anything."""
+        self._failed = {
+            (view.node, str(without_number(one.resource)))
+            for view in status.nodes
+            if view.node in self.nodes
+            for one in view.status.operations
+            if one.is_failed or one.rc in CANNOT_RUN
+        }
+
+    def of(self, node: str, resource: str) -> Missing | None:
+        """What a node lacks for a primitive or one of its instances."""
+        name = without_number(resource)
+        lack = self._gravest.get((node, name))
+        return None if lack is None else self._missing(NodeId(node), lack, (name,))
+
+    def against(self, action: Action) -> Missing | None:
+        """What makes an action fail. The probe and the stop of a fencing device call no agent."""
+        if action.kind is not ActionKind.RESOURCE or action.operation == "notify":
+            return None
+        found = self.of(action.node or "", action.resource or "")
+        if found is None or action.operation in ("start", "migrate_from"):
+            return found
+        is_device = action.agent is not None and action.agent.standard == "stonith"
+        return found if found.fails_stop and not is_device else None
+
+    def against_moves(
+        self, before: Iterable[tuple[str, str, str]], after: Iterable[tuple[str, str, str]]
+    ) -> tuple[Missing, ...]:
+        """What makes the way from one placement to another fail. Each lists resource, node and role."""
+        old, new = set(before), set(after)
+        active = {(name, node) for name, node, _ in old}
+        found = ((self.of(node, name), (name, node) in active) for name, node, _ in sorted(old ^ new))
+        return tuple(dict.fromkeys(one for one, ran in found if one and (not ran or one.fails_stop)))
+
+    def that_matter(self, cib: Cib, prospects: Prospects) -> Iterator[Missing]:
+        """What the nodes say that they lack for the resources that they may get, and the devices that they may call."""
+        online = {view.node for view in self._status.nodes if view.online}
+        for node, lack in (pair for pair in self._told if pair[0] in online):
+            wanted = (name for name in lack.resources if lack.kind == SECRET or prospects.is_wanted(name))
+            if names := tuple(one for one in wanted if prospects.may_get(node, one) or self._may_call(cib, node, one)):
+                yield self._missing(node, lack, names)
+
+    def _may_call(self, cib: Cib, node: NodeId, name: str) -> bool:
+        """Any full node may be DC, and then calls the devices of the others, wherever these are allowed to run."""
+        device = next((one for one in configured_devices(cib) if one.id == name), None)
+        if device is None or node in self._status.quorum.remotes:
+            return False
+        others = (view.node for view in self._status.nodes if view.node != node)
+        return any(reach_of(device.agent, assume(device.agent), device.parameters, other) for other in others)
+
+    def _missing(self, node: NodeId, lack: Lack, resources: tuple[str, ...]) -> Missing:
+        return Missing(node, lack, resources, (node, resources[0]) in self._failed)

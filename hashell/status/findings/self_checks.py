@@ -1,0 +1,107 @@
+"""Findings from what each node says of itself. All nodes have these reports, and so find the same."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hashell.outcomes import WARNING, Finding
+from hashell.status.findings.facts import Facts
+from hashelld.model.ids import NodeId
+from hashelld.model.wording import by_count, stated
+from hashelld.wire.self_check import SECRET, SelfCheck
+
+
+def lacks(facts: Facts) -> Iterator[Finding]:
+    """Agents, units, secrets and interfaces that a node lacks for what it may have to run or call."""
+    if not any(check.lacks for check in _checks(facts).values()):
+        return
+    from hashell.planning.lacks import Lacks
+
+    for one in Lacks(facts.status).that_matter(facts.cib, facts.prospects):
+        kind, label = ("secret", "SECRET") if one.lack.kind == SECRET else ("missing", "MISSING")
+        yield Finding(
+            WARNING, kind, label, one.text, one.resources[0], one.node, one.resources, "cluster readiness", one.advice
+        )
+
+
+def arbiters(facts: Facts) -> Iterator[Finding]:
+    """Nodes that do not reach the quorum disk, the arbiter or a ping node."""
+    status = facts.status
+    for node in _without_arbiter(facts):
+        if status.quorum.arbiter is not None:
+            text = f"{node} does not hear the arbiter {status.quorum.arbiter}, so it cannot count on its vote"
+            advice = "check the network and the firewalls between them"
+            yield Finding(WARNING, "link", "LINK", text, node=node, command="cluster readiness", advice=advice)
+        else:
+            text = f"{node} does not reach the quorum disk, so it cannot count on its vote"
+            why = status.quorum.disk if node == status.node else ""
+            advice = why or f"repair the disk or the way to it; cluster quorum on {node} says what is wrong"
+            yield Finding(WARNING, "notice", "NOTICE", text, node=node, command="cluster readiness", advice=advice)
+    for node, check in _of_voters(facts).items():
+        if status.setup is not None and (silent := check.unreached_pings):
+            text = f"{by_count(len(silent), 'ping node')} {', '.join(silent)}: no answer to {node}"
+            if len(status.setup.pings) - len(silent) < status.setup.pings_required:
+                text += "; if it loses the others, it will not take over"
+            yield Finding(WARNING, "notice", "NOTICE", text, node=node, advice=f"check the network of {node}")
+
+
+def links(facts: Facts) -> Iterator[Finding]:
+    """Faults of a link that the answering node does not notice itself."""
+    status, checks = facts.status, _checks(facts)
+    for at, link in enumerate(() if status.setup is None else status.setup.links):
+        told = {*link.silent, *([status.node] if link.is_missing else [])}
+        for node, check in checks.items():
+            is_news = node not in (status.node, *told) and at < len(check.silent)
+            if is_news and (silent := [peer for peer in check.silent[at] if peer not in told]):
+                told.add(node)
+                text = stated(silent, f"is not heard by {node} over the network of link {link.address}")
+                advice = "check cables, switches and firewalls of that network"
+                yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
+
+
+def sbd_disks(facts: Facts) -> Iterator[Finding]:
+    """SBD disks that a node cannot read."""
+    checks = _checks(facts)
+    if all(disk.is_readable for check in checks.values() for disk in check.sbd_disks):
+        return
+    from hashell.planning.readiness.sbd_disks import SbdDisks
+
+    disks = SbdDisks(facts.status, tuple(checks))
+    for node in filter(disks.unread, checks):
+        result = f"one more would reset {node}" if disks.can_write_pill(node) else f"{node} cannot fence with SBD"
+        text = f"{disks.unread_text(node)}: {result}"
+        advice = "repair the disk or the way to it"
+        yield Finding(WARNING, "device", "NO FENCE", text, node=node, command="cluster sbd", advice=advice)
+
+
+def without_repeats(facts: Facts, found: Iterable[Finding]) -> Iterator[Finding]:
+    """Leave out what only the answering node says, if `arbiters` says it on all nodes."""
+    status = facts.status
+    own, is_apart = _of_voters(facts).get(status.node), status.node in _without_arbiter(facts)
+    for one in found:
+        is_notice = one.kind == "notice" and not one.node
+        is_of_disk = is_notice and one.text == status.quorum.disk and status.quorum.arbiter is None
+        is_of_arbiter = one.kind == "node" and one.node == status.quorum.arbiter
+        is_of_pings = is_notice and one.text.startswith("ping node")
+        if not (is_apart and (is_of_disk or is_of_arbiter)) and not (is_of_pings and own and own.unreached_pings):
+            yield one
+
+
+def _checks(facts: Facts) -> dict[NodeId, SelfCheck]:
+    """Those of the nodes that are online."""
+    checks = {} if facts.status.setup is None else facts.status.setup.checks
+    return {one.node: checks[one.node] for one in facts.status.nodes if one.online and one.node in checks}
+
+
+def _of_voters(facts: Facts) -> dict[NodeId, SelfCheck]:
+    quorum = facts.status.quorum
+    return {node: check for node, check in _checks(facts).items() if node not in (quorum.arbiter, *quorum.remotes)}
+
+
+def _without_arbiter(facts: Facts) -> list[NodeId]:
+    """The nodes that miss the quorum disk, or an arbiter that others hear. One that nobody hears is told as lost."""
+    setup, checks = facts.status.setup, _of_voters(facts)
+    apart = [node for node, check in checks.items() if not check.is_arbiter_heard]
+    if facts.status.quorum.arbiter is not None:
+        return apart if len(apart) < len(checks) else []
+    return apart if setup is not None and setup.electorate.arbiter is not None else []
