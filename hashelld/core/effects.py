@@ -7,6 +7,7 @@ from enum import Enum
 import msgspec
 
 from hashelld.agents.kinds import Invocation
+from hashelld.agents.needs import Need
 from hashelld.agents.signs import Sign
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
@@ -232,6 +233,20 @@ class LookAtSbd(msgspec.Struct, frozen=True):
     disks: tuple[str, ...]
 
 
+class CheckMachine(msgspec.Struct, frozen=True):
+    """From now on, look for these needs and read these SBD disks. `MachineChecked` follows, and after each change."""
+
+    number: int
+    needs: tuple[Need, ...]
+    disks: tuple[str, ...]
+
+
+class PeersAccept(msgspec.Struct, frozen=True):
+    """The connected members, with the fingerprints of their keys if they have told them. A reload must keep them."""
+
+    keys: dict[NodeId, tuple[str, ...]]
+
+
 class CutOff(msgspec.Struct, frozen=True):
     """Until then, send nothing to peers and drop what they send, as if every cable were unplugged."""
 
@@ -318,6 +333,8 @@ Effect = (
     | DiskRound
     | Announce
     | LookAtSbd
+    | CheckMachine
+    | PeersAccept
     | CutOff
     | Reply
     | SignIn

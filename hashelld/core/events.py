@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from hashelld.agents.needs import Need
 from hashelld.agents.signs import Sign
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.wire.client import Request
@@ -11,6 +12,7 @@ from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
 from hashelld.wire.peer import BeatContent, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
+from hashelld.wire.self_check import SbdDisk
 from hashelld.wire.setup import Link
 
 
@@ -130,6 +132,26 @@ class SbdSeen(msgspec.Struct, frozen=True, kw_only=True):
     """Those of them that it does not watch now."""
 
 
+class MachineChecked(msgspec.Struct, frozen=True):
+    """What was found for the `CheckMachine` with this number."""
+
+    number: int
+    flaws: dict[Need, str]
+    """The needs that are not met, each with `Lack.why`."""
+    disks: tuple[SbdDisk, ...]
+    is_complete: bool = True
+    """False: the look at the files hangs, or a disk has not had the time for its first answer."""
+
+
+class KeysLoaded(msgspec.Struct, frozen=True):
+    """The cluster keys in use, the active one first; sent at the start, and after a reload."""
+
+    fingerprints: tuple[str, ...]
+    is_file_refused: bool = False
+    new: str = ""
+    """`SelfCheck.new_key`."""
+
+
 class ClientAsked(msgspec.Struct, frozen=True):
     """A request of a shell. `client` names the connection; `author` is the user, according to the kernel."""
 
@@ -194,6 +216,8 @@ Event = (
     | LinkBack
     | PingAnswered
     | SbdSeen
+    | MachineChecked
+    | KeysLoaded
     | ClientAsked
     | ClientGone
     | ClockSet

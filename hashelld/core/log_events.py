@@ -9,6 +9,7 @@ from hashelld.core.effects import Level
 
 MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "node.started": (Level.INFO, "the daemon is up, in this incarnation"),
+    "node.unchecked": (Level.WARNING, "this node cannot work out what its resources need: it tries again later"),
     "node.gap": (
         Level.WARNING,
         "the daemon was blocked for longer than deadtime: it gives up the DC role and its orders",

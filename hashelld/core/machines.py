@@ -26,6 +26,8 @@ from hashelld.core.lrm.member import Member
 from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.message_checks import MessageChecks
 from hashelld.core.planning import Planning
+from hashelld.core.self_check.own import OwnCheck
+from hashelld.core.self_check.shared import SelfChecks
 from hashelld.core.settings import Settings
 from hashelld.core.slowness import Slowness
 from hashelld.core.state import Draw, NodeState
@@ -61,6 +63,7 @@ class Machines:
         self.member = Member(state, self.lrm, self.stop_all, self.member_replication)
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
+        self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills))
         self.moves = Moves(state, self._last_node)
 
     def _unread(self, node: NodeId) -> str:

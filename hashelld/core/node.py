@@ -27,8 +27,10 @@ from hashelld.core.events import (
     Event,
     HeardBeat,
     KeysDiffer,
+    KeysLoaded,
     LinkBack,
     LinksHeard,
+    MachineChecked,
     MessageHeard,
     Persisted,
     PingAnswered,
@@ -119,6 +121,8 @@ class Node:
         """Take one event."""
         if self.machines.member.goodbye is Goodbye.GRANTED:
             return []
+        if self.machines.checks.takes(now, event):
+            return self.state.take()
         if now - self._turn_ms > self.state.settings.deadtime_ms:
             self._on_gap(now)
         self._turn_ms = now
@@ -274,7 +278,7 @@ class Node:
                 self.leaving.on_terminate(now)
             case WorkEnded():
                 machines.stop_all.on_work_ended(now)
-            case Woken():
+            case Woken() | MachineChecked() | KeysLoaded():
                 pass
 
     def _on_beat(self, now: Millis, beat: HeardBeat) -> None:
@@ -413,6 +417,7 @@ class Node:
             machines.disk.go_on(now)
         machines.attributes.keep(is_serving=machines.stop_all.is_serving)
         machines.slowness.on_time(now)
+        machines.checks.on_time(now)
         self._alert(now)
         self._say(now)
 
@@ -524,7 +529,7 @@ class Node:
         if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content
             state.emit(SetBeat(content))
-        seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest)
+        seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest, self.machines.checks.changes)
         self.machines.clients.tell(now, (seen, state.leases.planned(now)), state.log.newest_news)
 
 

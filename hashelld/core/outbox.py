@@ -8,6 +8,7 @@ from typing import Final
 from hashelld.core.effects import (
     Announce,
     Arm,
+    CheckMachine,
     DiskRound,
     Effect,
     KeepAttributes,
@@ -16,6 +17,7 @@ from hashelld.core.effects import (
     KeepTokens,
     KillAgent,
     LookAtSbd,
+    PeersAccept,
     Persist,
     Ping,
     Record,
@@ -28,7 +30,7 @@ from hashelld.core.effects import (
     Watch,
 )
 from hashelld.wire.client import Refused
-from hashelld.wire.peer import Pulse
+from hashelld.wire.peer import UNORDERED
 
 
 _FREE: Final = (
@@ -38,6 +40,8 @@ _FREE: Final = (
     DiskRound,
     Ping,
     LookAtSbd,
+    CheckMachine,
+    PeersAccept,
     Arm,
     SelfFence,
     Record,
@@ -116,4 +120,4 @@ def _is_free(effect: Effect) -> bool:
     """
     if isinstance(effect, _FREE):
         return True
-    return isinstance(effect, Send) and isinstance(effect.envelope.body, Pulse)
+    return isinstance(effect, Send) and isinstance(effect.envelope.body, UNORDERED)

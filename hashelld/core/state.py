@@ -32,7 +32,7 @@ from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
 from hashelld.wire.features import missing_text
 from hashelld.wire.log import Checkpoint, Electorate, Entry
-from hashelld.wire.peer import Body, Envelope, Pulse
+from hashelld.wire.peer import UNORDERED, Body, Envelope, Pulse
 
 
 Draw = Callable[[int, int], int]
@@ -385,7 +385,7 @@ class NodeState:
         is_lost = self.membership.presence(peer) is Presence.LOST
         if incarnation == NO_INCARNATION or (is_lost and not is_pulse):
             return
-        if is_pulse:  # This overtakes what is held back, and says nothing about epochs.
+        if isinstance(body, UNORDERED):
             sequence, epoch = 0, NO_EPOCH
         else:
             self._sequence += 1

@@ -37,6 +37,11 @@ class ClusterKey(msgspec.Struct, frozen=True):
     def __repr__(self) -> str:
         return f"ClusterKey({self.curve_public.decode()})"
 
+    @property
+    def fingerprint(self) -> str:
+        """A name for people. It tells no more of the secret than each datagram does."""
+        return self.mark.hex()
+
     def tag(self, receiver: str, payload: bytes) -> bytes:
         """The signature (tag) of a beat's payload. It is only valid for this receiver."""
         name = receiver.encode()

@@ -116,19 +116,28 @@ class Loop:
         self._has_new_keys = True
         self._world.inbox.wake()
 
-    def _read_keys(self) -> None:
-        peers = self._world.peers
-        for source in (peers.socket, peers.monitor):
-            self._poller.unregister(source)
-        self._has_new_keys = False
-        self._world.read_keys()
-        for source in (peers.socket, peers.monitor):
-            self._poller.register(source, zmq.POLLIN)
+    def _change_keys(self, now: Millis) -> None:
+        world, changes = self._world, self._world.key_changes
+        before = changes.loaded
+        if self._has_new_keys:
+            self._has_new_keys = False
+            world.read_keys()
+        if (keys := changes.take()) is not None:
+            for source in (world.peers.socket, world.peers.monitor):
+                self._poller.unregister(source)
+            world.use_keys(keys)
+            for source in (world.peers.socket, world.peers.monitor):
+                self._poller.register(source, zmq.POLLIN)
+        elif reason := changes.overdue(now):
+            world.refuse_keys(reason)
+        if changes.loaded != before:
+            self._step(changes.loaded)
 
     def run(self) -> int:
         """Run until the machine asks to exit, and return its exit code."""
         self._carry_out(self._machine.start(self._clock.now()))
         self._step(ClockSet(self._offset_ms))
+        self._step(self._world.key_changes.loaded)
         if self._world.failure:
             self._on_event(StoreFailed(self._world.failure))
         while self._world.exit is None:
@@ -243,8 +252,10 @@ class Loop:
     def _look_after(self, now: Millis) -> None:
         """The checks of every turn."""
         world = self._world
-        if self._has_new_keys:
-            self._read_keys()
+        if self._has_new_keys or world.key_changes.is_waiting:
+            self._change_keys(now)
+        if (checked := world.checker.news(now)) is not None:
+            self._step(checked)
         assert world.beats.is_running, "the beat thread has ended"
         world.watchdog.pet(self._clock.now())
         world.tell_unwritten()

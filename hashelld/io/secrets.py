@@ -31,6 +31,10 @@ class Secrets:
             effect.environment, effect.stdin, effect.parameters, lambda name: self._read(path_of(self._directory, name))
         )
 
+    def check(self, name: str) -> None:
+        """Raises `SecretRefused` if an agent could not be given this secret."""
+        self._read(path_of(self._directory, name))
+
     def _read(self, path: str) -> str:
         try:
             handle = os.open(path, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW | os.O_NONBLOCK)

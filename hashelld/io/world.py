@@ -19,6 +19,7 @@ from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import (
     Announce,
     Arm,
+    CheckMachine,
     CutOff,
     DiskRound,
     Effect,
@@ -30,6 +31,7 @@ from hashelld.core.effects import (
     KillAgent,
     LookAtSbd,
     Note,
+    PeersAccept,
     Persist,
     Ping,
     Record,
@@ -66,6 +68,7 @@ from hashelld.io.clients import ClientSocket, SocketTaken
 from hashelld.io.clock import Clock
 from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
+from hashelld.io.key_changes import KeyChanges, Keys
 from hashelld.io.logs import MESSAGES, Log
 from hashelld.io.own_addresses import OwnAddresses
 from hashelld.io.pinging import Pinger
@@ -73,6 +76,8 @@ from hashelld.io.privileges import lock_memory, raise_threads, share_interpreter
 from hashelld.io.process import Processes
 from hashelld.io.qdisk import QuorumDisk
 from hashelld.io.secrets import Secrets
+from hashelld.io.self_check.checker import Checker
+from hashelld.io.self_check.files import Files
 from hashelld.io.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.store import Store
 from hashelld.io.stored.disk_errors import failure_text, is_disk_error
@@ -148,6 +153,8 @@ class World:
         self.signs = opened.enter_context(closing(Signs(self._files)))
         addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
         self.addresses = opened.enter_context(closing(addresses))
+        checker = Checker(self.clock, Files(config.secrets), self.inbox.wake, has_stand_in=bool(config.stand_in))
+        self.checker = opened.enter_context(closing(checker))
 
     def _prepare_for_agents(self) -> None:
         settings = to_settings(self.config)
@@ -192,6 +199,7 @@ class World:
             self._cannot_start(str(failure), failure.__cause__)
             self.clients = ClientSocket(context, "", config.node)
         opened.callback(self.clients.close, FLUSH_MS)
+        self.key_changes = KeyChanges(accepted, config.deadtime_ms, self.beats.key_of)
 
     def _await_own_address(self) -> None:
         """A machine with none of the node's addresses must not act: it may be another one, with a copy of its files."""
@@ -301,6 +309,10 @@ class World:
                 self.pings.ask(self.clock.now(), effect.addresses)
             case LookAtSbd(disks=disks):
                 self._failed_at_once.append(self._sbd.look(disks))
+            case CheckMachine():
+                self.checker.begin(effect)
+            case PeersAccept():
+                self.key_changes.accepted = effect.keys
             case Reply():
                 self.clients.send(effect.client, effect.ticket, effect.answer)
             case SignIn():
@@ -327,19 +339,24 @@ class World:
         return self.clock.now() < self._cut_off_until_ms
 
     def read_keys(self) -> None:
-        """Read the key files again, so that keys can be replaced without a restart.
-
-        If a file is not valid, nothing changes. `zmq.ZMQError` if the addresses cannot be bound again.
-        """
+        """Read the key files again, so that keys can be replaced without a restart. A bad file changes nothing."""
         try:
-            accepted = keys.load(self.config.keys)
+            self.key_changes.offer(self.clock.now(), keys.load(self.config.keys))
         except keys.KeyFileError as failure:
-            self.note("io.keys-unread", reason=str(failure))
-            return
+            self.refuse_keys(str(failure))
+
+    def refuse_keys(self, reason: str) -> None:
+        """Keep the keys in use, and log why."""
+        self.key_changes.refuse()
+        self.note("io.keys-unread", reason=reason)
+
+    def use_keys(self, accepted: Keys) -> None:
+        """Switch to these keys. `zmq.ZMQError` if the addresses cannot be bound again."""
         self.gatekeeper.use(accepted)
         self.beats.use(accepted)
         self.peers.use(accepted)
-        self.note("io.keys-read", accepted=len(accepted), active=accepted[0].curve_public.decode())
+        names = " ".join(key.fingerprint for key in accepted)
+        self.note("io.keys-read", accepted=len(accepted), active=accepted[0].curve_public.decode(), fingerprints=names)
 
     def drops(self) -> tuple[Dropped, ...]:
         """The number of dropped datagrams, messages and connections since the start, by kind."""

@@ -10,6 +10,22 @@ UNIT_SUFFIXES: Final = (
     ".service", ".socket", ".target", ".mount", ".automount", ".swap", ".timer", ".path", ".device", ".slice",
 )  # fmt: skip
 """All types but `.scope`, which systemd cannot start."""
+UNIT_PATH: Final = (
+    "/etc/systemd/system.control",
+    "/run/systemd/system.control",
+    "/run/systemd/transient",
+    "/run/systemd/generator.early",
+    "/etc/systemd/system",
+    "/etc/systemd/system.attached",
+    "/run/systemd/system",
+    "/run/systemd/system.attached",
+    "/run/systemd/generator",
+    "/usr/local/lib/systemd/system",
+    "/lib/systemd/system",
+    "/usr/lib/systemd/system",
+    "/run/systemd/generator.late",
+)
+"""Where systemd looks for the file of a unit, in its order."""
 
 
 def unit_name(name: str) -> str:

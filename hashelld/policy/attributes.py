@@ -53,6 +53,11 @@ class Attributes:
         return self._sets.index.rules
 
     @property
+    def judged(self) -> tuple[Rule, ...]:
+        """The rules that were evaluated so far."""
+        return tuple(self._judged.values())
+
+    @property
     def has_dates_or_references(self) -> bool:
         """Has any value that was read so far depended on the time, or on a part of another object?"""
         return self._sets.has_followed or any(map(_has_date, self._judged.values()))

@@ -29,6 +29,8 @@ TICKETS: Final = "tickets"
 """It keeps tickets in the log, and plans with them."""
 WATCHDOG_PROMISE: Final = "watchdog-promise"
 """It starts nothing before its watchdog is armed, and knows `ExpectMigration`."""
+SELF_CHECK: Final = "self-check"
+"""It knows `CheckTold` and `CheckHeard`."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -38,7 +40,7 @@ OF_ALL_NODES: Final = {
 }
 """The features that are refused until every node has them, with their names in messages."""
 FEATURES: Final = frozenset(
-    {ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES, WATCHDOG_PROMISE, *OF_ALL_NODES}
+    {ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES, SELF_CHECK, WATCHDOG_PROMISE, *OF_ALL_NODES}
 )
 """Those of this release."""
 FLAGGED: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING})

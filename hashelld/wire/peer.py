@@ -13,6 +13,7 @@ from hashelld.wire.client import Answer, Request
 from hashelld.wire.differences import StatusChange
 from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING
 from hashelld.wire.log import Author, Checkpoint, Entry
+from hashelld.wire.self_check import SelfCheck
 
 
 class BeatContent(msgspec.Struct, frozen=True, array_like=True):
@@ -352,6 +353,21 @@ class Refusal(msgspec.Struct, frozen=True, array_like=True, tag="refusal"):
     reason: str
 
 
+class CheckTold(msgspec.Struct, frozen=True, array_like=True, tag="self-check"):
+    """What the sender has found out about itself. It replaces reports of the same incarnation with a lower serial."""
+
+    serial: Number
+    basis: str
+    """A digest of the configuration that was checked; empty if the check has not ended."""
+    check: SelfCheck
+
+
+class CheckHeard(msgspec.Struct, frozen=True, array_like=True, tag="self-check-heard"):
+    """The receiver need not repeat this report."""
+
+    serial: Number
+
+
 Body = (
     PreVote
     | PreVoteAnswer
@@ -384,7 +400,11 @@ Body = (
     | ReadAttribute
     | WriteAttribute
     | AttributeAnswer
+    | CheckTold
+    | CheckHeard
 )
+UNORDERED = (Pulse, CheckTold, CheckHeard)
+"""These promise nothing. They overtake what waits for the disk, and have no sequence number and no epoch."""
 
 
 class Envelope(msgspec.Struct, frozen=True, array_like=True):

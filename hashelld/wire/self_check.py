@@ -9,7 +9,7 @@ from hashelld.model.ids import Millis, NodeId
 
 AGENT: Final = "agent"
 UNIT: Final = "unit"
-SECRET: Final = "secret"
+SECRET: Final = "secret"  # noqa: S105 - the name of a kind
 INTERFACE: Final = "interface"
 
 
@@ -48,3 +48,13 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """For each of its links, the peers that it hears over another link, but not over this one."""
     unreached_pings: tuple[str, ...] = ()
     """The ping nodes and groups that do not answer it."""
+    is_current: bool = True
+    """False: it has not checked the answering node's configuration yet, or its check hangs. `lacks` may be old."""
+    unlisted: int = 0
+    """So many more resources lack something than a report has room for."""
+    keys: tuple[str, ...] = ()
+    """The fingerprints of the cluster keys that it accepts. It sends with the first."""
+    new_key: str = ""
+    """The one of them that a reload has added last; empty if the daemon has had them all since its start."""
+    is_key_file_refused: bool = False
+    """Its last reload was refused, so its next daemon may not start with these keys."""

@@ -25,6 +25,7 @@ from hashelld.core.events import (
     ClientAsked,
     ClockSet,
     Event,
+    KeysLoaded,
     MessageHeard,
     Persisted,
     StoreFailed,
@@ -208,7 +209,7 @@ def test_effects_after_a_write_wait_until_it_is_done(config: DaemonConfig) -> No
         [Persist(token=1, promised=3), Note("written"), END],
         lambda event: [Note("told")] if isinstance(event, ClockSet) else [],
     )
-    assert [type(event) for event in events] == [ClockSet]  # The loop exited before the machine got the report.
+    assert [type(event) for event in events] == [ClockSet, KeysLoaded]  # It exited before the report came.
     assert "written" in text
     database = sqlite3.connect(Path(config.state) / FILE_NAME)
     (body,) = database.execute("select body from facts where name = 'promised'").fetchone()
@@ -228,7 +229,7 @@ def test_a_failing_disk_is_reported_once(config: DaemonConfig) -> None:
         return [Persist(token=3), Note("after"), END] if isinstance(event, StoreFailed) else []
 
     _, events, text = run(config, [], answer)
-    assert [type(event) for event in events] == [ClockSet, StoreFailed]
+    assert [type(event) for event in events] == [ClockSet, KeysLoaded, StoreFailed]
     assert "event=after" in text
 
 

@@ -45,7 +45,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("messages",),
         ("requests", "shutdown"),
         ("machines",),
-        ("alerts", "attributes"),
+        ("alerts", "attributes", "self_check"),
         ("dc",),
         ("lrm", "slowness"),
         ("consensus",),

@@ -32,11 +32,22 @@ from hashelld.model.unplannable import Unplannable
 
 Source = Callable[[Facts], Iterable[Finding]]
 
+
+def _keys(facts: Facts) -> Iterable[Finding]:
+    checks = () if facts.status.setup is None else facts.status.setup.checks.values()
+    if not any(len(check.keys) > 1 or check.is_key_file_refused for check in checks):
+        return ()
+    from hashell.status.findings import keys
+
+    return keys.replacement(facts)
+
+
 _SOURCES: Final[tuple[Source, ...]] = (
     cluster.quorum,
     cluster.unplanned,
     cluster.replanning,
     cluster.settings,
+    _keys,
     nodes.links,
     nodes.absent,
     nodes.resting,

@@ -56,6 +56,21 @@ class Pills:
         self._due_ms: Millis = 0
         self._process = ""
         self._is_doubted = False
+        self._default_disks: tuple[str, ...] = ()
+
+    @property
+    def disks(self) -> tuple[str, ...]:
+        """The disks on which pills for this node are written; without a device, those of an sbd that it needs."""
+        state, default = self._state, self._given_disks or self._default_disks
+        if not self._devices or state.is_arbiter(state.node):
+            return default if state.settings.needs_sbd else ()
+        return tuple(dict.fromkeys(disk for device in self._used() for disk in disks_of(device, default)))
+
+    def _used(self) -> list[Configured]:
+        """The devices for this node. Stopped ones count only if there is no other."""
+        node = self._state.node
+        mine = [one for one in self._devices if reach_of(one.agent, assume(one.agent), one.parameters, node)]
+        return [one for one in mine if not one.is_stopped] or mine
 
     @property
     def reads(self) -> bool | None:
@@ -106,6 +121,7 @@ class Pills:
     def on_seen(self, now: Millis, seen: SbdSeen) -> None:
         """The world has looked at sbd."""
         state = self._state
+        self._default_disks = seen.default_disks
         if self.is_awaited and seen.process:
             self.is_awaited = False
             state.notices.pop(SBD, None)
@@ -130,9 +146,7 @@ class Pills:
         """Why a pill of one of the devices for this node would not be read."""
         if not seen.process:
             return "sbd does not run"
-        node = self._state.node
-        mine = [one for one in self._devices if reach_of(one.agent, assume(one.agent), one.parameters, node)]
-        used = [one for one in mine if not one.is_stopped] or mine
+        node, used = self._state.node, self._used()
         default = self._given_disks or seen.default_disks
         flaws = (_flaw(one.id, disks_of(one, default), plug_of(one.parameters, node), seen) for one in used)
         return next(filter(None, flaws), "")

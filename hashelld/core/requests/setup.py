@@ -43,4 +43,5 @@ def setup_of(machines: Machines) -> Setup:
         pings={} if settings.ping is None else settings.ping.targets,
         pings_required=0 if settings.ping is None else settings.ping.require,
         agents={name: briefly(abilities) for name, abilities in machines.fencer.agents.known.items()},
+        checks=machines.checks.known(),
     )

@@ -43,6 +43,7 @@ _KIND_MASK: Final = 0x3FFF
 _RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY = 1, 4, 5, 6
 _MAIN_TABLE, _UNICAST, _LOCAL, _SCOPE_LINK, _SCOPE_HOST = 254, 1, 2, 253, 254
 _LINKS_AND_ADDRESSES: Final = 0x01 | 0x10 | 0x100
+_ROUTES: Final = 0x40 | 0x400
 _HEADER: Final = struct.Struct("=LHHLL")
 _ADDRESS: Final = struct.Struct("=BBBBI")
 _LABEL: Final = struct.Struct("=BxBxII")
@@ -172,18 +173,24 @@ def ipv6_flaw(index: int) -> str:
 
 def direct_routes(ip: Ip) -> list[Route]:
     """The main table's routes that reach the address without a gateway, the best first."""
-    found = []
-    for _, body in _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(ip.version), 0, 0, 0, 0, 0, 0, 0, 0)):
+    found = (route for network, route in direct_networks(ip.version) if is_in_network(ip, network, route.prefix))
+    return sorted(found, key=lambda one: (-one.prefix, one.metric, one.index))
+
+
+def direct_networks(version: int) -> list[tuple[Ip, Route]]:
+    """The networks of IP version 4 or 6 that the main table reaches without a gateway, with their routes."""
+    found, bits = [], 32 if version == 4 else 128
+    for _, body in _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(version), 0, 0, 0, 0, 0, 0, 0, 0)):
         family, prefix, _, _, table, protocol, scope, kind, _ = _ROUTE.unpack_from(body)
-        is_direct = (family, table, kind) == (_family(ip.version), _MAIN_TABLE, _UNICAST)
-        if not is_direct or not 0 < prefix < ip.max_prefixlen or (ip.version == 4 and scope != _SCOPE_LINK):
+        is_direct = (family, table, kind) == (_family(version), _MAIN_TABLE, _UNICAST)
+        if not is_direct or not 0 < prefix < bits or (version == 4 and scope != _SCOPE_LINK):
             continue
         parts = _attributes(body, _ROUTE.size)
-        is_around = is_in_network(ip, ip_address(parts[_RTA_DESTINATION]), prefix)
-        if is_around and _RTA_INTERFACE in parts and _RTA_GATEWAY not in parts:
+        if _RTA_INTERFACE in parts and _RTA_GATEWAY not in parts:
             metric = _number(parts.get(_RTA_PRIORITY, bytes(4)))
-            found.append(Route(prefix, _number(parts[_RTA_INTERFACE]), protocol, metric))
-    return sorted(found, key=lambda one: (-one.prefix, one.metric, one.index))
+            route = Route(prefix, _number(parts[_RTA_INTERFACE]), protocol, metric)
+            found.append((ip_address(parts[_RTA_DESTINATION]), route))
+    return found
 
 
 def is_local(ip: Ip) -> bool:
@@ -244,11 +251,11 @@ def switch_on(index: int) -> None:
     list(_ask(_NEW_LINK, _ACKNOWLEDGE, _LINK.pack(0, 0, index, _UP, _UP)))
 
 
-def subscribe() -> socket.socket:
-    """A socket for `changes`."""
+def subscribe(*, with_routes: bool = False) -> socket.socket:
+    """A socket for `changes`. Any change of a route counts as a gain."""
     reports = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_NONBLOCK, socket.NETLINK_ROUTE)
     try:
-        reports.bind((0, _LINKS_AND_ADDRESSES))
+        reports.bind((0, _LINKS_AND_ADDRESSES | (_ROUTES if with_routes else 0)))
     except OSError:
         reports.close()
         raise

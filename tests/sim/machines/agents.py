@@ -19,6 +19,7 @@ from hashelld.model.history import (
 )
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from tests.sim.faults.settings import Faults
+from tests.sim.machines.equipment import Equipment
 from tests.sim.machines.timeline import Timeline
 
 
@@ -115,6 +116,7 @@ class Agents:
         self._timeline = timeline
         self._surroundings = surroundings
         self.faults = faults
+        self.equipment = Equipment(timeline)
         self.running: dict[str, Running] = {}
         self.died: set[str] = set()
         """Instances that have ended by themselves, which no agent has seen yet."""
@@ -236,7 +238,8 @@ class Agents:
     def _rc_if_missing(self, process: Process) -> int | None:
         """An instance that runs has its program. Otherwise a probe would say that it is stopped, and be wrong."""
         is_stopped = self.running.get(process.service, Running.NO) is Running.NO
-        if process.instance not in self.missing or not is_stopped or process.operation in _HARMLESS:
+        is_missing = process.instance in self.missing or self.equipment.fails(process.effect)
+        if not is_missing or not is_stopped or process.operation in _HARMLESS:
             return None
         self.has_failed_stop |= process.operation == "stop"
         return OCF_ERR_INSTALLED
@@ -332,7 +335,7 @@ class Agents:
 
     def _fails(self, process: Process) -> bool:
         """Does the device do nothing at all?"""
-        if self._is_broken(process.target, process.operation):
+        if self._is_broken(process.target, process.operation) or self.equipment.fails(process.effect):
             return True
         return self._timeline.chance(self.faults.fence_fails)
 

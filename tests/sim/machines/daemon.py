@@ -10,6 +10,7 @@ import msgspec
 
 from hashelld.core.effects import (
     Arm,
+    CheckMachine,
     DiskRound,
     Effect,
     Exit,
@@ -19,6 +20,7 @@ from hashelld.core.effects import (
     KillAgent,
     LookAtSbd,
     Note,
+    PeersAccept,
     Persist,
     Ping,
     Record,
@@ -37,6 +39,8 @@ from hashelld.core.events import (
     DiskRead,
     Event,
     HeardBeat,
+    KeysLoaded,
+    MachineChecked,
     MessageHeard,
     Persisted,
     PingAnswered,
@@ -53,6 +57,7 @@ from hashelld.wire.client import Request
 from hashelld.wire.log import Author
 from hashelld.wire.peer import Beat, BeatContent, Envelope, Order
 from tests.sim.checks.violation import Violation
+from tests.sim.machines.network import SELF_CHECKS
 from tests.sim.machines.work import Worker
 
 
@@ -111,7 +116,7 @@ class Daemon:
 
     def take(self, item: Waiting) -> None:
         """Put an item into the loop's queue; a slow machine comes to it later."""
-        if not (self._host.slow_ms or self._late):
+        if _is_of_self_check(item) or not (self._host.slow_ms or self._late):
             self._take_now(item)
             return
         if not self._late:
@@ -142,6 +147,10 @@ class Daemon:
 
     def _turn(self, item: Waiting) -> None:
         now = self._host.local_now
+        if _is_of_self_check(item):  # It leaves no trace, so a seed plays the same with and without it.
+            heard = MessageHeard(item, None) if isinstance(item, Envelope) else item
+            self._perform(self._outbox.feed(self._guarded_step(now, heard)))
+            return
         self._last_turn = now
         if isinstance(item, Envelope):
             event: Event = MessageHeard(item, self.heartbeats.sent_ms(item.beat))
@@ -230,6 +239,12 @@ class Daemon:
     def _perform_one(self, effect: Effect) -> None:  # noqa: C901, PLR0912 - one case an effect
         host, world = self._host, self._world
         match effect:
+            case Send(envelope=envelope) if _is_of_self_check(envelope):
+                world.network.send_check(envelope)
+            case CheckMachine():
+                host.equipment.check(effect, self.take)
+            case PeersAccept():
+                pass
             case Send():
                 _, sequence = self.heartbeats.newest_from(effect.envelope.receiver)
                 envelope = msgspec.structs.replace(effect.envelope, beat=sequence)
@@ -361,3 +376,9 @@ class Daemon:
         if self._heard:
             beats, self._heard = tuple(self._heard.values()), {}
             self.take(BeatsHeard(beats))
+
+
+def _is_of_self_check(item: Waiting) -> bool:
+    if isinstance(item, Envelope):
+        return isinstance(item.body, SELF_CHECKS)
+    return isinstance(item, (MachineChecked, KeysLoaded))

@@ -32,6 +32,7 @@ class Host:
         self._timeline = world.timeline
         self.disk = Disk(world.timeline, world.faults, lambda write: world.stored(self, write))
         self.agents = Agents(name, world.timeline, world.faults, world, lambda other: world.hosts[other].agents)
+        self.equipment = self.agents.equipment
         self.watchdog = SimWatchdog(self, world)
         self.daemon: Daemon | None = None
         self.kept: KeptAttributes | None = None

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
+from random import Random
 from typing import Final
 
 from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.peer import Beat, Envelope
+from hashelld.wire.peer import Beat, CheckHeard, CheckTold, Envelope
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.timeline import Timeline
 
@@ -19,6 +20,8 @@ QUEUED_MAX: Final = 200
 """High-water mark of a stalled stream; further messages are dropped."""
 RESENT_MS: Final = 200
 """A lost segment of a stream arrives this much later."""
+
+SELF_CHECKS: Final = (CheckTold, CheckHeard)
 
 Pair = tuple[NodeId, NodeId]
 
@@ -46,7 +49,9 @@ class Network:
         self.tongues: dict[NodeId, Callable[[Envelope], list[Envelope]]] = {}
         """The messages that a hostile member sends instead of one."""
         self.ears: list[Callable[[Envelope], None]] = []
-        """Functions that get every message."""
+        """Functions that get every message but those of the self-check."""
+        self.checks_sent: list[Envelope] = []
+        self._check_random = Random(0)
 
     # -- who reaches whom
 
@@ -136,6 +141,21 @@ class Network:
         tongue = self.tongues.get(envelope.sender)
         for said in [envelope] if tongue is None else tongue(envelope):
             self.travel(said)
+
+    def send_check(self, envelope: Envelope) -> None:
+        """Send a message of the self-check. These have their own random numbers, so that they move no other fault."""
+        self.checks_sent.append(envelope)
+        pair, faults, random = (envelope.sender, envelope.receiver), self._faults, self._check_random
+        if pair in self._cut[MESSAGES] or (not self.calm and random.random() < faults.message_loss):
+            return
+
+        def arrive() -> None:
+            self._deliver(envelope)
+
+        lag_ms = self.delay_ms.get(pair, 0) if isinstance(envelope.body, self.delayed) else 0
+        self._timeline.after(lag_ms + 1, arrive)
+        if not self.calm and random.random() < faults.duplicate:
+            self._timeline.after(lag_ms + random.randint(1, 500), arrive)
 
     def travel(self, envelope: Envelope) -> None:
         """Send a message, even if its sender did not."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from hashelld.cib.view import ClusterView
 from hashelld.core.events import Event, WorkEnded
 from hashelld.core.planning import Finished, Job
+from hashelld.core.self_check.needs import needs_of
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.plan import Made, make_plan
@@ -82,6 +83,8 @@ class Worker:
         return self._world.planning.outcome(work, given)
 
     def begin(self, work: Work, given: Any, cpu_ms: Millis | None = None) -> Job[Any]:
+        if work is needs_of:  # It takes no random number from the plans. `Equipment` can make a check slow.
+            return Finished(work(given))
         effort = self._world.planning
         if isinstance(given, ClusterView):
             effort.views.append(given)

@@ -141,5 +141,6 @@ def _vary_machines(world: SimWorld, setup: Setup) -> None:
     if Feature.OLDER_DAEMONS in setup:
         random = setup.random("older")
         lacking = offered.FEATURES - {name for feature, name in _NEEDS.items() if feature in setup}
+        lacking -= {offered.SELF_CHECK}  # A run is the same without it.
         older = random.sample(places(world), random.randint(1, len(places(world)) - 1))
         world.downgrade(*older, without=random.choice((offered.DIFFERENCES, random.choice(sorted(lacking)))))

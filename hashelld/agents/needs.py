@@ -1,0 +1,110 @@
+"""What a machine must have for an agent to start a resource: a program, a unit, secrets, an interface."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+import msgspec
+
+from hashelld.agents import classes, lsb, ocf
+from hashelld.agents.kinds import AgentRefused, Surroundings
+from hashelld.model.action import Action, ActionKind
+from hashelld.model.device import told_to_device
+from hashelld.model.floating import (
+    ADDRESS,
+    IPADDR2,
+    BadParameter,
+    Identity,
+    address_parameter,
+    floating_of,
+    identity_of,
+)
+from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.resource import Agent
+from hashelld.model.secret import referred
+from hashelld.model.units import unit_name
+from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT
+
+
+class Attachment(msgspec.Struct, frozen=True, kw_only=True):
+    """What the start of a floating address asks of the machine's network."""
+
+    identity: Identity
+    needs_route: bool
+    needs_carrier: bool = False
+    protocol: int | None = None
+    """Only routes of this protocol count."""
+
+
+class Need(msgspec.Struct, frozen=True, kw_only=True):
+    """One thing to look for. `kind` and `name` are those of the `Lack` if it is not there."""
+
+    kind: str
+    name: str
+    programs: tuple[str, ...] = ()
+    """The first of these that exists is run. A unit is only needed if none does."""
+    is_executed: bool = True
+    """False: a shell reads the program, so it need not be executable."""
+    attachment: Attachment | None = None
+    provided: tuple[str, ...] = ()
+    """Paths that other resources mount or link before this is needed. What leads there cannot be judged."""
+
+
+def program_need(agent: Agent, node: NodeId, around: Surroundings) -> Need | None:
+    """The program or unit of an agent; None if hashelld refuses to run the agent on any node."""
+    start = Action(kind=ActionKind.RESOURCE, node=node, resource=ResourceId("any"), operation="start", agent=agent)
+    try:
+        program = classes.invocation(start, node, around).argv[0]
+    except AgentRefused:
+        return None
+    script = f"{lsb.INIT_DIR}/{agent.type}"
+    match agent.standard:
+        case "systemd" | "service":
+            return Need(
+                kind=UNIT, name=unit_name(agent.type), programs=(script,) if agent.standard == "service" else ()
+            )
+        case "ocf":
+            path = ocf.agent_path(start, around)
+            return Need(kind=AGENT, name=str(agent), programs=(path,), is_executed=path == program)
+        case "heartbeat":
+            return Need(kind=AGENT, name=str(agent), programs=(program, script))
+        case _:
+            return Need(kind=AGENT, name=str(agent), programs=(program,))
+
+
+def secret_needs(agent: Agent, parameters: Mapping[str, str]) -> Iterator[Need]:
+    """The secrets that the agent is given. Only OCF agents and fencing agents get any."""
+    if agent.standard in ("ocf", "stonith"):
+        for value in (parameters if agent.standard == "ocf" else told_to_device(parameters)).values():
+            if (name := referred(value)) is not None:
+                yield Need(kind=SECRET, name=name)
+
+
+def interface_need(agent: Agent, parameters: Mapping[str, str]) -> Need | None:
+    """The interface or network of a floating address; None for other agents, and for parameters that fit no node."""
+    try:
+        attachment = _attachment(agent, parameters)
+    except BadParameter:
+        return None
+    if attachment is None:
+        return None
+    return Need(kind=INTERFACE, name=attachment.identity.nic or str(attachment.identity.ip), attachment=attachment)
+
+
+def _attachment(agent: Agent, parameters: Mapping[str, str]) -> Attachment | None:
+    """Address and IPaddr2 look for a route unless they are given both the interface and the prefix.
+
+    IPaddr also takes a default route, and IPv6addr reads no routes, so only their `nic` is certain to be needed.
+    """
+    name = address_parameter(agent)
+    if name is None or parameters.get("network_namespace") or referred(parameters.get("nic", "")) is not None:
+        return None
+    wanted = floating_of(parameters) if agent == ADDRESS else None
+    identity = wanted.identity if wanted else identity_of({**parameters, "ip": parameters.get(name, "")})
+    is_placed = identity.ip.is_loopback or bool(identity.nic and identity.prefix) or bool(parameters.get("table"))
+    return Attachment(
+        identity=identity,
+        needs_route=agent in (ADDRESS, IPADDR2) and not is_placed,
+        needs_carrier=wanted is not None and wanted.watches_link,
+        protocol=wanted.protocol if wanted else None,
+    )

@@ -1,0 +1,1 @@
+"""What this node lacks for the configured resources, and what its peers report of themselves."""

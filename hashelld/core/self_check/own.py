@@ -1,0 +1,126 @@
+"""This node's check of itself: it tells the world what to look for, and makes a report of what the world finds."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from hashelld.agents.needs import Need
+from hashelld.cib.view import ClusterView, NodeView
+from hashelld.core.consensus.quorum_disk import QuorumDiskVote
+from hashelld.core.effects import CheckMachine
+from hashelld.core.events import KeysLoaded, MachineChecked
+from hashelld.core.fencing.pills import Pills
+from hashelld.core.lrm.lrm import Lrm
+from hashelld.core.planning import Job
+from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of
+from hashelld.core.state import NodeState
+from hashelld.model.history import NodeStatus
+from hashelld.model.ids import Millis
+from hashelld.model.unplannable import Unplannable
+from hashelld.wire.self_check import Lack, SelfCheck
+
+
+RESOURCES_TOLD_MAX: Final = 2_000
+"""A report names so many resources in all its lacks together, and counts the rest."""
+TEXT_TOLD_MAX: Final = 300
+"""The characters of the name of a lack, and of its reason."""
+RETRY_MS: Final = 60_000
+"""After this time, needs that could not be worked out are tried again. It only sets a pace."""
+
+
+class OwnCheck:
+    """Works the needs out anew when the configuration, an attribute or a date has changed them."""
+
+    def __init__(self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills) -> None:
+        self._state, self._lrm, self._disk, self._pills = state, lrm, disk, pills
+        self.keys = KeysLoaded(())
+        self._basis = ""
+        self._attributes: dict[str, str] = {}
+        """The transient attributes with which the newest needs were worked out."""
+        self._job: Job[Needs] | None = None
+        self._needs = Needs({})
+        self._has_failed = False
+        self._asked = CheckMachine(0, (), ())
+        self._found = MachineChecked(0, {}, ())
+        self._lacks: tuple[Lack, ...] = ()
+        self._unlisted = 0
+
+    @property
+    def basis(self) -> str:
+        """`basis_of` the configuration that the report is about; empty while a check is under way or hangs."""
+        is_answered = self._found.number == self._asked.number and self._found.is_complete
+        return self._basis if is_answered and self._job is None and not self._has_failed else ""
+
+    def on_time(self, now: Millis) -> None:
+        """Begin a check if the last one is out of date."""
+        state, needs = self._state, self._needs
+        wall_ms, basis = now + state.wall_offset_ms, state.log.cib.derived(basis_of)
+        if basis != self._basis or (self._job is None and self._have_facts_changed(wall_ms)):
+            self._begin(basis, wall_ms)
+        if self._job is not None and self._job.has_ended:
+            self._take(self._job, wall_ms)
+        disks = self._pills.disks
+        if needs is not self._needs or disks != self._asked.disks:
+            self._asked = CheckMachine(self._asked.number + 1, tuple(self._needs.users), disks)
+            state.emit(self._asked)
+
+    def _have_facts_changed(self, wall_ms: int) -> bool:
+        needs, attributes = self._needs, self._lrm.table.attributes.items
+        is_due = needs.until_ms is not None and wall_ms >= needs.until_ms
+        return is_due or any(attributes.get(name) != self._attributes.get(name) for name in needs.attributes)
+
+    def _begin(self, basis: str, wall_ms: int) -> None:
+        state, cib = self._state, self._state.log.cib
+        if self._job is not None:
+            self._job.cancel()
+        self._basis, self._attributes = basis, dict(self._lrm.table.attributes.items)
+        status = NodeStatus(node=state.node, attributes=self._attributes)
+        node = NodeView(node=state.node, is_remote_member=state.is_remote(state.node), status=status)
+        question = Question(ClusterView(cib=cib, nodes=(node,), now_ms=wall_ms), state.settings)
+        self._job = state.planning.begin(needs_of, question, state.work_cpu_ms(len(cib.objects)))
+
+    def _take(self, job: Job[Needs], wall_ms: int) -> None:
+        self._job = None
+        try:
+            self._needs, self._has_failed = job.result(), False
+        except Unplannable as failure:
+            if not self._has_failed:
+                self._state.note("node.unchecked", reason=str(failure))
+            self._needs, self._has_failed = Needs({}, until_ms=wall_ms + RETRY_MS), True
+
+    def on_checked(self, found: MachineChecked) -> None:
+        """The world has looked, or has noticed a change."""
+        if found.number == self._asked.number:
+            self._found = found
+            self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws)
+
+    def report(self, now: Millis) -> SelfCheck:
+        """What this node says of itself."""
+        state, electorate = self._state, self._state.electorate
+        has_disk = (electorate.arbiter is not None or state.log.is_empty) and self._disk.is_answering
+        arbiter = electorate.network_arbiter
+        return SelfCheck(
+            lacks=self._lacks,
+            unlisted=self._unlisted,
+            is_arbiter_heard=has_disk or arbiter == state.node or arbiter in state.membership.heard,
+            sbd_disks=self._found.disks,
+            silent=tuple(link.silent for link in state.membership.links),
+            unreached_pings=tuple(name for name, does in state.ping_nodes.answering(now).items() if not does),
+            keys=self.keys.fingerprints,
+            new_key=self.keys.new,
+            is_key_file_refused=self.keys.is_file_refused,
+        )
+
+
+def lacks_of(users: Mapping[Need, tuple[str, ...]], flaws: Mapping[Need, str]) -> tuple[tuple[Lack, ...], int]:
+    """The lacks that fit into a report, and the number of resources that were left out of them."""
+    merged: dict[tuple[str, str, str], list[str]] = {}
+    room, unlisted = RESOURCES_TOLD_MAX, 0
+    for need, why in flaws.items():
+        names = users.get(need, ())
+        if told := names[:room]:
+            merged.setdefault((need.kind, need.name[:TEXT_TOLD_MAX], why[:TEXT_TOLD_MAX]), []).extend(told)
+        room, unlisted = room - len(told), unlisted + len(names) - len(told)
+    lacks = (Lack(kind=kind, name=name, why=why, resources=tuple(ids)) for (kind, name, why), ids in merged.items())
+    return tuple(lacks), unlisted

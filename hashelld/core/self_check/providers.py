@@ -1,0 +1,157 @@
+"""What resources bring with them for those that start after them: mounted folders, links, interfaces, networks.
+
+A node that stands by has none of these, and is fit to take over all the same.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from functools import cached_property
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from hashelld.agents.needs import Attachment, Need
+from hashelld.cib.document import Cib
+from hashelld.cib.references import children_of
+from hashelld.model.constraint import Order
+from hashelld.model.resource import Agent, Group, Primitive, Tag
+
+
+_PATH_PARAMETERS: Final = {"Filesystem": ("directory", "2"), "symlink": ("link",), "ZFS": ("pool",)}
+_NETWORKING: Final = re.compile(
+    r"iface|vlan|vxlan|bridge|bond|vpn|wireguard|ipsec|swan|network|vswitch|zerotier|tailscale"
+    r"|\b(?:wg|ppp\w*|tun|tunnel|tap|tinc|ifup|netctl|route|ovs)\b",
+    re.IGNORECASE,
+)
+"""In the names of agents and units that set interfaces or routes up."""
+_WATCHING: Final = frozenset({"ethmonitor", "ovsmonitor", "SendArp", "Track", "Vrrp"})
+"""Agents that name an interface, but do not make it."""
+_WORD: Final = re.compile(r"[\w.-]+")
+_ESCAPED: Final = re.compile(r"\\x([2-7][0-9a-f])")
+_BEGIN, _END = "begin", "end"
+
+_Moment = tuple[str, str]
+
+
+class Resolved(NamedTuple):
+    """A primitive as this node would start it."""
+
+    agent: Agent
+    parameters: Mapping[str, str]
+    interface: Need | None
+
+
+class Providers:
+    """Tells for a primitive what starts before it, by groups and order constraints."""
+
+    def __init__(self, cib: Cib, primitives: Mapping[str, Resolved]) -> None:
+        self._cib = cib
+        self._primitives = primitives
+        self._served: dict[str, set[str]] = {}
+        self.paths: dict[str, tuple[str, ...]] = {}
+        """For each resource, the paths that are mounted or linked before it starts."""
+        for name, one in primitives.items():
+            if path := _path_of(one):
+                for later in self._after([name]):
+                    self.paths[later] = (*self.paths.get(later, ()), path)
+
+    def attaches(self, name: str, attachment: Attachment) -> bool:
+        """May an earlier resource make the interface or the network of this address?"""
+        nic, ip = attachment.identity.nic, attachment.identity.ip
+        if name in self._after_networking:
+            return True
+        if nic and nic not in self._served:
+            self._served[nic] = self._after(self._mentions.get(nic, ()))
+        if name in self._served.get(nic, ()):
+            return True
+        return attachment.needs_route and any(
+            name in later and version == ip.version and int(ip) >> host_bits == network and nic in ("", on)
+            for (version, host_bits, network, on), later in self._after_networks.items()
+        )
+
+    @cached_property
+    def _after_networking(self) -> set[str]:
+        types = {one.agent.type for one in self._primitives.values()}
+        networking = set(filter(_NETWORKING.search, types))
+        return self._after([name for name, one in self._primitives.items() if one.agent.type in networking])
+
+    @cached_property
+    def _mentions(self) -> dict[str, list[str]]:
+        """The resources by the words of their agents and parameters, one of which may be an interface they make."""
+        found = defaultdict(list)
+        for name, one in self._primitives.items():
+            if one.interface is None and one.agent.type not in _WATCHING:
+                for word in _WORD.findall(
+                    " ".join((one.agent.type.removesuffix(".service"), *one.parameters.values()))
+                ):
+                    found[word].append(name)
+        return found
+
+    @cached_property
+    def _after_networks(self) -> dict[tuple[int, int, int, str], set[str]]:
+        """An address with an interface and a prefix brings the route to its network."""
+        found = defaultdict(list)
+        for name, one in self._primitives.items():
+            given = one.interface.attachment.identity if one.interface and one.interface.attachment else None
+            if given is not None and given.nic and given.prefix:
+                host_bits = given.ip.max_prefixlen - given.prefix
+                found[given.ip.version, host_bits, int(given.ip) >> host_bits, given.nic].append(name)
+        return {network: self._after(names) for network, names in found.items()}
+
+    def _after(self, names: Iterable[str]) -> set[str]:
+        """Everything that starts only when one of these has started."""
+        waiting, seen = [(_END, name) for name in names], set[_Moment]()
+        while waiting:
+            new = self._next.get(waiting.pop(), set()) - seen
+            seen |= new
+            waiting += new
+        return {name for moment, name in seen if moment == _BEGIN}
+
+    @cached_property
+    def _next(self) -> dict[_Moment, set[_Moment]]:
+        """For the beginning and the end of each start, those that come right after it."""
+        found = defaultdict(set)
+        for whole, part in _parts(self._cib):
+            found[_BEGIN, whole].add((_BEGIN, part))
+            found[_END, part].add((_END, whole))
+        for first, then in _sequences(self._cib):
+            found[_END, first].add((_BEGIN, then))
+        for name in self._primitives:
+            found[_BEGIN, name].add((_END, name))
+        return found
+
+
+def _path_of(one: Resolved) -> str:
+    """What a resource mounts or links; empty if nothing."""
+    if one.agent.type.endswith((".mount", ".automount")):
+        path = _ESCAPED.sub(lambda code: chr(int(code[1], 16)), one.agent.type.rpartition(".")[0].replace("-", "/"))
+    else:
+        path = next(filter(None, map(one.parameters.get, _PATH_PARAMETERS.get(one.agent.type, ()))), "")
+    return f"/{path.strip('/')}" if path else ""
+
+
+def _parts(cib: Cib) -> Iterator[tuple[str, str]]:
+    """Each name that stands for several resources, with each of them. The sets of a constraint get names, too."""
+    for one in cib.objects:
+        if isinstance(one, Order):
+            for at, each in enumerate(one.sets):
+                yield from ((each.id or f"{one.id} {at}", member) for member in each.members)
+        elif isinstance(one, Primitive) and one.template:
+            yield one.template, one.id
+        else:
+            yield from ((one.id, part) for part in (one.members if isinstance(one, Tag) else children_of(one)))
+
+
+def _sequences(cib: Cib) -> Iterator[tuple[str, str]]:
+    """Pairs of names of which the first starts before the second."""
+    for one in cib.objects:
+        if isinstance(one, Group):
+            yield from pairwise(one.members)
+        elif isinstance(one, Order) and (one.kind or "").lower() != "serialize":
+            if one.first and one.then:
+                yield (one.then, one.first) if one.first_action in ("stop", "demote") else (one.first, one.then)
+            yield from pairwise(each.id_ref or each.id or f"{one.id} {at}" for at, each in enumerate(one.sets))
+            for each in one.sets:
+                yield from pairwise(() if each.sequential is False else each.members)

@@ -1,0 +1,128 @@
+"""The self-checks of all nodes. Each node sends its own to every peer when it changes, until the peer confirms it.
+
+Nothing that the cluster decides may depend on them. So their messages need no DC, epoch or disk, are no sign of life,
+and make the node draw no conclusions. An incarnation and a serial say which report is the newest.
+"""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from hashelld.core.effects import PeersAccept
+from hashelld.core.events import Event, KeysLoaded, MachineChecked, MessageHeard
+from hashelld.core.self_check.needs import basis_of
+from hashelld.core.self_check.own import OwnCheck
+from hashelld.core.state import NodeState
+from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.wire.features import SELF_CHECK
+from hashelld.wire.peer import CheckHeard, CheckTold, Envelope
+from hashelld.wire.self_check import SelfCheck
+
+
+QUICK_TRIES: Final = 5
+SLOW_FACTOR: Final = 8
+"""After the quick tries, a report is repeated so many times less often: it must not fill the queue to a slow peer."""
+
+
+class _Sent(NamedTuple):
+    incarnation: Incarnation
+    serial: int
+    tries: int
+    again_ms: Millis | None
+    """None: the peer has confirmed it."""
+
+
+class SelfChecks:
+    """One node's part in the exchange."""
+
+    def __init__(self, state: NodeState, own: OwnCheck) -> None:
+        self._state, self._own = state, own
+        self._told = CheckTold(0, "", SelfCheck())
+        self._sent: dict[NodeId, _Sent] = {}
+        self._received: dict[NodeId, tuple[Incarnation, CheckTold]] = {}
+        self._accepted: dict[NodeId, tuple[str, ...]] = {}
+        self.changes = 0
+        """Rises with each new report of any node."""
+
+    def known(self) -> dict[NodeId, SelfCheck]:
+        """`Setup.checks`."""
+        state = self._state
+        if SELF_CHECK not in state.settings.features:
+            return {}
+        basis = state.log.cib.derived(basis_of)
+        reports = {peer: self._report_of(peer) for peer in state.membership.heard} | {state.node: self._told}
+        return {
+            node: replace(told.check, is_current=told.basis == basis) for node, told in sorted(reports.items()) if told
+        }
+
+    def takes(self, now: Millis, event: Event) -> bool:
+        """Handle an event if it belongs to the self-check; False for any other."""
+        if isinstance(event, MessageHeard) and isinstance(event.envelope.body, (CheckTold, CheckHeard)):
+            self._on_message(event.envelope, event.envelope.body)
+            return True
+        if isinstance(event, MachineChecked):
+            self._own.on_checked(event)
+        elif isinstance(event, KeysLoaded):
+            self._own.keys = event
+        else:
+            return False
+        self.on_time(now)
+        return True
+
+    def on_time(self, now: Millis) -> None:
+        """Renew this node's report, and send it to the peers that do not have it."""
+        state = self._state
+        if SELF_CHECK not in state.settings.features:
+            return
+        self._own.on_time(now)
+        check, told = self._own.report(now), self._told
+        basis = self._own.basis
+        # That a commit has made the last report old, the peers see by themselves.
+        is_implied = not basis and told.basis != state.log.cib.derived(basis_of)
+        if check != told.check or (basis != told.basis and not is_implied):
+            self._told = CheckTold(told.serial + 1, basis, check)
+            self.changes += 1
+        self._sent = {peer: sent for peer in sorted(state.membership.heard) if (sent := self._tell(now, peer))}
+        self._pass_keys_on()
+
+    def _tell(self, now: Millis, peer: NodeId) -> _Sent | None:
+        state, sent, serial = self._state, self._sent.get(peer), self._told.serial
+        incarnation = state.membership.incarnation(peer)
+        if sent is None or sent.serial != serial or sent.incarnation != incarnation:
+            sent = _Sent(incarnation, serial, 0, now) if state.membership.shares(peer, SELF_CHECK) else None
+        if sent is None or sent.again_ms is None or now < sent.again_ms:
+            return sent
+        state.send(peer, self._told)
+        wait_ms = state.settings.again_ms * (1 if sent.tries < QUICK_TRIES else SLOW_FACTOR)
+        return sent._replace(tries=sent.tries + 1, again_ms=now + wait_ms)
+
+    def _on_message(self, envelope: Envelope, body: CheckTold | CheckHeard) -> None:
+        state, peer = self._state, envelope.sender
+        is_for_this = (envelope.receiver, envelope.receiver_incarnation) == (state.node, state.incarnation)
+        is_known = state.membership.shares(peer, SELF_CHECK)
+        if not (is_for_this and is_known) or envelope.sender_incarnation != state.membership.incarnation(peer):
+            return
+        if isinstance(body, CheckHeard):
+            if (sent := self._sent.get(peer)) is not None and sent.serial == body.serial:
+                self._sent[peer] = sent._replace(again_ms=None)
+            return
+        before = self._report_of(peer)
+        if before is None or body.serial > before.serial:
+            self._received[peer] = envelope.sender_incarnation, body
+            self.changes += 1
+            self._pass_keys_on()
+        state.send(peer, CheckHeard(body.serial))
+
+    def _report_of(self, peer: NodeId) -> CheckTold | None:
+        incarnation, told = self._received.get(peer, (None, None))
+        return told if incarnation == self._state.membership.incarnation(peer) else None
+
+    def _pass_keys_on(self) -> None:
+        """A node that was removed from the cluster has no say: a new key may be meant to shut it out."""
+        peers = self._state.membership.heard.intersection(self._state.configured)
+        accepted = {peer: told.check.keys if (told := self._report_of(peer)) else () for peer in peers}
+        if accepted != self._accepted:
+            self._accepted = accepted
+            self._state.emit(PeersAccept(accepted))

@@ -1,0 +1,1 @@
+"""Looks beside the loop for what resources need of this machine, and at the disks of sbd."""

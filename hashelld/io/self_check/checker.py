@@ -1,0 +1,81 @@
+"""Carries out `CheckMachine`. Files and interfaces have one thread, and each disk has another: any of them may hang."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashelld.agents.needs import Need
+from hashelld.core.effects import CheckMachine
+from hashelld.core.events import MachineChecked
+from hashelld.io.clock import Clock
+from hashelld.io.self_check.disks import DiskReader
+from hashelld.io.self_check.files import Files
+from hashelld.io.self_check.interfaces import Interfaces
+from hashelld.io.self_check.repeated import Repeated
+from hashelld.model.ids import Millis
+from hashelld.wire.self_check import SECRET, SbdDisk
+
+
+DISKS_TOLD_MAX: Final = 9
+"""sbd itself watches three at most."""
+
+
+class Checker:
+    """The looks at this machine. With a stand-in for all agents, as in the demo, only secrets are needed."""
+
+    def __init__(self, clock: Clock, files: Files, wake: Callable[[], None], *, has_stand_in: bool = False) -> None:
+        self._clock, self._files, self._wake, self._has_stand_in = clock, files, wake, has_stand_in
+        self._interfaces = Interfaces()
+        self._asked: CheckMachine | None = None
+        self._told: MachineChecked | None = None
+        self._needs = Repeated(clock, self._look, self._interfaces.close, wake)
+        self._disks: dict[str, Repeated[SbdDisk]] = {}
+
+    def begin(self, asked: CheckMachine) -> None:
+        """Look for this from now on."""
+        if self._has_stand_in:
+            asked = CheckMachine(asked.number, tuple(need for need in asked.needs if need.kind == SECRET), ())
+        self._asked, before = asked, self._disks
+        paths = asked.disks[:DISKS_TOLD_MAX]
+        self._disks = {path: before.pop(path) if path in before else self._watch(path) for path in paths}
+        for unused in before.values():
+            unused.close()
+        self._needs.hurry()
+
+    def news(self, now: Millis) -> MachineChecked | None:
+        """What was found, if it differs from the last time. Call it in every turn of the loop."""
+        if self._asked is None:
+            return None
+        self._needs.start()
+        disks = []
+        for path, disk in self._disks.items():
+            disk.start()
+            if disk.hangs(now):
+                disks.append(replace(disk.result or SbdDisk(path=path), is_readable=False))
+            elif disk.result is not None:
+                disks.append(disk.result)
+        hangs = self._needs.hangs(now)
+        number, flaws = self._needs.result or (0, {})
+        if number != self._asked.number and not hangs:
+            return None
+        found = MachineChecked(self._asked.number, flaws, tuple(disks), not hangs and len(disks) == len(self._disks))
+        before, self._told = self._told, found
+        return None if found == before else found
+
+    def close(self) -> None:
+        """Let the threads end, without waiting for them."""
+        self._needs.close()
+        for disk in self._disks.values():
+            disk.close()
+
+    def _watch(self, path: str) -> Repeated[SbdDisk]:
+        reader = DiskReader(path)
+        return Repeated(self._clock, reader.read, reader.close, self._wake)
+
+    def _look(self) -> tuple[int, dict[Need, str]]:
+        asked = self._asked
+        assert asked is not None
+        return asked.number, self._files.flaws(asked.needs) | self._interfaces.flaws(asked.needs)

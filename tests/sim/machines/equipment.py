@@ -1,0 +1,77 @@
+"""What a simulated machine has for its resources: everything, until a test takes something away."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import PurePath
+from typing import Final
+
+from hashelld.core.effects import CheckMachine, RunAgent
+from hashelld.core.events import MachineChecked
+from hashelld.model.ids import Millis
+from hashelld.model.secret import referred
+from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, SbdDisk
+from tests.sim.machines.timeline import Timeline
+
+
+DISK: Final = "disk"
+"""Beside the kinds of lacks: an SBD disk, by its path."""
+
+
+class Equipment:
+    """Things have the kinds and names of `Lack`. What is taken stays away over a reboot."""
+
+    def __init__(self, timeline: Timeline) -> None:
+        self._timeline = timeline
+        self.taken: dict[tuple[str, str], str] = {}
+        self.msgwait_ms: Millis = 4_000
+        self.watchdog_ms: Millis = 2_000
+        self.look_ms: Millis = 0
+        """How long a look at the machine takes."""
+        self._asked: tuple[CheckMachine, Callable[[MachineChecked], None]] | None = None
+
+    def take(self, kind: str, name: str, why: str = "") -> None:
+        """Remove something, or with `why` make it unusable."""
+        self.taken[kind, name] = why
+        self._look()
+
+    def give(self, kind: str, name: str) -> None:
+        """Put it back."""
+        del self.taken[kind, name]
+        self._look()
+
+    def check(self, asked: CheckMachine, report: Callable[[MachineChecked], None]) -> None:
+        """Answer a daemon now, and after each change."""
+        self._asked = asked, report
+        self._look()
+
+    def _look(self) -> None:
+        if self._asked is not None:
+            asked, report = self._asked
+            flaws = {one: self.taken[one.kind, one.name] for one in asked.needs if (one.kind, one.name) in self.taken}
+            found = MachineChecked(asked.number, flaws, tuple(map(self._disk, asked.disks)))
+            self._timeline.after(self.look_ms, lambda: report(found))
+
+    def _disk(self, path: str) -> SbdDisk:
+        return SbdDisk(
+            path=path,
+            is_readable=(DISK, path) not in self.taken,
+            uuid=f"uuid-of-{path}",
+            msgwait_ms=self.msgwait_ms,
+            watchdog_ms=self.watchdog_ms,
+        )
+
+    def fails(self, call: RunAgent) -> bool:
+        """Does this call need something that is gone? It is judged by the call, not by what the daemon looks for."""
+        return any(_uses(call, kind, name) for kind, name in self.taken)
+
+
+def _uses(call: RunAgent, kind: str, name: str) -> bool:
+    given = call.environment
+    if kind == AGENT:
+        return PurePath(name.rpartition(":")[2]).name == given.get("OCF_RESOURCE_TYPE", PurePath(call.argv[0]).name)
+    if kind == SECRET:
+        return name in map(referred, (*given.values(), *(line.partition("=")[2] for line in call.stdin.splitlines())))
+    if kind == INTERFACE:
+        return call.argv[-1] == "start" and name == (given.get("OCF_RESKEY_nic") or given.get("OCF_RESKEY_ip"))
+    return kind == UNIT and name in call.argv
