@@ -8,7 +8,19 @@ from types import MappingProxyType
 
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
-from hashelld.core.effects import CutOff, Effect, KeepTokens, Note, Persist, Reply, RunAgent, SignIn, Stored, TellLog
+from hashelld.core.effects import (
+    CheckMachine,
+    CutOff,
+    Effect,
+    KeepTokens,
+    Note,
+    Persist,
+    Reply,
+    RunAgent,
+    SignIn,
+    Stored,
+    TellLog,
+)
 from hashelld.core.events import AgentEnded, ClientAsked, ClientGone, Event, Persisted, Woken
 from hashelld.core.node import Node
 from hashelld.core.settings import Settings
@@ -43,6 +55,7 @@ class Alone:
         self.notes: list[Note] = []
         self.logs: list[TellLog] = []
         self.cuts: list[CutOff] = []
+        self.checks: list[CheckMachine] = []
         self.sign_ins: list[SignIn] = []
         self.tokens: dict[str, AccessToken] = {}
         self._tickets = 0
@@ -71,7 +84,7 @@ class Alone:
     def take(self, event: Event) -> None:
         self._carry_out(self.node.step(self.now, event))
 
-    def _carry_out(self, effects: Iterable[Effect]) -> None:  # noqa: C901 - one case for each effect
+    def _carry_out(self, effects: Iterable[Effect]) -> None:  # noqa: C901, PLR0912 - one case for each effect
         follow: list[Event] = []
         for effect in effects:
             match effect:
@@ -85,6 +98,8 @@ class Alone:
                     self.notes.append(effect)
                 case CutOff():
                     self.cuts.append(effect)
+                case CheckMachine():
+                    self.checks.append(effect)
                 case SignIn():
                     self.sign_ins.append(effect)
                 case KeepTokens(made=made, ended=ended):

@@ -101,3 +101,29 @@ def test_a_bad_key_file_changes_nothing(tmp_path: Path) -> None:
         read_again(daemon, "event=io.keys-unread")
         daemon.shell("configure", "property", "cluster-name=still").ok()
         cluster.await_online(*cluster.daemons)
+
+
+def test_a_skipped_step_does_no_harm_and_the_status_leads_on(tmp_path: Path) -> None:
+    with LoopbackCluster(tmp_path, timers=TIMERS) as cluster:
+        old, new = cluster.key.read_text().strip(), new_key(tmp_path)
+        first, *others = cluster.daemons.values()
+
+        def await_status(words: str) -> None:
+            wait_until(lambda: words in others[0].shell("--json", "status").out, LIMIT_S, words, 0.2)
+
+        for daemon in cluster.daemons.values():
+            write_keys(key_of(daemon), old)
+            daemon.config.write_text(cluster.file_of(daemon.name, key_of(daemon)))
+        cluster.start()
+        write_keys(key_of(first), old, new)
+        read_again(first)
+        await_status("unfinished: append the new key to the key file on node2")
+        write_keys(key_of(first), new)
+        read_again(first, "is not accepted by node2")
+        await_status("node1 has refused its key file")
+        for lines in ((old, new), (new, old), (new,)):
+            for daemon in cluster.daemons.values():
+                write_keys(key_of(daemon), *lines)
+                read_again(daemon)
+        wait_until(lambda: "KEY" not in others[0].shell("status").ok().out, LIMIT_S, "the replacement is over", 0.2)
+        assert not [word for word in BAD for daemon in cluster.daemons.values() if word in daemon.log.read_text()]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import stat
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -16,6 +17,8 @@ from hashelld.wire.self_check import AGENT, SECRET, UNIT
 
 
 _WITHOUT_FILE: Final = (".device", ".slice")
+
+_Listings = dict[str, frozenset[str]]
 
 
 class _Flaw(NamedTuple):
@@ -35,11 +38,11 @@ class Files:
     def flaws(self, needs: Sequence[Need]) -> dict[Need, str]:
         """The needs for files that are not met, each with `Lack.why`."""
         has_units = any(need.kind == UNIT for need in needs)
-        folders = list(filter(os.path.isdir, self._unit_folders)) if has_units else []
+        folders = dict(_listings(self._unit_folders if has_units else ()))
         found = ((need, self._flaw(need, folders)) for need in needs)
         return {need: flaw.why for need, flaw in found if flaw and not _is_provided(flaw.paths, need.provided)}
 
-    def _flaw(self, need: Need, folders: Sequence[str]) -> _Flaw | None:
+    def _flaw(self, need: Need, folders: _Listings) -> _Flaw | None:
         if need.kind == SECRET:
             return self._secret_flaw(need.name)
         for path in need.programs:
@@ -68,10 +71,16 @@ class Files:
         return None
 
 
-def _unit_flaw(need: Need, folders: Sequence[str]) -> _Flaw | None:
+def _listings(folders: Iterable[str]) -> Iterator[tuple[str, frozenset[str]]]:
+    for folder in folders:
+        with suppress(FileNotFoundError, NotADirectoryError, PermissionError):
+            yield folder, frozenset(os.listdir(folder))  # noqa: PTH208 - names, not paths
+
+
+def _unit_flaw(need: Need, folders: _Listings) -> _Flaw | None:
     """The first file with the unit's name counts. One that is empty, or a link to /dev/null, masks the unit."""
-    paths = [f"{folder}/{name}" for name in unit_files(need.name) for folder in folders]
-    for path in filter(os.path.lexists, paths):
+    names = unit_files(need.name)
+    for path in (f"{folder}/{name}" for name in names for folder, listed in folders.items() if name in listed):
         status = _status(path)
         target = Path(os.path.realpath(path)) if status is None else None
         if target is not None and str(target.parent) in map(os.path.realpath, folders):
@@ -80,6 +89,7 @@ def _unit_flaw(need: Need, folders: Sequence[str]) -> _Flaw | None:
         if status is None:
             return _Flaw((path,), f"{path} is a link to a missing file")
         return None if status.st_size else _Flaw((), "it is masked")
+    paths = (f"{folder}/{name}" for name in names for folder in folders)
     return None if need.name.endswith(_WITHOUT_FILE) else _Flaw((*need.programs, *paths))
 
 
