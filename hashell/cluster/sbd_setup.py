@@ -94,7 +94,8 @@ def _set_up(session: Session, request: SbdRequest, run: Recording, *, is_agreed_
     session.options.tells_effects = False
     deeds = (*work.deeds(), starting, "configure the fencing device and its timeout, and enable fencing")
     session.intend(*deeds, question="" if is_agreed_to else work.question)
-    run.turn(holds_maintenance=needs_maintenance or None)
+    if restarts or needs_maintenance or not pill_devices(cib):  # Else it only mends, and the history gets no entry.
+        run.turn(holds_maintenance=needs_maintenance or None)
     try:
         work.carry_out()
         warnings: tuple[str, ...] = ()

@@ -53,8 +53,6 @@ class ProcedureRecord(msgspec.Struct, frozen=True, kw_only=True):
     """The command that goes on with it."""
     about: tuple[str, ...] = ()
     """The nodes that it adds, removes or replaces."""
-    source: str = ""
-    """Names the backup of a restore."""
     node: str = ""
     """The node whose turn it is."""
     runner: str = ""
@@ -107,7 +105,6 @@ def record_of(cib: Cib, procedure: Procedure) -> ProcedureRecord | None:
         procedure=procedure,
         again=_rolling_again(values) if is_rolling else values.get("again", ""),
         about=tuple(values.get("about", "").split()),
-        source=values.get("source", ""),
         node=node,
         runner=values.get("runner", ""),
         process=values.get("process", ""),
@@ -129,7 +126,6 @@ def as_set(record: ProcedureRecord) -> Properties:
     values = {
         "again": record.again,
         "about": " ".join(record.about),
-        "source": record.source,
         "node": record.node,
         "runner": record.runner,
         "process": record.process,

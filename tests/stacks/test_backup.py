@@ -134,7 +134,10 @@ def test_wiped_nodes_become_the_cluster_that_was_saved(lab: HashelldLab) -> None
     assert (places(done["found"]), places(done["running"])) == ({}, RUNNING)
     assert state_of(lab) == before
     assert [sh(lab, name, "systemctl is-enabled hashelld") for name in lab.names] == ["enabled\n"] * 3
+    assert "Nothing was changed" in restore(lab, "all").ok().out
+    lab.shell("node1", "node", "attribute", "node1", "set", "later", "1").ok()
     assert "hashelld runs on node1, node2 and node3" in restore(lab, "all").err
+    lab.shell("node1", "configure", "revert", "-1").ok()
     assert lab.fenced == []
 
 

@@ -12,6 +12,7 @@ from hashell.cluster.backup.tickets import lacking_grants
 from hashell.cluster.backup.words import about_agents, made_text
 from hashell.cluster.procedures.recording import Recording
 from hashell.cluster.waiting import await_status
+from hashell.configuration.changes import with_agents_values
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.wait import settle
@@ -22,7 +23,7 @@ from hashell.status.unmet_changes import troubles
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.procedures import with_records_of, without_records
+from hashelld.cib.procedures import records_in, with_records_of, without_records
 from hashelld.cib.properties import MAINTENANCE, NoQuorum, properties
 from hashelld.cib.setting import unset_property
 from hashelld.model.node import Node
@@ -68,6 +69,17 @@ class NewCluster:
         session.touched = frozenset()  # Nothing is promoted in maintenance, so no score is waited for.
         settle(session, session.committed)
         self._await_all()
+
+    def is_as_saved(self) -> bool:
+        """Does a cluster run with the saved votes and configuration, but for maintenance and what agents write?"""
+        session, saved = self._session, self._layout.configuration
+        try:
+            now, voters = session.applied().cib, session.status().quorum.voters
+        except HashellError:
+            return False
+        forms = (saved, self._backup.configuration, apply(saved, unset_property(saved, MAINTENANCE)))
+        is_same = any(not difference(now, with_agents_values(session, now, one)[0]) for one in forms)
+        return is_same and not records_in(now) and voters == self._backup.electorate.votes
 
     def _is_loaded(self, now: Cib) -> bool:
         """Has an earlier run made the commit? Agents may have written attributes and properties since."""

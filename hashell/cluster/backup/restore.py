@@ -7,7 +7,7 @@ The order makes it safe, wherever it is interrupted:
 2. Every node gets its files, and then a mark. A daemon that runs while all nodes have the mark is one of the new
    cluster, so the same command can go on from here.
 3. The daemons found a cluster without resources. One commit brings the configuration together with maintenance.
-4. The marks are removed. The record of the procedure, in the new cluster, stands for them until the end.
+4. The marks say that this is done. While that cluster runs unchanged, the same command restores nothing again.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from hashell.cluster.backup import disk, scripts
 from hashell.cluster.backup.contents import Backup, File
 from hashell.cluster.backup.layout import Layout, layout_of
 from hashell.cluster.backup.new_cluster import NewCluster
-from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
+from hashell.cluster.backup.survey import DONE, Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
@@ -40,6 +40,7 @@ from hashell.outcomes import Message
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
 from hashelld.cib.procedures import Procedure
+from hashelld.cib.properties import properties
 from hashelld.model.wording import listed
 
 
@@ -50,14 +51,19 @@ def restore(session: Session, backup: Backup, file: str, *, ends_maintenance: bo
     if (arbiter := arbiter_service(backup, layout, machines_of(session).runner())).instance:
         layout = layout_of(backup, arbiter)
     again = join(["cluster", "restore", file, *["--end-maintenance"] * ends_maintenance])
-    mark = f"{backup.made_ms}-{backup.digest}"
-    with recorded(session, Procedure.RESTORE, again=again, source=mark, is_repair=True) as run:
-        work = _Restore(session, backup, layout, run, mark)
+    with recorded(session, Procedure.RESTORE, again=again, is_repair=True) as run:
+        work = _Restore(session, backup, layout, run)
         return _check_and_restore(session, backup, work, ends_maintenance=ends_maintenance)
 
 
 def _check_and_restore(session: Session, backup: Backup, work: _Restore, *, ends_maintenance: bool) -> Message:
     found = work.obstacles()
+    if not found and work.is_done and not (ends_maintenance and properties(session.applied().cib).is_in_maintenance):
+        text = (
+            f"The running cluster {backup.cluster} was restored from this backup, and has its configuration. "
+            "Nothing was changed. To restore it anew, with the files of the nodes, first use: cluster stop --all"
+        )
+        return Message(text=text, data={**contents_data(backup), "changed": False})
     if ends_maintenance and backup.by_agents and not session.options.force:
         found.append(f"{about_agents(backup)} Leave out --end-maintenance and look first, or add --force.")
     warnings = (*backup.missing, *work.cautions())
@@ -104,13 +110,13 @@ def _question(backup: Backup) -> str:
 class _Restore:
     """One restore, from the look at the machines to the end."""
 
-    def __init__(self, session: Session, backup: Backup, layout: Layout, run: Recording, mark: str) -> None:
+    def __init__(self, session: Session, backup: Backup, layout: Layout, run: Recording) -> None:
         self._session = session
         self._backup = backup
         self._layout = layout
         self._runner = machines_of(session).runner()
-        self._run = run
-        self._mark = mark
+        self._cluster = NewCluster(session, backup, layout, run)
+        self._mark = f"{backup.made_ms}-{backup.digest}"
         self._aside = f"before-restore-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
         self._kept: dict[str, str] = {}
         """For each machine, the folder with what was replaced."""
@@ -119,9 +125,12 @@ class _Restore:
         """What the quorum disk held."""
         with session.progress.waiting("checking the nodes"):
             survey = Surveyor(backup, layout, self._runner).survey()
-        self._survey: Survey = replace(survey, recorded=run.earlier.source if run.earlier else "")
+        self._survey: Survey = replace(
+            survey, is_unfinished=run.earlier is not None, has_configuration=self._cluster.is_as_saved()
+        )
         self._config = layout.nodes[self._survey.own].config
         self._is_begun = self._survey.is_begun(self._mark)
+        self.is_done = self._survey.is_done(self._mark)
 
     def obstacles(self) -> list[str]:
         """Why the restore is refused."""
@@ -189,7 +198,7 @@ class _Restore:
 
     def carry_out(self, *, ends_maintenance: bool) -> Message:
         """All steps. A failure or Ctrl-C tells in which state the nodes are."""
-        cluster = NewCluster(self._session, self._backup, self._layout, self._run)
+        cluster = self._cluster
         unfinished = "The restore is not complete, and has started no resource. Repeat the command to complete it."
         try:
             if not self._is_begun:
@@ -197,7 +206,7 @@ class _Restore:
             self._start()
             cluster.load()
             for name, node in self._layout.nodes.items():
-                self._on(name, "ending the restore", scripts.marking(node.config.state, ""))
+                self._on(name, "ending the restore", scripts.marking(node.config.state, self._mark + DONE))
         except HashellError as error:
             raise (TimedOut if isinstance(error, TimedOut) else Failed)(f"{error}\n{unfinished}") from None
         except KeyboardInterrupt:

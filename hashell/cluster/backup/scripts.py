@@ -104,7 +104,7 @@ def writing(state: str, aside: str, private: str, files: Mapping[str, File], ser
 
 
 def marking(state: str, mark: str) -> Script:
-    """Write the mark of a restore; remove it if `mark` is empty."""
+    """Write the mark of a restore."""
     return _MARK.given(path=f"{state}/{MARK_NAME}", text=mark)
 
 

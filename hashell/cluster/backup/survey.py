@@ -10,6 +10,7 @@ import ipaddress
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 import msgspec
 
@@ -29,6 +30,10 @@ from hashell.errors import Refused
 from hashelld.config.instances import is_instance, state_path
 from hashelld.config.tables import SYSTEM_STATE, ClusterTable
 from hashelld.model.wording import listed
+
+
+DONE: Final = "-done"
+"""Follows the mark of a restore once the new cluster has its configuration."""
 
 
 class Machine(msgspec.Struct, frozen=True, kw_only=True):
@@ -56,14 +61,24 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
     nodes: dict[str, Machine]
     former: dict[str, Machine]
     """Nodes of the old cluster that the backup does not have."""
-    recorded: str = ""
-    """The mark in the record of an unfinished restore, if the running cluster has one. It outlasts the nodes' marks."""
+    is_unfinished: bool = False
+    """The running cluster has the record of a restore."""
+    has_configuration: bool = False
+    """The running cluster has the configuration of the backup."""
 
     def is_begun(self, mark: str) -> bool:
         """Has a restore with this mark started its daemons? They are not those of the old cluster then."""
-        nodes = self.nodes.values()
-        is_marked = self.recorded == mark or all(one.mark == mark for one in nodes)
-        return is_marked and any(one.has_daemon for one in nodes)
+        marks, has_daemon = (
+            {one.mark for one in self.nodes.values()},
+            any(one.has_daemon for one in self.nodes.values()),
+        )
+        is_open = marks <= {mark, mark + DONE} and (mark in marks or self.is_unfinished)
+        return (is_open and has_daemon) or self.is_done(mark)
+
+    def is_done(self, mark: str) -> bool:
+        """Has it come to its end, and does its cluster still run as it was restored?"""
+        is_whole = all(one.mark == mark + DONE and one.has_daemon for one in self.nodes.values())
+        return is_whole and self.has_configuration and not self.is_unfinished
 
 
 def arbiter_service(backup: Backup, layout: Layout, runner: Runner) -> Service:

@@ -38,13 +38,7 @@ _ENDED_BY: Final = {Procedure.REMOVE: (Procedure.ADD, Procedure.REPLACE), Proced
 
 @contextmanager
 def recorded(
-    session: Session,
-    procedure: Procedure,
-    *,
-    again: str,
-    about: Iterable[str] = (),
-    source: str = "",
-    is_repair: bool = False,
+    session: Session, procedure: Procedure, *, again: str, about: Iterable[str] = (), is_repair: bool = False
 ) -> Iterator[Recording]:
     """Run a procedure; raises `Refused` if it would cross another one. Inside another one, it is a step of that.
 
@@ -57,7 +51,7 @@ def recorded(
             yield outer
         return
     again = one_line(again.encode(errors="replace").decode())
-    record = ProcedureRecord(procedure=procedure, again=again, about=tuple(about), source=source)
+    record = ProcedureRecord(procedure=procedure, again=again, about=tuple(about))
     run = Recording(session, record, is_repair=is_repair)
     run.check()
     token = _OUTERMOST.set(run)

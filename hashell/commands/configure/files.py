@@ -21,6 +21,7 @@ from hashell.session.session import Session
 from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
+from hashelld.cib.procedures import without_records
 from hashelld.model.controls import SIGNS
 from hashelld.model.secrecy.values import rewritten
 from hashelld.model.wording import counted
@@ -154,7 +155,7 @@ def configure_save(session: Session, path: OutputPath, *selection: Selector) -> 
 
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)
-    whole = obscured(session.cib(), patterns)
+    whole = obscured(without_records(session.cib()), patterns)
     cib = part(whole, chosen)
     is_xml = path.endswith(".xml") or "xml" in selection
     text = as_xml(cib) if is_xml else format_cib(whole, chosen)

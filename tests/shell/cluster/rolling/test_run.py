@@ -85,6 +85,39 @@ def test_an_instance_that_is_stopped_for_its_turn_counts_as_promotable_afterward
     assert [one.verb for one in turns[1].after] == ["start"], "the role stays"
 
 
+def test_nobody_is_told_to_end_the_standby_of_the_node_that_is_patched() -> None:
+    site = Site()
+
+    def meanwhile() -> None:
+        shown = repr(site.shell.run("status"))
+        assert "a rolling run is under way from node1, or was interrupted; it is the turn of node2" in shown
+        assert "node online" not in shown
+        with pytest.raises(Refused, match="end the standby of node2"):
+            site.shell.run("node online node2")
+        site.shell.run("cluster restart node2")
+
+    site.hooks["node2: true"] = meanwhile
+    site.roll("true")
+    assert (site.hooks, site.record) == ({}, None)
+
+
+def test_a_run_stops_if_its_node_is_forced_out_of_standby() -> None:
+    site = Site()
+    site.hooks["node2: true"] = lambda: site.shell.run("node online node2 --force")
+    with pytest.raises(Failed, match="somebody ended its standby while the command ran") as stopped:
+        site.roll("true")
+    assert "stays in standby" not in str(stopped.value)
+    site.roll("true")
+    assert sorted(site.deeds) == ["node1: true", "node2: true", "node3: true"]
+
+
+def test_a_run_does_not_begin_during_another_procedure() -> None:
+    site = Site()
+    site.shell.run("configure property hashell-sbd: sbd-again='cluster sbd setup'")
+    with pytest.raises(Refused, match="cluster sbd setup is unfinished"):
+        site.roll("true")
+
+
 def test_a_node_that_was_put_online_by_hand_is_emptied_again() -> None:
     site = Site()
     with pytest.raises(Failed):
