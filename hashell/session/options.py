@@ -15,8 +15,8 @@ class Options(msgspec.Struct, kw_only=True):
     """Answer yes to all questions."""
     force: bool = False
     """Ignore objections, but not errors."""
-    is_force_implied: bool = False
-    """The user has not given --force: pcs or a tool of Pacemaker has set `force`, to act as its original."""
+    is_force_given: bool | None = None
+    """Has the user given --force? Set by pcs and Pacemaker's tools, which set `force` by their own rules."""
     dry_run: bool = False
     """Change nothing, and tell what would happen."""
     is_script: bool = False
@@ -39,7 +39,7 @@ class Options(msgspec.Struct, kw_only=True):
     @property
     def is_forced_by_user(self) -> bool:
         """Has the user given --force? Only that lets a change cross a procedure."""
-        return self.force and not self.is_force_implied
+        return self.force if self.is_force_given is None else self.is_force_given
 
     def choose_secrecy(self, command: str) -> None:
         """Turn the session's `shows_secrets` into that of a command, given by its full name."""

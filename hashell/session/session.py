@@ -394,7 +394,7 @@ class Session:
         if self.client.has_cluster and not (self.is_in_procedure or self.options.is_forced_by_user):
             from hashell.session.crossing import refuse_crossing
 
-            refuse_crossing(intent, self.applied, has_force=not self.options.is_force_implied)
+            refuse_crossing(intent, self.applied, has_force=self.options.is_force_given is None)
         if self.gate is not None:
             self.gate(self, intent)
         elif self.options.dry_run:

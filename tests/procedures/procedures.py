@@ -116,6 +116,8 @@ def back_up_and_restore(site: Site, cluster: Cluster) -> None:
         site.give("cluster", "stop", *site.daemons).ok()
         if cluster is Cluster.TICKET:
             site.carry_out("cluster", "restore", BACKUP)
+            held = site.give("cluster", "restore", BACKUP, "--end-maintenance")
+            assert (held.code, "lacks the ticket site" in held.err) == (1, True), held
             site.give("cluster", "ticket", "grant", "site").ok()
             site.give("maintenance", "off").ok()
         else:

@@ -206,7 +206,7 @@ class Recording:
             return NotYet("the daemon does not answer")
         present = next((one for one in found if one.procedure is procedure), None)
         edits: list[Edit] = [Delete(one.procedure.set_id) for one in found if is_end and self._ends(one)]
-        if present != record and (present in (None, self.earlier) or not (present and self._is_alive(present))):
+        if present != record and (present is None or present == self.earlier or not self._is_alive(present)):
             edits.append(Delete(procedure.set_id) if record is None else Put(as_set(record)))
         try:
             if edits and not (session.status().dc and session.status().quorum.has_quorum):

@@ -212,9 +212,11 @@ def _events(session: Session, verb: str, nodes: tuple[str, ...]) -> tuple[Event,
     from hashell.planning.membership import joining, leaving
 
     try:
-        status = session.status()
+        status, cib = session.status(), session.applied().cib
     except HashellError:
         return ()  # No daemon answers here yet.
+    if verb != "start" and properties(cib).is_in_maintenance:
+        return ()  # The resources run on. A forecast would miss them, because their nodes no longer report them.
     if verb == "restart":
         return tuple(event for node in nodes for event in (*leaving(status, (node,)), *joining(status, (node,))))
     return (leaving if verb == "stop" else joining)(status, nodes)

@@ -68,7 +68,7 @@ def listed(session: Session, _call: Call) -> Reply:
 
 def commit(session: Session, call: Call) -> Reply:
     """As in crmsh, only errors stand against the commit, and a procedure that it would cross."""
-    session.options.is_force_implied = not session.options.force
+    session.options.is_force_given = session.options.force
     return [["cib", "commit", *call.names, "--force", "--yes"]]
 
 

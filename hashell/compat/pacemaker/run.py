@@ -50,7 +50,8 @@ def _shadow(socket: str, name: str) -> Cluster:
 
 
 def _session(socket: str) -> Session:
-    options = Options(force=True, is_force_implied=True, yes=True, tells_effects=False)
+    """Only the change of an agent may cross a procedure: it protects a resource."""
+    options = Options(force=True, is_force_given=bool(_instance()), yes=True, tells_effects=False)
     return Session(OneShotClient(socket), options, shows_waits=True)
 
 

@@ -55,6 +55,7 @@ def run(session: Session, words: tuple[str, ...]) -> Outcome:
     if line.options.keys() & {"--help", "--fullhelp"} or _HELP in line.words[:2] or not line.words:
         return usage(tuple(word for word in line.words if word != _HELP))
     session.options.is_script = True  # pcs does not ask either.
+    session.options.is_force_given = session.options.force or "--force" in line.options
     line = in_todays_words(line)
     found = find(line.words)
     if found is None:
@@ -217,8 +218,7 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
     from hashell.compat.pcs.equivalents import commands
 
     own = commands(job.cib, changed.cib, job.agents)
-    is_forced = session.options.is_forced_by_user or "--force" in job.given
-    session.options = replace(session.options, force=True, is_force_implied=not is_forced)
+    session.options = replace(session.options, force=True)
     settled = session.commit(edits)
     more = (settled.warning,) if settled.warning else ()
     return Message(

@@ -14,7 +14,7 @@ from hashell.session.session import Session
 from hashelld.cib.values import values_of
 from hashelld.core.log import COMPACT_AT
 from hashelld.model.ids import NodeId
-from hashelld.wire.client import AgentAsk, Committed, Conflict, GetHistory, HistoryIs, Refused
+from hashelld.wire.client import AgentAsk, AgentTold, Committed, Conflict, GetHistory, HistoryIs, Refused
 from tests.shell.memory import TestAgents
 from tests.shell.patience import Hasty
 from tests.sim.checks.witness import SimClient
@@ -204,3 +204,15 @@ def test_a_revert_is_refused_if_an_agent_has_changed_the_same_value_since(cluste
     cluster.agent("crm_master -N n2 -v 1001")
     with pytest.raises(ShellRefused, match="n2 was changed again"):
         cluster.run("configure revert -1")
+
+
+@pytest.mark.parametrize("words", ["-N n2 -D", "-N n2 -v off -l reboot", "-N n3 -v on", "-v on -l reboot"])
+def test_only_the_command_of_an_agent_may_cross_a_procedure(words: str) -> None:
+    cluster, line = Cluster(), f"crm_attribute -n standby {words}"
+    cluster.run("node standby n2")
+    cluster.run("configure property hashell-rolling: rolling-node=n2")
+    cluster.world.run(100)
+    told = say(cluster.world, "n1", line, resource="")
+    assert isinstance(told, AgentTold)
+    assert (told.code, "it is the turn of n2" in told.err) == (1, True)
+    assert "rolling" not in repr(say(cluster.world, "n1", line))

@@ -13,7 +13,7 @@ from hashell.cluster.procedures.recording import recorded
 from hashell.errors import Failed, Refused
 from hashell.outcomes import StatusReport
 from hashelld.cib.procedures import Procedure, records_in
-from tests.shell.cluster.frames import saying
+from tests.shell.cluster.frames import fact
 from tests.shell.cluster.procedures.records import during
 from tests.shell.memory import WEB, Shell
 
@@ -88,13 +88,15 @@ def test_a_roll_back_leaves_no_record_unless_it_was_that_of_a_step() -> None:
 
 def test_a_shell_that_runs_is_not_displaced_even_by_force() -> None:
     shell = Shell(KILLED)
-    shell.programs.answers["node2:process"] = saying(process="7.1.boot")
+    shell.programs.answers["node2:process"] = Ended(code=0, out=fact("process", "7.1.boot"))
     shell.session.options.force = True
     with pytest.raises(Refused, match=r"is running on node2 \(process 7\)"):
         carry_out(shell, Procedure.SBD)
 
 
-@pytest.mark.parametrize("answer", [saying(process="7.2.boot"), Ended(code=255, err="No route to host")])
+@pytest.mark.parametrize(
+    "answer", [Ended(code=0, out=fact("process", "7.2.boot")), Ended(code=255, err="No route to host")]
+)
 def test_the_record_of_a_killed_shell_or_a_dead_node_is_taken_over(answer: Ended) -> None:
     shell = Shell(KILLED)
     shell.programs.answers["node2:process"] = answer

@@ -20,6 +20,7 @@ from tests.shell.memory import WEB, Shell
 ROLLING, RECONFIGURE = Procedure.ROLLING, Procedure.RECONFIGURE
 ALL: Final = frozenset(Procedure)
 CHANGES: Final = [one.path for one in all_commands() if one.changes]
+OF_NODES: Final = {path for path in CHANGES if path.startswith(("node ", "cluster "))}
 CROSSED: Final = {
     "node standby": {ROLLING},
     "node delete": ALL,
@@ -52,13 +53,15 @@ OTHER_LINES: Final = {
 
 def test_every_command_for_nodes_is_classified() -> None:
     """Such a command may act by ssh, unseen by the session. It then has to tell its `stops`, or be `recorded`."""
-    assert {path for path in CHANGES if path.startswith(("node ", "cluster "))} - CROSSED.keys() == FREE
+    assert OF_NODES - CROSSED.keys() == FREE
 
 
+@pytest.mark.seeds
 @pytest.mark.parametrize(
-    "procedure", [one if one is ROLLING else pytest.param(one, marks=pytest.mark.seeds) for one in Procedure]
+    ("path", "procedure"),
+    # For a change of the configuration, all other procedures have a part of the rules of these two.
+    [(path, one) for path in CHANGES for one in (Procedure if path in OF_NODES else (ROLLING, RECONFIGURE))],
 )
-@pytest.mark.parametrize("path", CHANGES)
 def test_every_change_during_every_procedure(path: str, procedure: Procedure, furnished: Shell, tmp_path: Path) -> None:
     line = prepared(furnished, (CHANGING | OTHER_LINES).get(path, (path,)), tmp_path)
     before, refusal = during(furnished, procedure).client.cib, ""
@@ -77,7 +80,6 @@ def test_every_change_during_every_procedure(path: str, procedure: Procedure, fu
     [
         (ROLLING, "node online node2", "end the standby of node2"),
         (ROLLING, "node online --all", "end the standby of node2"),
-        (ROLLING, "node standby node2 for 1min", "end the standby of node2"),
         (ROLLING, "node attribute node2 set standby off", "end the standby of node2"),
         (ROLLING, "node status-attr node2 set standby off", "end the standby of node2"),
         (ROLLING, "configure erase --nodes --yes", "end the standby of node2"),

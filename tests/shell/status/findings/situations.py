@@ -290,6 +290,9 @@ SITUATIONS: dict[str, Situation] = {
     "all nodes are in standby": Situation(lambda: Scene().run("node standby n1 n2 n3"), 2, "DOWN,STANDBY"),
     "a node is in maintenance": Situation(lambda: Scene().run("node maintenance n2"), 1, "PAUSED"),
     "the cluster is in maintenance": Situation(lambda: Scene().run("maintenance on"), 1, "PAUSED"),
+    "a procedure is unfinished": Situation(
+        lambda: Scene().run("configure property hashell-sbd: sbd-again='cluster sbd setup'"), 1, "ONGOING"
+    ),
     "a group is not managed": Situation(lambda: Scene().run("resource unmanage stack"), 1, "PAUSED"),
     "a resource was moved": Situation(lambda: Scene().run("resource ban alpha n1"), 1, "MOVED"),
     "one of three nodes has left": Situation(lambda: _left(Scene()), 1, "OFFLINE,EXPOSED"),
