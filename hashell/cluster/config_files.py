@@ -36,6 +36,8 @@ if TYPE_CHECKING:
 
 CONFIG_NAME = "hashelld.toml"
 KEY_NAME = "cluster.key"
+RECORD_NAME = "reconfigure.json"
+"""It is there while a change of hashelld.toml on all nodes is unfinished."""
 SOCKET_NAME = "hashelld.sock"
 STATE_NAME = "state"
 KEY_BYTES = 32
@@ -78,6 +80,8 @@ class Token(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     toml: str
     key: str
     sbd: SharedDisks | None = None
+    secrets: tuple[str, ...] = ()
+    """The names of the secrets that the node which made it has. Never their values."""
 
 
 def config_text(
@@ -245,11 +249,6 @@ def _set(table: object, values: Mapping[str, object]) -> None:
             table[key] = value
 
 
-def replace_config(path: Path, toml: str) -> None:
-    """Replace hashelld.toml, and keep its file mode."""
-    replace_file(path, toml)
-
-
 def node_part(own: str, folder: Path) -> str:
     """The text of the table [node], which differs between nodes."""
     return tables_text({"node": _node_table(own, folder)})
@@ -279,9 +278,9 @@ def new_key() -> str:
     return b64encode(os.urandom(KEY_BYTES)).decode() + "\n"
 
 
-def make_token(toml: str, key: str, sbd: SharedDisks | None = None) -> str:
+def make_token(toml: str, key: str, sbd: SharedDisks | None = None, secrets: Iterable[str] = ()) -> str:
     """The join token of a cluster, as one word."""
-    body = msgspec.json.encode(Token(toml=without_node_part(toml), key=key, sbd=sbd))
+    body = msgspec.json.encode(Token(toml=without_node_part(toml), key=key, sbd=sbd, secrets=tuple(secrets)))
     return TOKEN_PREFIX + urlsafe_b64encode(body).decode().rstrip("=")
 
 
@@ -424,13 +423,6 @@ def moved_key(toml: str, folder: Path) -> str:
     if isinstance(cluster, dict) and "key" in cluster:
         cluster["key"] = str(folder / KEY_NAME)
     return _text(document)
-
-
-def write_files(folder: Path, toml: str, key: str, *, replaces: bool) -> None:
-    """Write both files, the key readable only by its owner. With `replaces`, existing files are replaced."""
-    write_all(
-        {folder / KEY_NAME: (key.encode(), 0o600), folder / CONFIG_NAME: (toml.encode(), 0o644)}, replaces=replaces
-    )
 
 
 def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> list[str]:

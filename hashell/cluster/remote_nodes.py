@@ -14,7 +14,7 @@ from typing import Final
 
 from hashell.cluster import config_files
 from hashell.cluster.by_hand import RESTARTS, table_of
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, RECORD_NAME, Member
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.facts import Facts
@@ -22,10 +22,13 @@ from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
 from hashell.cluster.node_words import name_and_addresses
+from hashell.cluster.overwriting import edit_config
+from hashell.cluster.reconfigure.nodes import Nodes, text_in
 from hashell.cluster.reconfigure.plan import ReconfigureRequest
+from hashell.cluster.reconfigure.record import digest_of
 from hashell.cluster.reconfigure.run import reconfigure
 from hashell.cluster.reconfigure.texts import config_of
-from hashell.cluster.sbd.one_node import shared_disks
+from hashell.cluster.sbd.one_node import NewNode, like_this_node
 from hashell.cluster.waiting import await_status
 from hashell.configuration.connections import as_nodes
 from hashell.configuration.objects import carry_out
@@ -59,6 +62,12 @@ def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | Non
     """Add the nodes that are given as NAME or NAME=ADDRESS. In a folder of the user's, only that file is changed."""
     members, machines = _members(words), machines_of(session)
     path = machines.config_to_change(folder)
+    if (
+        folder is None
+        and path.parent == Path(DEFAULT_DIR)
+        and not isinstance(machines, OtherMachines | InstanceMachines)
+    ):
+        _finish_restarts(session, members)
     try:
         _check_cluster(session, members, is_needed=folder is None)
     except Unreachable:
@@ -68,7 +77,7 @@ def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | Non
     after = reduce(config_files.with_remote, members, before)
     config = config_of(after, config_files.own_name_in(after) or machines.own_node(), str(path))
     if folder is not None or isinstance(machines, OtherMachines | InstanceMachines):
-        config_files.replace_config(path, after)
+        edit_config(session, path, after)
         return _steps_by_hand(path, members, is_changed=not session.options.dry_run and after != before)
     machines.require_system("cluster add --remote")
     if os.geteuid() != 0:
@@ -79,6 +88,23 @@ def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | Non
         name=config.cluster_name, members=everybody, own=own, port=port, folder=Path(DEFAULT_DIR), text=after
     )
     return _Addition(session, plan, members).carry_out()
+
+
+def _finish_restarts(session: Session, members: tuple[Member, ...]) -> None:
+    """If an earlier run was killed while it changed the files, the daemons may be down. So that is finished first."""
+    if os.geteuid() != 0 or session.options.dry_run or not Path(DEFAULT_DIR, RECORD_NAME).exists():
+        return
+    record = Nodes(machines_of(session).runner()).survey_here().record
+    if record is None:
+        return
+    new = {
+        node: reduce(config_files.with_remote, members, text_in(old, node)).encode() for node, old in record.old.items()
+    }
+    if new != record.old and all(digest_of(content) in record.known for content in new.values()):
+        session.progress.heading("Go on telling the other nodes")
+        for warning in reconfigure(session, ReconfigureRequest(remotes=members), FORM_S).warnings:
+            session.progress.warn(warning)
+        session.forget()
 
 
 def _members(words: tuple[str, ...]) -> tuple[Member, ...]:
@@ -134,13 +160,14 @@ def _steps_by_hand(path: Path, members: tuple[Member, ...], *, is_changed: bool)
 class _Addition:
     """Adds remote nodes to the cluster of hashelld.service."""
 
-    __slots__ = ("_members", "_names", "_plan", "_session", "_steps")
+    __slots__ = ("_members", "_names", "_plan", "_sbd", "_session", "_steps")
 
     def __init__(self, session: Session, plan: InitPlan, members: tuple[Member, ...]) -> None:
         self._session = session
         self._plan = plan
         self._steps = Steps(session, plan)
         self._members = members
+        self._sbd: dict[str, NewNode | None] = {}
         self._names = [member.name for member in members]
 
     def carry_out(self) -> Message:
@@ -151,28 +178,44 @@ class _Addition:
         if not new:
             return self._answer(f"{stated(self._names, 'is')} in the cluster already.", is_changed=False)
         request = ReconfigureRequest(remotes=self._members)
-        if session.options.dry_run:
+        is_told = self._is_told()
+        if session.options.dry_run and not is_told:
             reconfigure(session, request, FORM_S)  # Only for its refusals.
         session.intend(
             f"log in to {names} by ssh, check the {by_count(len(new), 'machine')}, and install hashell there",
             f"add {names} to {CONFIG_NAME} on all nodes, and restart their daemons while the resources run on",
-            f"give {names} that file and the cluster key, and enable and start hashelld there",
+            f"give {names} that file, the cluster key and the secrets, and enable and start hashelld there",
             edits=self._edits()[0],
         )
         facts = self._prepare(new)
         progress.heading("Tell the other nodes")
-        warnings = reconfigure(session, request, FORM_S).warnings
+        warnings = () if is_told else reconfigure(session, request, FORM_S).warnings
         session.forget()
         edits, dropped = self._edits()
         session.commit(edits)
         progress.heading(f"Start {names}")
-        token = self._token()
         for member in (member for member in new if member.name in facts):
-            self._steps.join(member, token)
-            self._steps.start(member)
+            self._start(member, facts[member.name])
         self._await(list(facts))
         by_hand = [member.name for member in new if member.name not in facts]
         return self._answer(_result(list(facts), by_hand), by_hand=by_hand, warnings=(*warnings, *dropped))
+
+    def _is_told(self) -> bool:
+        """Has an earlier run given all daemons their new files? The configuration names the nodes only after that."""
+        linked = {link.node for link in self._session.status().links}
+        return (
+            self._plan.toml == machines_of(self._session).toml() and linked >= {*self._names} and not self._edits()[0]
+        )
+
+    def _start(self, member: Member, facts: Facts) -> None:
+        """A daemon that an earlier run has started keeps its files."""
+        toml = machines_of(self._session).toml()
+        self._steps.copy_secrets(member, toml, replaces=not facts.is_running)
+        if not facts.is_running:
+            self._steps.join(member, config_files.make_token(toml, key_of_cluster(toml, self._plan.own)))
+            if (sbd := self._sbd[member.name]) is not None:
+                sbd.carry_out()
+        self._steps.start(member)
 
     def _prepare(self, new: list[Member]) -> dict[str, Facts]:
         """Examine the machines that ssh reaches, and install hashell there."""
@@ -191,6 +234,8 @@ class _Addition:
                 progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
         if obstacles:
             raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
+        for member in (member for member in new if member.name in facts):
+            self._sbd[member.name] = like_this_node(self._session, self._plan.toml, member.name, member.addresses[0])
         for member in (member for member in new if member.name in facts):
             steps.install(member, facts[member.name], f"hashell {__version__}")
             steps.add_names(member, facts[member.name])
@@ -214,11 +259,6 @@ class _Addition:
         cib, dropped = as_nodes(before, self._names)
         nodes = (Node(id=name, kind=REMOTE) for name in map(NodeId, self._names) if cib.node(name) is None)
         return difference(before, Cib((*cib.objects, *nodes))), dropped
-
-    def _token(self) -> str:
-        toml = machines_of(self._session).toml()
-        key = key_of_cluster(toml, self._plan.own)
-        return config_files.make_token(toml, key, shared_disks(self._session, toml, self._plan.folder))
 
     def _await(self, names: list[str]) -> None:
         session = self._session

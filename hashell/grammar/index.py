@@ -266,6 +266,8 @@ cluster reconfigure hashell.commands.cluster.reconfigure
   Change timers, addresses or links in the hashelld.toml of all nodes, while their resources run on.
 cluster remove hashell.commands.cluster.nodes
   Remove a node from the cluster for good: from the configuration and from the voters.
+cluster replace hashell.commands.cluster.nodes
+  Set up a fresh machine in the place of a dead node, by ssh.
 cluster restart hashell.commands.cluster.daemon
   Restart the daemon on nodes (by default on this one). Their resources move away or stop first.
 cluster restore hashell.commands.cluster.backup

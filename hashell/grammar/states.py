@@ -171,6 +171,7 @@ LIKELY_NODES: Final[dict[str, Likely]] = {
     "node clearstate": _is_in("UNCLEAN"),
     "node delete": _is_in("offline"),
     "cluster remove": _is_in("offline"),
+    "cluster replace": _is_in("offline"),
     "cluster start": _is_in("offline", "UNCLEAN"),
     "cluster stop": _is_in(ONLINE, "standby", "maintenance"),
     "resource move": _can_take_it,

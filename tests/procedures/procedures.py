@@ -33,11 +33,13 @@ def add_and_remove(site: Site, _cluster: Cluster) -> None:
         _restart_in_maintenance(site)
         token = json.loads(site.give("--json", "cluster", "token").ok().out)["data"]["token"]
         site.carry_out("cluster", "join", token, on=NEW)
+        advice = site.give("cluster", "join", token, on=NEW).ok().err
+        (copy,) = (line.split()[1:] for line in advice.splitlines() if "hashell cluster copy" in line)
+        site.carry_out(*copy)
         site.carry_out("cluster", "start", on=NEW)
         site.give("configure", "node", NEW).ok()
         site.members.append(NEW)
         site.await_whole()
-        site.carry_out("resource", "secret", "app", "stash", "password")
     _use_and_remove(site)
     if site.status(HERE).quorum.total == 2:
         site.give("cluster", "quorum", "set", "two_node", "on").ok()

@@ -164,6 +164,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "cluster restore": (f"cluster restore {SAMPLE} --check",),
     "cluster reconfigure": ("cluster reconfigure --timers vm",),
     "cluster wait_for_startup": ("cluster wait_for_startup 0s",),
+    "cluster replace": ("cluster replace node3 --yes",),
     "cluster remove": ("node fence node3 --yes", "cluster remove node3 --yes"),
     # Shadows.
     "cib new": ("cib new s",),

@@ -59,6 +59,7 @@ REFUSED_HERE: Final = {
     "cluster backup": "No backup was made|Only root",
     "cluster crash-test": "fencing is disabled",
     "cluster rolling": "no command can be run on node1: it lacks setsid",
+    "cluster replace": "has to run on a node",
     "cluster reconfigure": "has to run on a node",
     "configure rsctest": "--yes",
     "configure resume": "no draft to resume",

@@ -19,7 +19,8 @@ from hashell.client.offline import OfflineClient
 from hashell.client.port import SavedDraft
 from hashell.client.secret_files import keep_secret
 from hashell.client.shadow import FileShadows
-from hashell.cluster.config_files import replace_config, write_all
+from hashell.cluster.config_files import write_all
+from hashell.cluster.overwriting import edit_config
 from hashell.compat import install
 from hashell.compat.pacemaker.run import run as run_tool
 from hashell.errors import Refused
@@ -68,7 +69,7 @@ WRITING: dict[str, Writer] = {
     "cib export": command("cib export {}"),
     "configure graph": command("configure graph {}"),
     "options save": lambda path: write_settings(str(path), {"editor": "nano"}),
-    "cluster add": lambda path: replace_config(path, "[cluster]\n"),
+    "cluster add": lambda path: edit_config(Shell().session, path, "[cluster]\n"),
     "hashelld.toml, exports": lambda path: write_all({path: (b"[cluster]\n" * 2, 0o644)}, replaces=True),
 }
 """They write the file at a path, whatever it held."""

@@ -32,6 +32,7 @@ _INSTEAD: Final = {
     ("cluster", "disable"): _SERVICE.format(verb="disable", more=" corosync"),
     ("cluster", "add"): _MEMBERS,
     ("cluster", "remove"): f"{_MEMBERS}; then on one node: crm_node --remove NODE",
+    ("cluster", "replace"): f"Copy {CONFIGURATION} and its authkey to the new machine, and start pacemaker there",
     ("node", "delete"): f"{_MEMBERS}; then on one node: crm_node --remove NODE",
     (
         "cluster",

@@ -13,6 +13,7 @@ from hashell.cluster.arbiters.request import ArbiterRequest, called, removal
 from hashell.cluster.arbiters.votes import electorate_of
 from hashell.cluster.config_files import Member
 from hashell.cluster.machines import machines_of
+from hashell.cluster.overwriting import edit_config
 from hashell.cluster.reconfigure.texts import config_of
 from hashell.errors import Refused, Unreachable
 from hashell.files import read_file
@@ -37,7 +38,7 @@ def add_to_file(session: Session, request: ArbiterRequest, folder: str | None, w
         raise Refused(f"{path} names {old}, which may have a vote. Remove that first: see hashelld-quorum(7).")
     after = config_files.with_third_vote(before, member)
     config_of(after, next(iter(config_files.names_in(after))), str(path))
-    config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.
+    edit_config(session, path, after)  # A dry run writes no file, but tells if it could not.
     is_dry = session.options.dry_run
     steps = by_hand.to_add(replace(request, port=member.port), "", is_written_here=True)
     text = f"{path} names {request.name} as the arbiter{' after this' if is_dry else ' now'}. It has no vote yet. Then:"

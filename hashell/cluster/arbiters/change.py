@@ -22,7 +22,7 @@ from hashell.client.pacemaker.refusals import QDEVICE
 from hashell.cluster import config_files
 from hashell.cluster.arbiters import by_hand, votes
 from hashell.cluster.arbiters.disk import NewDisk
-from hashell.cluster.arbiters.files import Edit, Files
+from hashell.cluster.arbiters.files import Edit, Files, await_restarts
 from hashell.cluster.arbiters.host import ArbiterHost, left_running, retire
 from hashell.cluster.arbiters.request import (
     ARBITER,
@@ -36,7 +36,9 @@ from hashell.cluster.arbiters.request import (
 )
 from hashell.cluster.by_hand import table_of
 from hashell.cluster.config_files import Member, with_third_vote
+from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.host_names import reachable_address_of
+from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.errors import Failed, HashellError, Refused, TimedOut
@@ -81,7 +83,13 @@ def change(session: Session, request: ArbiterRequest) -> Result:
             raise Refused(QDEVICE, code="unsupported")
         session.ask(request.last_change)  # A file or a shadow says why this is not possible.
         raise Refused(f"{session.client.name} has no arbiter to change.")
-    refuse_older(session)
+    with repeatable(session):
+        await_restarts(session)
+        refuse_older(session)
+        return _carry_out(session, request)
+
+
+def _carry_out(session: Session, request: ArbiterRequest) -> Result:
     work = _Change(session, request)
     with nullcontext() if work.files is None else work.files.locked():
         if not request.name:
@@ -158,7 +166,7 @@ class _Change:
         try:
             host = ArbiterHost(session, member, is_new=True)
         except Refused as refusal:
-            self._why = f"ssh does not reach {request.name}: {refusal}"
+            self._why = f"ssh does not reach {request.name}: {with_host_key_advice(str(refusal), member)}"
             if not is_named or removal(self._before) is not None:
                 return self._only_requests(is_prepared=not is_current and is_heard(self._status, request.name))
             return self._on_nodes(partial(with_third_vote, arbiter=member))
@@ -212,13 +220,16 @@ class _Change:
         if disk.votes_in(self._before):
             return self._confirmed(f"{path} is the quorum disk already")
         # Nodes may know one disk under different paths. They keep theirs if this node keeps its own.
-        paths = {node: (is_named and config_files.disk_in(text)) or path for node, text in self.files.others.items()}
+        before = {node: config_files.disk_in(text) for node, text in self.files.before.items()}
+        keeps_path = before[self._status.node] == path
+        paths = {node: (keeps_path and before[node]) or path for node in self.files.others}
+        is_named = is_named or path in map(config_files.disk_in, self.files.others.values())
         others = {node: (self.files.nodes.routes[node], own) for node, own in paths.items()}
         nodes = len(config_files.names_in(self._toml))
         is_ready = disk.is_ready(self._status.cluster, nodes, is_named=is_named)
         question = "" if is_ready else disk.question()
         disk.refuse_unshared(others, is_formatted=False)
-        edit = partial(_with_disk, table=disk.table(is_ready=is_ready), keeps_path=is_named)
+        edit = partial(_with_disk, table=disk.table(is_ready=is_ready), keeps_path=keeps_path)
         deeds = [] if is_ready else [f"format {path} as a quorum disk{', which is not empty' * bool(question)}"]
         config = self._check(edit, deeds, "" if session.options.force else question).configs[self._status.node]
         with self._resumable():

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Deletes the store and the files of an instance that is stopped.
-: "${state:?}" "${files?}"
+# Deletes the store, the secrets and the files of an instance that is stopped.
+: "${state:?}" "${secrets:?}" "${files?}"
 
 eval "set -- $files"
-rm -rf -- "$state" && rm -f -- "$@"
+rm -rf -- "$state" "$secrets" && rm -f -- "$@"

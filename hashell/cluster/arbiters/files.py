@@ -9,22 +9,37 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.cluster.config_files import addresses_in
+from hashell.cluster.arbiters.request import is_heard
+from hashell.cluster.config_files import RECORD_NAME, addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.change import Change
 from hashell.cluster.reconfigure.nodes import Nodes, Survey, text_in
 from hashell.cluster.reconfigure.plan import Planner, ReconfigurePlan, ReconfigureRequest
 from hashell.cluster.reconfigure.run import alone
-from hashell.cluster.service import UNIT
+from hashell.cluster.service import PLAIN, UNIT
+from hashell.cluster.waiting import await_status
 from hashell.errors import Refused
+from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.model.wording import stated
+from hashelld.wire.client import StatusIs
 
 
 REJOIN_S: Final = 120.0
 Edit = Callable[[str], str]
+
+
+def await_restarts(session: Session) -> None:
+    """A change that was killed may have left a daemon restarting. What is still wrong afterwards is refused later."""
+
+    def judge(status: StatusIs) -> NotYet | None:
+        is_whole = status.dc is not None and all(view.online and is_heard(status, view.node) for view in status.nodes)
+        return None if is_whole and not status.quorum.changing else NotYet()
+
+    if os.path.exists(PLAIN.own_file(RECORD_NAME)):  # noqa: PTH110 - Path.exists may raise
+        await_status(session, "waiting for the daemons of an unfinished change", judge, REJOIN_S / 2, Clock())
 
 
 class Files:
@@ -60,6 +75,10 @@ class Files:
             raise Refused(stated(unfit, f"does not run {UNIT}"))
         self.others = {node: text_in(one.config, node) for node, one in found.items() if isinstance(one, Survey)}
         """The files of the other nodes."""
+        self.before = {status.node: machines.toml(), **self.others}
+        """The files of all nodes, as they were before an unfinished change. It makes the new ones of these."""
+        if (record := self._here.record) is not None:
+            self.before |= {node: text_in(content, node) for node, content in record.old.items()}
 
     @property
     def is_unfinished(self) -> bool:

@@ -13,13 +13,12 @@ from msgspec.structs import replace
 from hashell.cluster import config_files, instances
 from hashell.cluster.arbiters.request import ArbiterRequest
 from hashell.cluster.backup import scripts
-from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, Member
+from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, RECORD_NAME, Member
 from hashell.cluster.init.run import check_all
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
 from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
-from hashell.cluster.reconfigure.nodes import RECORD_NAME
 from hashell.cluster.service import Service
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
@@ -120,6 +119,7 @@ class ArbiterHost:
         steps, key = self._steps(member, toml), key_of_cluster(toml, self._machines.own_node())
         if self._ours is not None:
             self.retire()
+        steps.copy_secrets(member, toml, replaces=True)
         steps.join(member, config_files.make_token(toml, key))
         steps.start(member)
 
@@ -140,7 +140,7 @@ class ArbiterHost:
         raise Refused(f"Port {port} of {member.name} cannot be reached ({reasons[0]}): open it for TCP and UDP.")
 
     def retire(self) -> None:
-        """Stop this cluster's daemon for good. An instance that hashell has made is deleted, with its copy of the key.
+        """Stop this cluster's daemon for good. An instance that hashell has made is deleted, with its key and secrets.
 
         The files of any other may be the user's own, so they are only set aside.
         """
@@ -152,7 +152,7 @@ class ArbiterHost:
         if is_made := bool(service.instance) and state == state_path(service.instance):
             old = (f"{service.config}.old", f"{service.config}.failed")
             own = (service.own_file(KEY_NAME), service.own_file(RECORD_NAME), *old, service.config)
-            last = _DELETE.given(state=state, files=own)
+            last = _DELETE.given(state=state, secrets=service.own_file("secrets"), files=own)
         else:
             last = _RENAME.given(file=service.config, aside=aside)
         script = _STOP.given(unit=service.unit) + scripts.setting_aside((state,), aside, service) + last

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 from hashell.cluster import config_files, instances
 from hashell.cluster.config_files import KEY_NAME, Token
 from hashell.cluster.instances import Host
+from hashell.cluster.overwriting import write_node_files
+from hashell.cluster.secrets import missing_secrets, secrets_folder
 from hashell.cluster.service import Service
 from hashell.cluster.ssh.runner import read_here
 from hashell.errors import Refused, Usage
@@ -30,18 +31,17 @@ def join_as_instance(session: Session, token: Token, node: str, name: str | None
     service = Service(name) if name else ours or host.new_service(instances.cluster_of(token.toml))
     _refuse_collisions(host, service, ours, arbiter.port or config_files.port_in(token.toml))
     toml = instances.instance_text(token.toml, node, service)
-    files = {
-        Path(service.own_file(KEY_NAME)): (token.key.encode(), 0o600),
-        Path(service.config): (toml.encode(), 0o644),
-    }
-    config_files.write_all(files, replaces=session.options.force)
+    key_path = service.own_file(KEY_NAME)
+    kept = write_node_files(session, Path(service.config), toml, token.key, Path(key_path))
+    missing, advice = missing_secrets(token, node, secrets_folder(toml))
     socket = socket_path(service.instance)
     text = (
-        f"Wrote {' and '.join(map(os.fspath, reversed(files)))} for {node}. Start it:\n\n"
+        f"Wrote {service.config} and {key_path} for {node}. Start it:\n\n"
         f"  hashell --socket {socket} cluster enable\n  hashell --socket {socket} cluster start\n\n"
         f"or, without systemd:\n\n  hashelld arbiter --instance {service.instance}"
     )
-    return Message(text=text, data={"config": service.config, "node": node, "unit": service.unit, "socket": socket})
+    data = {"config": service.config, "node": node, "unit": service.unit, "socket": socket}
+    return Message(text=text, data={**data, "missing_secrets": missing}, warnings=(*kept, *advice))
 
 
 def _refuse_collisions(host: Host, service: Service, ours: Service | None, port: int) -> None:

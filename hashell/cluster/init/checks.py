@@ -41,6 +41,7 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     """The first address of each node, by its name."""
     replaces: bool = False
     """Replace the files of another cluster (--force)."""
+    checks_files: bool = True
 
 
 def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -> Iterator[Defect]:
@@ -54,8 +55,10 @@ def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -
         )
     if not facts.has_systemd:
         yield Defect(node=node, text="systemd is missing", mend="apt-get install systemd", is_blocking=True)
-    yield from _others(node, facts, wanted)
-    yield from _other_timers(node, facts, wanted)
+    yield from _other_program(node, facts, wanted)
+    if wanted.checks_files:
+        yield from _other_files(node, facts, wanted)
+        yield from _other_timers(node, facts, wanted)
     apart_ms = max(span_ms[0] - facts.time_ms, facts.time_ms - span_ms[1])
     if apart_ms >= CLOCKS_APART_MS:
         text = f"the clock differs by {apart_ms / 1000:.0f} s from the one here"
@@ -65,12 +68,14 @@ def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -
         yield Defect(node=node, text=f"{facts.firewall} blocks port {wanted.port}", mend=mend)
 
 
-def _others(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
-    """Another program on the port, or another cluster."""
+def _other_program(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     if facts.listener and not facts.is_running:
         program = facts.listener.partition('users:(("')[2].partition('"')[0] or "another program"
         text = f"port {wanted.port} is used by {program}"
         yield Defect(node=node, text=text, mend="cluster init --port NUMBER (here)", is_blocking=True)
+
+
+def _other_files(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     if facts.config and not is_same_cluster(facts.config, wanted.toml) and not wanted.replaces:
         yield Defect(
             node=node,

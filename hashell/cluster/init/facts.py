@@ -8,9 +8,12 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.service import UNIT
+from hashell.cluster.config_files import KEY_NAME
+from hashell.cluster.service import UNIT, Service
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
+from hashelld.config.instances import state_path
+from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.address import is_address
 from hashelld.model.number import is_number
 
@@ -40,11 +43,21 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
     """The services of other cluster managers that run."""
     config: str = ""
     """Its hashelld.toml."""
+    keys: frozenset[str] = frozenset()
+    """A digest of each key in its key file."""
+    has_store: bool = False
 
 
-def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT) -> Script:
+def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT, instance: str = "") -> Script:
     """The script that tells the facts. A node that is named by an address needs no line in /etc/hosts."""
-    return _FACTS.given(names=[name for name in names if not is_address(name)], port=port, config=config, unit=unit)
+    return _FACTS.given(
+        names=[name for name in names if not is_address(name)],
+        port=port,
+        config=config,
+        unit=unit,
+        key=Service(instance).own_file(KEY_NAME) if instance else config.with_name(KEY_NAME),
+        state=state_path(instance) if instance else SYSTEM_STATE,
+    )
 
 
 def facts_of(answer: Answer) -> Facts:
@@ -61,6 +74,8 @@ def facts_of(answer: Answer) -> Facts:
         firewall=answer.text("firewall"),
         rivals=tuple(answer.texts("rival")),
         config=answer.text("config"),
+        keys=frozenset(answer.texts("key")),
+        has_store=answer.has("store"),
     )
 
 

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Tells what a new cluster needs to know of a machine.
-: "${names?}" "${port?}" "${config?}" "${unit?}"
+: "${names?}" "${port?}" "${config?}" "${unit?}" "${key?}" "${state?}"
 
 say time "$(date +%s.%N)"
 say user "$(id -u)"
@@ -20,4 +20,8 @@ if firewall-cmd --state >/dev/null 2>&1; then
 elif ufw status 2>/dev/null | grep -q '^Status: active'; then
     ufw status | grep -q "^$port " || say firewall ufw
 fi
+[ ! -e "$state/hashelld.sqlite" ] || say store
+grep -sv '^[[:space:]]*#' "$key" | tr -d '\r' | while read -r line; do
+    [ -z "$line" ] || say key "$(printf %s "$line" | sha256sum)"
+done
 if [ -f "$config" ] && [ -r "$config" ]; then say_input config <"$config"; fi

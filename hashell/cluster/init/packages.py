@@ -42,5 +42,8 @@ def _install_environment(runner: Runner, way: str) -> Answer:
     home, python = Path(sys.prefix), Path(sys.executable).resolve()
     linked = [path for path in Path("/usr/local/bin").glob("hashell*") if path.resolve().is_relative_to(home.resolve())]
     programs = ["tar"] if python.is_relative_to(home.resolve()) else [str(python), "tar"]
-    packing = ("tar", "-C", "/", "-c", *(str(path)[1:] for path in (home, *linked)))
+    # The programs come last: a machine that has got only a part must not seem to have hashell.
+    parts = sorted(home.iterdir(), key=lambda path: path.name == "bin")
+    names = (str(path)[1:] for path in (*parts, *linked))
+    packing = ("tar", "-C", "/", "-c", "--no-recursion", str(home)[1:], "--recursion", *names)
     return runner.send(way, INSTALL_ENVIRONMENT.given(programs=programs), packing, limit_s=INSTALL_S)

@@ -10,9 +10,10 @@ from typing import Final
 import msgspec
 
 from hashell.client.connect import BackEnd, connect
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, socket_of
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, RECORD_NAME, Member, read_token, socket_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import Defect
+from hashell.cluster.init.existing import exists_elsewhere, question_before_overwriting, with_files
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.incomplete import why_incomplete
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
@@ -82,10 +83,16 @@ def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to
         plan = with_arbiter_placed(machines_of(session), plan)
         steps = Steps(session, plan)
     reached = [member for member in plan.members if member.name not in by_hand]
-    facts = check_all(steps, reached, progress)
+    facts = check_new_cluster(session, steps, plan, reached)
     if plan.sbd is not None:
         _check_sbd(session, plan, plan.sbd, by_hand)
     token = set_up(steps, plan, facts, progress)
+    data: dict[str, object] = {"config": str(plan.folder / CONFIG_NAME), "node": plan.own, "token": token}
+    data |= {"nodes": [member.name for member in plan.members], "by_hand": list(by_hand)}
+    if plan.sbd is not None and (plan.folder / RECORD_NAME).exists():
+        # The set-up of SBD was cut short, so the files may differ. It starts the daemons when it goes on.
+        workers = [member.name for member in plan.members if not member.is_arbiter]
+        return Message(text=_next_steps(plan.name, workers, None, has_sbd=True), data=data)
     for member in reached:
         steps.start(member)
     if by_hand:
@@ -93,11 +100,13 @@ def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to
     progress.heading("Wait for the cluster")
     is_waiting = ask is not None or not by_hand
     status = _await_cluster(session, plan, JOIN_S if by_hand else START_S) if is_waiting else None
-    data: dict[str, object] = {"config": str(plan.folder / CONFIG_NAME), "node": plan.own, "token": token}
-    data |= {"nodes": [member.name for member in plan.members], "by_hand": list(by_hand)}
     if status is None:
         return Message(text="The cluster starts when the other nodes have joined.", data=data)
-    return Message(text=_next_steps(status, has_sbd=plan.sbd is not None), data={**data, "dc": status.dc})
+    for member in reached:
+        if member.is_arbiter and member.name != plan.own:  # Only a running cluster tells what its devices need.
+            steps.copy_secrets(member, read_token(token).toml, replaces=False)
+    text = _next_steps(status.cluster, [view.node for view in status.nodes], status.dc, has_sbd=plan.sbd is not None)
+    return Message(text=text, data={**data, "dc": status.dc})
 
 
 def set_up(steps: Steps, plan: InitPlan, facts: Mapping[str, Facts], progress: Progress) -> str:
@@ -109,8 +118,15 @@ def set_up(steps: Steps, plan: InitPlan, facts: Mapping[str, Facts], progress: P
         if member.name != plan.own:
             steps.install(member, facts[member.name], f"hashell {__version__}")
     token = steps.write_own(facts[plan.own])
-    for member in reached:
-        if member.name != plan.own:
+    toml, kept = read_token(token).toml, with_files(plan, facts)
+    for member in (member for member in reached if member.name != plan.own):
+        found = facts[member.name]
+        # Before its first start, a join may have been cut short. In a move from Pacemaker, the files are outdated.
+        if member.name in kept and (found.is_running or (found.has_store and not plan.text)):
+            steps.copy_secrets(member, toml, replaces=False, kept_toml=found.config)
+            progress.event(f"{member.name}: the files are there")
+        else:
+            steps.copy_secrets(member, toml, replaces=False)
             steps.join(member, token)
     return token
 
@@ -146,8 +162,29 @@ def _reach_all(steps: Steps, plan: InitPlan, progress: Progress, *, may_ask: boo
     return by_hand
 
 
+def check_new_cluster(session: Session, steps: Steps, plan: InitPlan, reached: list[Member]) -> dict[str, Facts]:
+    """As `check_all`, and stop if a cluster that exists would lose its key or its files."""
+    facts, wrong = _ask_all(steps, reached, session.progress)
+    question = question_before_overwriting(plan, facts, is_forced=session.options.force)
+    if not with_files(plan, facts) and not session.options.force:
+        for member in plan.others:  # An arbiter's machine may listen for another cluster.
+            if member.name not in facts and not member.is_arbiter and steps.listens(member):
+                found = f"the cluster's port is open on {member.name}, so hashelld seems to run there"
+                raise exists_elsewhere(found, plan.own, member.name)
+    _refuse_defects(wrong, session.progress)
+    if question:
+        session.confirm(question)
+    return facts
+
+
 def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[str, Facts]:
     """Ask all machines, and stop before anything is changed if one of them cannot be a node."""
+    facts, wrong = _ask_all(steps, members, progress)
+    _refuse_defects(wrong, progress)
+    return facts
+
+
+def _ask_all(steps: Steps, members: list[Member], progress: Progress) -> tuple[dict[str, Facts], list[Defect]]:
     progress.heading("Check the nodes")
     facts: dict[str, Facts] = {}
     wrong: list[Defect] = []
@@ -156,12 +193,15 @@ def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[s
         wrong += defects
         if not defects:
             progress.event(f"{member.name}: clock, port and service are fine")
+    return facts, wrong
+
+
+def _refuse_defects(wrong: list[Defect], progress: Progress) -> None:
     for defect in wrong:
         progress.event(f"{defect.node}: {defect.text}. Mend it there: {defect.mend}")
     blocking = [f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking]
     if blocking:
         raise Refused("\n".join(("Nothing was changed, because of these problems:", *blocking)))
-    return facts
 
 
 def _check_sbd(session: Session, plan: InitPlan, request: SbdRequest, by_hand: Mapping[str, str]) -> None:
@@ -202,13 +242,12 @@ def _await_cluster(session: Session, plan: InitPlan, limit_s: float) -> StatusIs
     return complete
 
 
-def _next_steps(status: StatusIs, *, has_sbd: bool) -> str:
+def _next_steps(cluster: str, nodes: list[str], dc: str | None, *, has_sbd: bool) -> str:
     fencing = ", so that nothing runs twice:\n       hashell ra list stonith"
     if has_sbd:
         fencing = " is set up. A test of it resets a node:\n       hashell cluster crash-test fence NODE"
-    nodes = ", ".join(view.node for view in status.nodes)
     return (
-        f"\n{status.cluster} runs on {nodes}{'' if has_sbd else f'; the DC is {status.dc}'}.\n\nNext:\n"
+        f"\n{cluster} runs on {', '.join(nodes)}{'' if has_sbd else f'; the DC is {dc}'}.\n\nNext:\n"
         f"  1. Fencing{fencing}\n"
         "  2. A floating address, which moves to a healthy node:\n"
         "       hashell configure primitive vip ocf:hashell:Address params ip=ADDRESS op monitor interval=10s\n"

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+import sys
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -10,22 +12,26 @@ import msgspec
 
 from hashell.cluster import config_files
 from hashell.cluster.config_files import Member
+from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import Defect, Wanted, defects, is_same_cluster
 from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
 from hashell.cluster.init.packages import can_install, install
 from hashell.cluster.machines import machines_of
+from hashell.cluster.overwriting import key_to_keep, write_node_files
 from hashell.cluster.sbd.one_node import shared_disks
 from hashell.cluster.sbd.prepare import SbdRequest
+from hashell.cluster.secrets import secrets_folder, secrets_in, secrets_of_devices, send_secrets
 from hashell.cluster.service import PLAIN, Service, service_script
 from hashell.cluster.ssh.answer import OF_SSH, Answer
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.options import key_copying
 from hashell.cluster.ssh.runner import NOTHING, login
 from hashell.cluster.ssh.script import Script
-from hashell.errors import Refused
+from hashell.errors import HashellError, Refused
 from hashell.files import read_file
 from hashell.session.session import Session
 from hashelld.model.text import LINES
+from hashelld.model.wording import by_count, listed
 
 
 LOGIN_S: Final = 120.0
@@ -34,6 +40,7 @@ _KNOW_KEY: Final = Script.beside(__file__, "know_key.sh")
 _ADD_NAMES: Final = Script.beside(__file__, "add_names.sh")
 INSTALLED_VERSION: Final = Script.beside(__file__, "version.sh")
 _JOIN: Final = Script.beside(__file__, "join.sh")
+_LISTENS: Final = Script.beside(__file__, "listens.sh").given(python=sys.executable)
 
 
 class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
@@ -81,7 +88,8 @@ class Steps:
 
     __slots__ = ("_plan", "_progress", "_runner", "_session", "_wanted")
 
-    def __init__(self, session: Session, plan: InitPlan) -> None:
+    def __init__(self, session: Session, plan: InitPlan, *, checks_files: bool = True) -> None:
+        """Without `checks_files`, the caller judges the hashelld.toml that a machine has."""
         self._session = session
         self._runner = machines_of(session).runner(plan.own)
         self._plan = plan
@@ -91,6 +99,7 @@ class Steps:
             port=plan.port,
             addresses={member.name: member.addresses[0] for member in plan.members},
             replaces=session.options.force,
+            checks_files=checks_files,
         )
 
     def reach(self, member: Member, *, may_ask: bool) -> str:
@@ -102,11 +111,20 @@ class Steps:
             self._copy_key(address)
             tried = self._log_in(member)
         if tried.code != 0:
-            return tried.error
-        # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
-        self._runner.run(None, _KNOW_KEY.given(name=member.name, address=address), rights=Rights.LOGIN)
+            return with_host_key_advice(tried.error, member)
+        self.know_host(member)
         self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
+
+    def know_host(self, member: Member) -> None:
+        """Later commands, such as `cluster start --all`, log in by name: let ssh know the host key under that, too."""
+        self._runner.run(None, _KNOW_KEY.given(name=member.name, address=member.addresses[0]), rights=Rights.LOGIN)
+
+    def listens(self, member: Member) -> bool:
+        """Does a program listen on the port of a node? This needs no ssh."""
+        script = _LISTENS.given(address=member.addresses[0], port=member.port or self._plan.port)
+        with self._progress.waiting(f"{member.name}: looking for a daemon"):
+            return self._runner.read(None, script, rights=Rights.LOGIN).has("listens")
 
     def _log_in(self, member: Member) -> Answer:
         with self._progress.waiting(f"{member.name}: logging in by ssh"):
@@ -124,19 +142,20 @@ class Steps:
         """What a machine is like, and its problems."""
         service, port = self._plan.service_of(member), member.port or self._plan.port
         config = Path(os.devnull) if service.instance else self._plan.folder / config_files.CONFIG_NAME
-        script = facts_script(self._wanted.addresses, port, config, service.unit)
+        script = facts_script(self._wanted.addresses, port, config, service.unit, service.instance)
         before_ms = self._now_ms()
-        facts = facts_of(self._run(member, "checking clock, port and service", script))
+        facts = facts_of(self.run(member, "checking clock, port and service", script, only_reads=True))
         wanted = msgspec.structs.replace(self._wanted, port=port)
         return facts, tuple(defects(member.name, facts, wanted, (before_ms, self._now_ms())))
 
     def _now_ms(self) -> int:
-        return time_ms_in(self._session.programs.run(("date", "+%s.%N")).out)
+        return time_ms_in(self._session.probes.run(("date", "+%s.%N")).out)
 
-    def _run(self, member: Member, doing: str, script: Script, advice: str = "") -> Answer:
+    def run(self, member: Member, doing: str, script: Script, advice: str = "", *, only_reads: bool = False) -> Answer:
         """Run a script by the first address of a node, whose name may be unknown yet. `Refused` if it fails."""
         with self._progress.waiting(f"{member.name}: {doing}"):
-            answer = self._runner.run(None if member.name == self._plan.own else member.addresses[0], script)
+            call = self._runner.read if only_reads and self._session.options.dry_run else self._runner.run
+            answer = call(None if member.name == self._plan.own else member.addresses[0], script)
         if answer.code != 0:
             raise Refused(f"{member.name}: {answer.error}\n{advice}".strip())
         return answer
@@ -146,7 +165,7 @@ class Steps:
         if not facts.unknown or (member.is_arbiter and self._plan.shares_host):  # Other clusters have these names, too.
             return
         lines = [f"{self._wanted.addresses[name]} {name}" for name in facts.unknown]
-        self._run(member, "adding names to /etc/hosts", _ADD_NAMES.given(file="/etc/hosts", lines=lines))
+        self.run(member, "adding names to /etc/hosts", _ADD_NAMES.given(file="/etc/hosts", lines=lines))
         self._progress.event(f"{member.name}: added {', '.join(facts.unknown)} to /etc/hosts")
 
     def install(self, member: Member, facts: Facts, version: str) -> None:
@@ -162,7 +181,7 @@ class Steps:
             answer = install(self._runner, member.addresses[0])
         if answer.code != 0:
             raise Refused(f"{member.name}: {answer.error}\n{advice}")
-        if (found := self._run(member, "checking the version", INSTALLED_VERSION, advice).out.strip()) != version:
+        if (found := self.run(member, "checking the version", INSTALLED_VERSION, advice).out.strip()) != version:
             raise Refused(f"{member.name} still has {found}.\n{advice}")
         self._progress.event(f"{member.name}: {version} is installed")
 
@@ -174,23 +193,51 @@ class Steps:
             self._progress.event(f"{self._plan.own}: the files are there")
             is_move = bool(self._plan.text)  # It leaves sbd to Pacemaker until that has ended.
             sbd = None if is_move else shared_disks(self._session, facts.config, self._plan.folder)
-            return config_files.make_token(facts.config, key, sbd)
-        key = config_files.new_key()
-        config_files.write_files(self._plan.folder, self._wanted.toml, key, replaces=self._session.options.force)
-        self._progress.event(f"{self._plan.own}: wrote {self._plan.folder / config_files.CONFIG_NAME} and {key_path}")
-        return config_files.make_token(self._wanted.toml, key)
+            return config_files.make_token(facts.config, key, sbd, self._secrets(facts.config))
+        config, toml = self._plan.folder / config_files.CONFIG_NAME, self._wanted.toml
+        key = key_to_keep(config, toml) or config_files.new_key()
+        for note in (*write_node_files(self._session, config, toml, key), f"wrote {config} and {key_path}"):
+            self._progress.event(f"{self._plan.own}: {note}")
+        return config_files.make_token(toml, key, None, self._secrets(toml))
+
+    def _secrets(self, toml: str) -> dict[str, str]:
+        return secrets_in(secrets_folder(toml, self._plan.folder))
+
+    def copy_secrets(self, member: Member, toml: str, *, replaces: bool, kept_toml: str = "") -> None:
+        """Give a node the secrets of this one, whose file is `toml`. An arbiter gets only those of fencing devices.
+
+        Without `replaces`, it keeps those that it has. `kept_toml` is its own file, if it keeps that.
+        """
+        secrets, service = self._secrets(toml), self._plan.service_of(member)
+        if secrets and member.is_arbiter:
+            needed: frozenset[str] = frozenset()
+            with suppress(HashellError):  # A cluster that does not run yet.
+                needed = secrets_of_devices(self._session.applied().cib)
+            secrets = {name: value for name, value in secrets.items() if name in needed}
+        if not secrets:
+            return
+        folder = (
+            service.own_file("secrets") if service.instance else secrets_folder(kept_toml or toml, self._plan.folder)
+        )
+        try:
+            with self._progress.waiting(f"{member.name}: copying the secrets"):
+                written = send_secrets(self._runner, member.addresses[0], folder, secrets, replaces=replaces)
+        except Refused as refusal:
+            raise Refused(f"{member.name}: the secrets cannot be copied: {refusal}") from None
+        if written:
+            self._progress.event(f"{member.name}: copied the {by_count(len(written), 'secret')} {listed(written)}")
 
     def join(self, member: Member, token: str) -> None:
-        """Write a node's files from the token."""
+        """Write a node's files from the token. The node keeps copies of others, and refuses if its daemon uses them."""
         instance = self._plan.service_of(member).instance
-        self._run(member, "joining", _JOIN.given(token=token, node=member.name, instance=instance))
+        self.run(member, "joining", _JOIN.given(token=token, node=member.name, instance=instance))
         self._progress.event(f"{member.name}: joined (hashell cluster join)")
 
     def start(self, member: Member) -> None:
         """Start the service, now and at every boot."""
         service = self._plan.service_of(member)
         advice = f"Its log: journalctl -u {service.name}"
-        self._run(member, "starting hashelld", service_script("enable --now", service), advice)
+        self.run(member, "starting hashelld", service_script("enable --now", service), advice)
         how = (
             f"port {member.port or self._plan.port}"
             if service.instance

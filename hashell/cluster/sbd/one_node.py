@@ -1,4 +1,4 @@
-"""SBD on this machine alone: what a join token tells of it, and what a node does with that."""
+"""SBD on one new node: what a join token tells of it, and what a node does with that."""
 
 from __future__ import annotations
 
@@ -9,16 +9,19 @@ from typing import Final
 
 from hashell.cluster.config_files import DEFAULT_DIR, SharedDisks, own_name_in
 from hashell.cluster.sbd import checks
+from hashell.cluster.sbd.device import slot_name
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.prepare import allocating
 from hashell.cluster.sbd.service import TIE, needs_sbd, writing
-from hashell.cluster.sbd.settings import for_hashelld
+from hashell.cluster.sbd.settings import for_hashelld, settings_of
 from hashell.cluster.sbd.survey import Machine
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.session import Session
 
 
 _HERE: Final = "this node"
+_CLEAR: Final = Script.beside(__file__, "clear.sh")
 
 
 def _is_service_with_sbd(toml: str, folder: Path) -> bool:
@@ -39,17 +42,33 @@ def shared_disks(session: Session, toml: str, folder: Path) -> SharedDisks | Non
     """The disks of this machine's sbd, for a token; None if the cluster has none."""
     if not _is_service_with_sbd(toml, folder):
         return None
-    machine = Hosts(session, {_HERE: ()}).survey_all()[_HERE]
+    return _disks_of(Hosts(session, {_HERE: ()}).survey_all()[_HERE])
+
+
+def like_this_node(session: Session, toml: str, node: str, way: str) -> NewNode | None:
+    """sbd on another machine, with the disks and settings that it has here; None if that node needs none."""
+    if not needs_sbd(toml, node):
+        return None
+    here = Hosts(session, {_HERE: ()}).survey_all()[_HERE]
+    return NewNode(
+        session, node, _disks_of(here), way=way, model=here.text, slot=slot_name(session.applied().cib, node)
+    )
+
+
+def _disks_of(machine: Machine) -> SharedDisks | None:
     uuids = {path: disk.header.uuid if disk.header else "" for path, disk in machine.disks.items()}
     return SharedDisks(uuids=uuids, watchdog=machine.settings.watchdog) if uuids else None
 
 
 class NewNode:
-    """sbd on this machine, which is to be a node. It raises `Refused` with all that stands in the way."""
+    """sbd on a machine that is to be a node. It raises `Refused` with all that stands in the way."""
 
-    def __init__(self, session: Session, node: str, shared: SharedDisks | None) -> None:
+    def __init__(
+        self, session: Session, node: str, shared: SharedDisks | None, *, way: str = "", model: str = "", slot: str = ""
+    ) -> None:
+        """Without `way`, it is this machine. `model` is sbd's file on another node; `slot` is where pills are sent."""
         self._node = node
-        self._hosts = Hosts(session, {node: ()})
+        self._hosts = Hosts(session, {node: (way,) if way else ()})
         self._shared = shared or SharedDisks(uuids={}, watchdog="")
         self._machine = machine = self._hosts.survey_all(self._wanted)[node]
         if found := list(self._obstacles()):
@@ -57,10 +76,11 @@ class NewNode:
                 "\n  ".join(("Nothing was written. The cluster fences with SBD, and cannot use this node:", *found))
             )
         paths, watchdog = self._wanted(node, machine)
-        self._name = machine.settings.name or (machine.host if self._is_set_up(machine) else node)
-        name = "" if self._name.lower() == machine.host.lower() else self._name
+        self._name = slot or machine.settings.name or (machine.host if self._is_set_up(machine) else node)
+        text = model if model and not self._is_set_up(machine) else machine.text
+        name = "" if self._name.lower() == (settings_of(text).name or machine.host).lower() else self._name
         try:
-            self._text = for_hashelld(machine.text, disks=paths, watchdog=watchdog, name=name)
+            self._text = for_hashelld(text, disks=paths, watchdog=watchdog, name=name)
         except Refused as refusal:
             raise Refused(f"Nothing was written. {machine.file}: {refusal}") from None
 
@@ -94,8 +114,10 @@ class NewNode:
         """What `carry_out` does."""
         return f"write {self._machine.file}, give {self._name} a slot on each SBD disk, and have hashelld start sbd"
 
-    def carry_out(self) -> None:
-        """sbd starts with hashelld."""
+    def carry_out(self, *, clears_pill: bool = False) -> None:
+        """sbd starts with hashelld. `clears_pill`: the pill that has fenced the old machine must not hold it up."""
         lacking = [path for path, disk in self._machine.disks.items() if disk.slot_of(self._name) is None]
         script = writing(self._machine.file, self._text) + TIE + allocating(lacking, self._name)
+        if clears_pill and not self._machine.is_running and not settings_of(self._text).clears_pill:
+            script += _CLEAR.given(disks=list(self._machine.disks), slot_name=self._name)
         self._hosts.run("setting up sbd", {self._node: script})

@@ -11,6 +11,7 @@ import msgspec
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
+from hashell.cluster.overwriting import write_node_files
 from hashell.cluster.sbd.one_node import with_sbd_here
 from hashell.cluster.sbd.service import has_mode
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
@@ -171,13 +172,13 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     toml, configuration = made.toml, made.configuration
     key = config_files.new_key()
     with with_sbd_here(session, toml, out, None):
-        config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
+        kept = write_node_files(session, out / config_files.CONFIG_NAME, config_files.moved_key(toml, out), key)
     config, crm = out / config_files.CONFIG_NAME, out / f"{kind}.crm"
     if configuration:
         replace_file(crm, configuration, new_mode=PRIVATE)  # It may hold the passwords of fence devices.
     files = f"{config}, {out / config_files.KEY_NAME} and {crm}" if configuration else f"{config} and its key"
     steps = enumerate(_next_steps(kind, toml, out, crm if configuration else None), start=1)
-    text = f"Wrote {files}.\n" + "".join(
+    text = f"Wrote {'; '.join((files, *kept))}.\n" + "".join(
         f"\n{number}. {step}:\n" + "".join(f"     {line}\n" for line in lines) for number, (step, *lines) in steps
     ).rstrip("\n")
     if made.stopped:

@@ -10,8 +10,11 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.cluster import config_files
+from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
+from hashell.cluster.overwriting import key_to_keep, write_node_files
+from hashell.cluster.secrets import missing_secrets, secrets_folder, secrets_in
 from hashell.commands.cluster.sbd import SbdDisks, SbdTimeout, SbdWatchdog, request_for_init
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
@@ -87,11 +90,12 @@ def cluster_init(
     Without nodes, it asks on the terminal for what it needs. Then, or with --ssh, it checks the machines, installs
     hashell on the others, writes the files, starts the service everywhere, and waits until the cluster runs. You can
     run it again: it does only what is missing. A node that ssh cannot reach joins with the token. With --sbd-device
-    it sets fencing up, too, as cluster sbd setup does; then ssh has to reach all nodes.
+    it sets fencing up, too, as cluster sbd setup does; then ssh has to reach all nodes. It is refused if another node
+    has the cluster already and this one does not: see cluster replace.
 
     With nodes and without --ssh, it writes hashelld.toml and a new cluster key here, and prints the token. Name every
     node with its address. This node is the one with the name of this machine (uname -n), or the one given with --own.
-    Existing files are replaced only with --force. The token contains the key: keep it secret. The node given with
+    Other files are replaced only with --force. The token contains the key: keep it secret. The node given with
     --arbiter votes but runs no resources; with it as third host, two nodes cannot tie. With --ssh, that host may
     serve other clusters, too. With --dir, the daemon also has its state and its socket in that folder.
 
@@ -118,12 +122,14 @@ def cluster_init(
         from hashell.cluster.sbd_setup import after_init
 
         machines.require_system("cluster init")
-        made = init_cluster(session, name=name, members=members, own=here, port=port, timers=timers, sbd=sbd)
-        return made if sbd is None else after_init(session, made, sbd)
+        with repeatable(session):
+            made = init_cluster(session, name=name, members=members, own=here, port=port, timers=timers, sbd=sbd)
+            return made if sbd is None else after_init(session, made, sbd)
     toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here, timers=timers)
-    key = config_files.new_key()
-    config_files.write_files(folder, toml, key, replaces=session.options.force)
-    token = config_files.make_token(toml, key)
+    config = folder / config_files.CONFIG_NAME
+    key = ("" if session.options.force else key_to_keep(config, toml)) or config_files.new_key()
+    kept = write_node_files(session, config, toml, key)
+    token = config_files.make_token(toml, key, None, secrets_in(secrets_folder(toml, folder)))
     others = [m.name for m in members if m.name != here]
     join = f"\nOn {', '.join(others)} (the token is a secret: it contains the key):\n\n  hashell cluster join {token}\n"
     text = (
@@ -132,7 +138,7 @@ def cluster_init(
         f"Then start the daemon on every node:\n\n{_start(folder, 'run')}"
         f"{f' (on {arbiter}: hashelld arbiter)' if arbiter else ''}"
     )
-    return Message(text=text, data={"config": str(folder / config_files.CONFIG_NAME), "node": here, "token": token})
+    return Message(text=text, data={"config": str(config), "node": here, "token": token}, warnings=kept)
 
 
 def _start(folder: FilePath, verb: str) -> str:
@@ -152,7 +158,8 @@ def cluster_token(session: Session, *, dir_: Folder | None = None) -> Outcome:
     config_files.check_key(key)
     from hashell.cluster.sbd.one_node import shared_disks
 
-    token = config_files.make_token(toml, key, shared_disks(session, toml, folder))
+    secrets = secrets_in(secrets_folder(toml, folder))
+    token = config_files.make_token(toml, key, shared_disks(session, toml, folder), secrets)
     return Message(text=token, data={"token": token})
 
 
@@ -181,6 +188,9 @@ def cluster_join(
     This node is the one with the name of this machine (uname -n), or the one given with --own. An arbiter on a machine
     that serves another cluster becomes an instance of its own, by default named after the cluster. It never replaces
     the files of another cluster, also not with --force.
+
+    The token holds no secrets of resources: the command names those that this machine lacks, and how to copy them.
+    Files that --force replaces are kept in /var/backups/hashell.
     """
     if instance is not None and dir_ is not None:
         raise Usage(f"An instance has its files in {config_files.DEFAULT_DIR}: leave out --dir.")
@@ -198,12 +208,14 @@ def cluster_join(
     toml = config_files.joined_config(decoded, here, folder)
     from hashell.cluster.sbd.one_node import with_sbd_here
 
-    with nullcontext() if decoded.sbd is None else with_sbd_here(session, toml, folder, decoded.sbd):
-        config_files.write_files(folder, toml, decoded.key, replaces=session.options.force)
     config = folder / config_files.CONFIG_NAME
+    with nullcontext() if decoded.sbd is None else with_sbd_here(session, toml, folder, decoded.sbd):
+        kept = write_node_files(session, config, toml, decoded.key)
+    missing, advice = missing_secrets(decoded, here, secrets_folder(toml, folder))
     start = _start(folder, config_files.command_of(toml, here))
     text = f"Wrote {config} and {folder / config_files.KEY_NAME} for {here}. Start it:\n\n{start}"
-    return Message(text=text, data={"config": str(config), "node": here})
+    data: dict[str, object] = {"config": str(config), "node": here, "missing_secrets": missing}
+    return Message(text=text, data=data, warnings=(*kept, *advice))
 
 
 def _members(nodes: tuple[str, ...]) -> tuple[config_files.Member, ...]:

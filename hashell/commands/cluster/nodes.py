@@ -1,13 +1,16 @@
-"""`cluster add` and `cluster remove`: change which nodes belong to the cluster."""
+"""`cluster add`, `replace` and `remove`: change which nodes belong to the cluster."""
 
 from __future__ import annotations
 
 from typing import Annotated, Final
 
 from hashell.cluster import config_files
+from hashell.cluster.arbiters.former import former_arbiter
 from hashell.cluster.by_hand import RESTARTS, table_of
+from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
+from hashell.cluster.overwriting import edit_config
 from hashell.cluster.waiting import await_status
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.commands.cluster.quorum import arbiter_request, change_third_vote
@@ -45,7 +48,19 @@ def _members(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return [*node_candidates(scope, before), *([Candidate(arbiter, "arbiter")] if arbiter else [])]
 
 
-MemberRef = Annotated[NodeId, Kind(name="node", help="a node, or the arbiter", offer=_members, is_known_only=True)]
+def _removable(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    """Also those that were removed and have left traces, so that the command can be given again."""
+    members = _members(scope, before)
+    try:
+        status = scope.status()
+    except HashellError:
+        return members
+    former = {*(link.node for link in status.links), former_arbiter(status)} - {"", *(one.text for one in members)}
+    return [*members, *(Candidate(name, "no member") for name in sorted(former))]
+
+
+RemovedRef = Annotated[NodeId, Kind(name="node", help="a node, or the arbiter", offer=_removable, is_known_only=True)]
+MemberRef = Annotated[NodeId, Kind(name="node", help="the dead node", offer=_members, is_known_only=True)]
 
 
 @command(
@@ -86,7 +101,8 @@ def cluster_add(
     if remote:
         from hashell.cluster.remote_nodes import add_remote_nodes
 
-        return add_remote_nodes(session, (node, *more), dir_)
+        with repeatable(session):
+            return add_remote_nodes(session, (node, *more), dir_)
     if more:
         raise Usage("Add one node at a time; only --remote takes several.")
     if arbiter:
@@ -96,8 +112,9 @@ def cluster_add(
     name, links = name_and_addresses(node)
     path = machines_of(session).config_to_change(dir_)
     before = read_file(str(path), TOML)
-    after = config_files.with_member(before, config_files.Member(name, links))
-    config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.
+    member = config_files.Member(name, links)
+    after = before if member in config_files.members_in(before) else config_files.with_member(before, member)
+    edit_config(session, path, after)  # A dry run writes no file, but tells if it could not.
     steps = table_of(
         ("on every other node", f"hashell cluster add {node}"),
         *RESTARTS,
@@ -106,7 +123,7 @@ def cluster_add(
         ("once", f"hashell configure node {name}"),
     )
     text = f"{path} names {name}{' after this' if dry_run else ' now'}. Then:\n\n{steps}"
-    return Message(text=text, data={"config": str(path), "node": name, "changed": not dry_run})
+    return Message(text=text, data={"config": str(path), "node": name, "changed": not dry_run and after != before})
 
 
 def _add_arbiter(session: Session, node: str, port: int | None, folder: str | None) -> Message:
@@ -130,28 +147,55 @@ def _add_arbiter(session: Session, node: str, port: int | None, folder: str | No
     return add_to_file(session, request, folder, why)
 
 
+@command("cluster", "replace", destroys=True, examples=("cluster replace node2", "cluster replace node2 --dry-run"))
+def cluster_replace(session: Session, node: MemberRef) -> Outcome:
+    """Set up a fresh machine in the place of a dead node, by ssh.
+
+    Run it as root on a living node. The machine needs the address of the dead one. It gets hashell, the cluster key,
+    this node's hashelld.toml and secrets, and SBD. The command starts it, waits until it has joined and votes, and says
+    what it still lacks for the services. A store that the machine has is set aside. You can run it again.
+
+    The old node must have left or be powered off: fenced, or confirmed with node fence NODE --confirm. Resources may
+    move to the new one at once; node standby NODE prevents that. For an arbiter, use cluster add --arbiter NODE.
+    """
+    from hashell.cluster.replace.run import replace_node
+
+    with repeatable(session):
+        return replace_node(session, node)
+
+
 @command("cluster", "remove", aliases=("delete",), destroys=True, examples=("cluster remove node3",))
-def cluster_remove(session: Session, node: MemberRef, *, cascade: Cascade = False) -> Outcome:
+def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = False) -> Outcome:
     """Remove a node from the cluster for good: from the configuration and from the voters.
 
     The node must have left (cluster stop NODE) or be powered off: fenced, or confirmed with node fence NODE --confirm;
     --force does not change that. The command is refused while other objects refer to the node; with --cascade they
-    are changed or deleted, too. For an arbiter, running or dead, this is `cluster quorum set arbiter off`.
+    are changed or deleted, too. For an arbiter, running or dead, this is `cluster quorum set arbiter off`. You can run
+    it again.
     """
-    from hashell.configuration.checks import attempt
-    from hashelld.cib.change import delete
-
-    if node == session.status().quorum.arbiter:
+    if node in (session.status().quorum.arbiter, former_arbiter(session.status())):
         from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 
         return change_third_vote(session, ArbiterRequest(kind=ARBITER, question=f"Remove the arbiter {node}?"))
+    with repeatable(session):
+        return _remove_node(session, node, cascade=cascade)
+
+
+def _remove_node(session: Session, node: NodeId, *, cascade: bool) -> Message:
+    from hashell.configuration.checks import attempt
+    from hashelld.cib.change import delete
+
     view = next((one for one in session.status().nodes if one.node == node), None)
     if view is not None and view.online:
         raise Refused(f"{node} is online. Stop it first: cluster stop {node}")
     cib = session.applied().cib
     edits = attempt(lambda: delete(cib, (f"node:{node}",), cascade=cascade)) if cib.node(node) else ()
     question = f"Remove {node} and its whole configuration?"
-    if node in session.status().quorum.remotes:
+    quorum = session.status().quorum
+    if not edits and view is None and node not in (*quorum.voters, *quorum.remotes):
+        text = f"{node} is no member of the cluster. Nothing was changed. If hashelld.toml names it, remove it there."
+        return Message(text=text, data={"node": node, "changed": False, "votes": False, "voters": dict(quorum.voters)})
+    if node in quorum.remotes:
         from hashell.cluster.remote_nodes import remove_remote_node
 
         return remove_remote_node(session, node, edits, question)

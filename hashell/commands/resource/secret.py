@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Annotated
 
 from msgspec.structs import replace
 
+from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
-from hashell.cluster.ssh.script import Script
+from hashell.cluster.secrets import secrets_folder, send_secrets
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
@@ -20,11 +21,11 @@ from hashell.outcomes import Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
+from hashelld.cib.resources import is_device
 from hashelld.model.resource import value_of, with_value
 from hashelld.model.secret import referred
 
 
-_WRITE: Final = Script.beside(__file__, "secret.sh")
 Verb = Annotated[
     str,
     choice(
@@ -51,7 +52,8 @@ def resource_secret(
     """Keep a password or other secret in a file instead of the configuration, where it becomes secret:RESOURCE-NAME.
 
     stash writes the file on this machine, copies it to the other nodes by ssh, and then changes the parameter. The
-    resource restarts, and its agent gets the same value as before.
+    resource restarts, and its agent gets the same value as before. The secret of a fencing device also goes to the
+    arbiter.
     """
     if action == "check":
         return _checked(session, primitive, name)
@@ -87,21 +89,47 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
     others = () if machines.demo else tuple(node for node in session.node_names() if node != session.status().node)
     if not machines.demo:
         machines.require_login("resource secret stash")
-    where = f" and of {', '.join(others)}" if others else ""
+    arbiter = session.status().quorum.arbiter
+    is_for_arbiter = arbiter not in (None, session.status().node) and is_device(cib, cib.find(primitive))
+    named = (*others, *[str(arbiter)] * is_for_arbiter)
+    where = f" and of {', '.join(named)}" if named else ""
     what = f"{name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}"
     session.intend(f"write {what}", edits=(_put(cib, primitive, name, f"secret:{secret}"),), question=f"Write {what}?")
     path, trouble = session.programs.keep_secret(secret, value)
     troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, value, node))]
     if troubles:
         raise Refused("\n".join(("The configuration was not changed:", *troubles)))
-    return _changed(session, cib, primitive, name, f"secret:{secret}")
+    unreached = _copied_to_arbiter(session, secret, value) if is_for_arbiter else ()
+    said = _changed(session, cib, primitive, name, f"secret:{secret}")
+    return replace(said, warnings=(*said.warnings, *unreached))
 
 
 def _copied(session: Session, path: str, value: str, node: str) -> str:
     """Write the same file on another node; why that was not possible, or nothing."""
-    with session.progress.waiting(f"copying the secret to {node}"):
-        answer = machines_of(session).runner().run(node, _WRITE.given(path=path, value=value))
-    return answer.error and f"{node}: {answer.error}"
+    folder, _, secret = path.rpartition("/")
+    try:
+        with session.progress.waiting(f"copying the secret to {node}"):
+            send_secrets(machines_of(session).runner(), node, folder, {secret: value}, replaces=True)
+    except Refused as refusal:
+        return f"{node}: {refusal}"
+    return ""
+
+
+def _copied_to_arbiter(session: Session, secret: str, value: str) -> tuple[str, ...]:
+    """An arbiter fences only if no node can, and ssh need not reach it. So a failure is only a warning."""
+    machines, arbiter = machines_of(session), str(session.status().quorum.arbiter)
+    try:
+        with session.progress.waiting(f"copying the secret to {arbiter}"):
+            way, host = machines.look_at(*addresses_in(machines.toml()).get(arbiter, ()), arbiter)
+            if (service := host.service_of(machines.toml())) is not None:
+                send_secrets(
+                    machines.runner(), way, secrets_folder(host.files[service]), {secret: value}, replaces=True
+                )
+                return ()
+        why = "its machine has no file of this cluster"
+    except Refused as refusal:
+        why = str(refusal)
+    return (f"the arbiter {arbiter} cannot use the device until you copy the secret {secret} there ({why})",)
 
 
 def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:

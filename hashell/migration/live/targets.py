@@ -7,13 +7,14 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, replace_config, with_values
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, with_values
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import is_same_cluster
-from hashell.cluster.init.run import check_all, set_up
+from hashell.cluster.init.run import check_new_cluster, set_up
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
+from hashell.cluster.overwriting import edit_config
 from hashell.cluster.reconfigure.texts import config_of
 from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
@@ -147,7 +148,7 @@ class ToHashelld:
         )
         if self._found.watchdog and is_same_cluster(kept := sbd.own_toml(), plan.toml):  # From an earlier move.
             values: dict[Key, object] = {("watchdog", key): value for key, value in self._found.watchdog.items()}
-            replace_config(plan.folder / CONFIG_NAME, with_values(kept, values))
+            edit_config(self._session, plan.folder / CONFIG_NAME, with_values(kept, values))
         steps = Steps(self._session, plan)
         for member in plan.others:
             reason = steps.reach(member, may_ask=self._session.is_interactive)
@@ -155,7 +156,7 @@ class ToHashelld:
                 raise Refused(f"{member.name} cannot be reached by ssh: {reason}{_WITHOUT_IT * member.is_remote}")
         plan = with_arbiter_placed(machines_of(self._session), plan)
         steps, progress = Steps(self._session, plan), self._session.progress
-        set_up(steps, plan, check_all(steps, list(plan.members), progress), progress)
+        set_up(steps, plan, check_new_cluster(self._session, steps, plan, list(plan.members)), progress)
 
     def before_stop(self, nodes: Nodes) -> None:
         """With sbd, a node may reset itself if its Pacemaker loses quorum. So corosync runs on until all have ended."""

@@ -33,7 +33,7 @@ OF_NODES = (
 )
 OF_VOTES = (
     *("cluster init --arbiter", "cluster quorum set disk", "cluster add --arbiter", "cluster remove"),
-    "cluster add --remote",
+    *("cluster add --remote", "cluster replace"),
 )
 OF_THE_MOVE = ("cluster import pacemaker", "cluster export pacemaker")
 WALKED = (*OF_NODES, *OF_VOTES, *OF_THE_MOVE)

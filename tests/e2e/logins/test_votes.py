@@ -75,5 +75,12 @@ def test_a_remote_node_is_added_and_stopped(walk: Walk) -> None:
     assert walk.sh("node3", DAEMONS) == ""
 
 
+def test_the_remote_node_is_replaced_and_its_store_is_kept(walk: Walk) -> None:
+    walk.lab.await_idle("node1", "node2")
+    (kept,) = walk.json("cluster", "replace", "node3")["data"]["kept"]
+    assert "hashelld.sqlite" in walk.sh("node3", f"ls {kept}")
+    await_votes(walk, 2, None, ["node3"])
+
+
 def test_every_command_has_met_every_kind_of_login(walk: Walk) -> None:
     assert (walk.unmet(), walk.lab.fenced) == ([], [])

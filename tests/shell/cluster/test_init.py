@@ -103,8 +103,9 @@ def test_existing_files_are_replaced_only_with_force(tmp_path: Path) -> None:
     line = f"cluster init {THREE} --own node1 --dir {tmp_path}"
     said(Shell(), line)
     key = (tmp_path / "cluster.key").read_text()
+    said(Shell(), line)
     with pytest.raises(Refused, match="--force"):
-        Shell().run(line)
+        Shell().run(f"{line} --name other")
     assert (tmp_path / "cluster.key").read_text() == key
     said(Shell(), f"{line} --force")
     assert (tmp_path / "cluster.key").read_text() != key

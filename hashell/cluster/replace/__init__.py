@@ -1,0 +1,1 @@
+"""`cluster replace`: a fresh machine takes the place of a dead node."""
