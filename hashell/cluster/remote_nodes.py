@@ -23,6 +23,7 @@ from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
 from hashell.cluster.node_words import name_and_addresses
 from hashell.cluster.overwriting import edit_config
+from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.reconfigure.nodes import Nodes, text_in
 from hashell.cluster.reconfigure.plan import ReconfigureRequest
 from hashell.cluster.reconfigure.record import digest_of
@@ -43,7 +44,9 @@ from hashelld import __version__
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
+from hashelld.cib.procedures import Procedure
 from hashelld.cib.properties import properties
+from hashelld.config.values import DaemonConfig
 from hashelld.model.ids import NodeId
 from hashelld.model.node import REMOTE, Node
 from hashelld.model.text import TOML
@@ -62,32 +65,42 @@ def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | Non
     """Add the nodes that are given as NAME or NAME=ADDRESS. In a folder of the user's, only that file is changed."""
     members, machines = _members(words), machines_of(session)
     path = machines.config_to_change(folder)
-    if (
-        folder is None
-        and path.parent == Path(DEFAULT_DIR)
-        and not isinstance(machines, OtherMachines | InstanceMachines)
-    ):
+    if folder is not None or isinstance(machines, OtherMachines | InstanceMachines):
+        before, after, _config = _new_file(session, members, path, needs_cluster=folder is None)
+        edit_config(session, path, after)
+        return _steps_by_hand(path, members, is_changed=not session.options.dry_run and after != before)
+    again, names = f"cluster add --remote {_as_words(members)}", [member.name for member in members]
+    with recorded(session, Procedure.ADD, again=again, about=names) as run:
         _finish_restarts(session, members)
+        _before, after, config = _new_file(session, members, path, needs_cluster=True)
+        machines.require_system("cluster add --remote")
+        if os.geteuid() != 0:
+            raise Refused("Only root can add a remote node: it writes files and restarts services on all nodes.")
+        everybody = config_files.members_in(after)
+        own, port = str(config.node), config.own.port
+        plan = InitPlan(
+            name=config.cluster_name, members=everybody, own=own, port=port, folder=Path(DEFAULT_DIR), text=after
+        )
+        return _Addition(session, plan, members).carry_out(run)
+
+
+def _new_file(
+    session: Session, members: tuple[Member, ...], path: Path, *, needs_cluster: bool
+) -> tuple[str, str, DaemonConfig]:
+    """The text of a file, its text with these nodes, and what a daemon reads in that. `Refused` if it is no use."""
     try:
-        _check_cluster(session, members, is_needed=folder is None)
+        _check_cluster(session, members, is_needed=needs_cluster)
     except Unreachable:
-        if folder is None:
+        if needs_cluster:
             raise
     before = read_file(str(path), TOML)
     after = reduce(config_files.with_remote, members, before)
-    config = config_of(after, config_files.own_name_in(after) or machines.own_node(), str(path))
-    if folder is not None or isinstance(machines, OtherMachines | InstanceMachines):
-        edit_config(session, path, after)
-        return _steps_by_hand(path, members, is_changed=not session.options.dry_run and after != before)
-    machines.require_system("cluster add --remote")
-    if os.geteuid() != 0:
-        raise Refused("Only root can add a remote node: it writes files and restarts services on all nodes.")
-    everybody = config_files.members_in(after)
-    own, port = str(config.node), config.own.port
-    plan = InitPlan(
-        name=config.cluster_name, members=everybody, own=own, port=port, folder=Path(DEFAULT_DIR), text=after
-    )
-    return _Addition(session, plan, members).carry_out()
+    own = config_files.own_name_in(after) or machines_of(session).own_node()
+    return before, after, config_of(after, own, str(path))
+
+
+def _as_words(members: tuple[Member, ...]) -> str:
+    return " ".join(f"{member.name}={','.join(member.addresses)}" for member in members)
 
 
 def _finish_restarts(session: Session, members: tuple[Member, ...]) -> None:
@@ -145,9 +158,8 @@ def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: 
 
 def _steps_by_hand(path: Path, members: tuple[Member, ...], *, is_changed: bool) -> Message:
     names = [member.name for member in members]
-    given = " ".join(f"{member.name}={','.join(member.addresses)}" for member in members)
     steps = table_of(
-        ("on every other node", f"hashell cluster add --remote {given} --dir DIR"),
+        ("on every other node", f"hashell cluster add --remote {_as_words(members)} --dir DIR"),
         *RESTARTS,
         *(("once", f"hashell configure node {name}:{REMOTE}") for name in names),
         ("here, for the new node", "hashell cluster token"),
@@ -170,7 +182,7 @@ class _Addition:
         self._sbd: dict[str, NewNode | None] = {}
         self._names = [member.name for member in members]
 
-    def carry_out(self) -> Message:
+    def carry_out(self, run: Recording) -> Message:
         """All steps. A machine that ssh does not reach joins with the token."""
         session, progress, names = self._session, self._session.progress, listed(self._names)
         online = {view.node for view in session.status().nodes if view.online} & {*session.status().quorum.remotes}
@@ -190,11 +202,13 @@ class _Addition:
         facts = self._prepare(new)
         progress.heading("Tell the other nodes")
         warnings = () if is_told else reconfigure(session, request, FORM_S).warnings
+        run.turn(new[0].name)
         session.forget()
         edits, dropped = self._edits()
         session.commit(edits)
         progress.heading(f"Start {names}")
         for member in (member for member in new if member.name in facts):
+            run.turn(member.name)
             self._start(member, facts[member.name])
         self._await(list(facts))
         by_hand = [member.name for member in new if member.name not in facts]

@@ -132,7 +132,7 @@ def test_a_value_is_stashed_on_all_nodes_before_the_configuration_changes() -> N
     assert any("history still contain it" in warning for warning in said.warnings)
     assert shell.programs.kept == {"web-port": "80"}
     assert [(way, values_in(text)) for way, _, text in shell.programs.scripts][-2:] == [
-        (node, {"path": "/secrets/web-port", "value": "80"}) for node in ("node2", "node3")
+        (node, {"path": "/secrets/web-port", "value": "80", "replaces": "yes"}) for node in ("node2", "node3")
     ]
     assert not any("80" in word for words in shell.programs.ran for word in words)
     with pytest.raises(Refused, match="already"):

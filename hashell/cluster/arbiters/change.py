@@ -40,11 +40,13 @@ from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
+from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.refusals import refuse_missing
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
+from hashelld.cib.procedures import Procedure
 from hashelld.model.wording import listed
 from hashelld.wire.client import HIDDEN_QUORUM, ChangeQuorum
 from hashelld.wire.features import ARBITER_CHANGES
@@ -86,11 +88,12 @@ def change(session: Session, request: ArbiterRequest) -> Result:
     with repeatable(session):
         await_restarts(session)
         refuse_older(session)
-        return _carry_out(session, request)
+        with recorded(session, Procedure.ARBITER, again=request.again) as run:
+            return _carry_out(session, request, run)
 
 
-def _carry_out(session: Session, request: ArbiterRequest) -> Result:
-    work = _Change(session, request)
+def _carry_out(session: Session, request: ArbiterRequest, run: Recording) -> Result:
+    work = _Change(session, request, run)
     with nullcontext() if work.files is None else work.files.locked():
         if not request.name:
             return work.remove()
@@ -98,8 +101,8 @@ def _carry_out(session: Session, request: ArbiterRequest) -> Result:
 
 
 class _Change:
-    def __init__(self, session: Session, request: ArbiterRequest) -> None:
-        self._session, self._request = session, request
+    def __init__(self, session: Session, request: ArbiterRequest, run: Recording) -> None:
+        self._session, self._request, self._run = session, request, run
         self._before, self._status = votes.electorate_of(session), session.status()
         if self._status.dc is None or not self._status.quorum.has_quorum:
             text = "there is no DC with a quorum; nothing was changed. 'hashell cluster health' shows what is missing"
@@ -139,6 +142,7 @@ class _Change:
         has_two_node = votes.electorate_of(self._session).two_node
         steps = by_hand.to_clear(old if request.kind == ARBITER else "", has_two_node=has_two_node)
         if self.files is not None and (is_left or (is_tidied and self.files.is_unfinished)):
+            self._run.turn()
             self._retire_named()
             try:
                 self._warnings += self.files.change(partial(_without, has_two_node=has_two_node))
@@ -188,6 +192,7 @@ class _Change:
             if deeds:
                 host.prepare(member, toml)
                 host.refuse_blocked(member)
+                self._run.turn(member.name)
                 if old in (host.node, member.name):  # Two daemons cannot have one port, or one name.
                     self._remove_old()
                     self._retire_named()
@@ -306,6 +311,7 @@ class _Change:
 
     def _finish(self, edit: Edit) -> Result:
         assert self.files is not None
+        self._run.turn()
         self._remove_old()
         self._retire_named()
         self._warnings += self.files.change(edit)

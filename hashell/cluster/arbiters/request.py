@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import Final
 
 import msgspec
@@ -38,6 +39,15 @@ class ArbiterRequest(msgspec.Struct, frozen=True, kw_only=True):
     def line(self) -> str:
         """The command that asks for it."""
         return f"hashell cluster quorum set {self.kind} {self.name or 'off'}{' two_node on' * bool(self.two_node)}"
+
+    @property
+    def again(self) -> str:
+        """The command that goes on with it, with all that the user has given."""
+        named = f"{self.name}={','.join(self.addresses)}" if self.addresses else shlex.quote(self.name or "off")
+        if self.port is not None:
+            return f"cluster add --arbiter {named} --port {self.port}"
+        two_node = "" if self.two_node is None else f" two_node {'on' if self.two_node else 'off'}"
+        return f"cluster quorum set {self.kind} {named}{two_node}"
 
     @property
     def last_change(self) -> ChangeQuorum:

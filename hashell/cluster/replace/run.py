@@ -21,11 +21,13 @@ from hashell.cluster import config_files
 from hashell.cluster.arbiters.disk import NewDisk
 from hashell.cluster.backup import scripts
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
+from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
+from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.replace import checks
 from hashell.cluster.sbd.one_node import NewNode, like_this_node
 from hashell.cluster.secrets import secrets_folder, secrets_in
@@ -39,6 +41,7 @@ from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld import __version__
+from hashelld.cib.procedures import Procedure
 from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import StatusIs
@@ -66,7 +69,9 @@ def replace_node(session: Session, node: str) -> Message:
         )
     if os.geteuid() != 0 or not toml:
         raise Refused("cluster replace has to run on a node, as root: it copies the cluster key and the secrets.")
-    return _Replacement(session, toml, checks.member_to_replace(status, toml, node)).carry_out()
+    member = checks.member_to_replace(status, toml, node)
+    with recorded(session, Procedure.REPLACE, again=f"cluster replace {node}", about=(node,), is_repair=True) as run:
+        return _Replacement(session, toml, member).carry_out(run)
 
 
 class _Replacement:
@@ -86,10 +91,12 @@ class _Replacement:
         self._kept: list[str] = []
         """The folders into which old stores were moved."""
 
-    def carry_out(self) -> Message:
+    def carry_out(self, run: Recording) -> Message:
         session, node = self._session, self._node
         seen = self._look()
-        if seen.has("replaced") and seen.has("daemon"):
+        is_started, has_joined = seen.has("replaced") and seen.has("daemon"), is_member(session.status(), node)
+        # A boot removes the mark, and the end of the command removes the record.
+        if (is_started or has_joined) if run.earlier else (is_started and has_joined):
             session.intend(f"wait until {node}, which is set up already, is a member")
             self._await()
             return self._answer(is_changed=False)
@@ -103,6 +110,7 @@ class _Replacement:
             f"enable and start hashelld there, and wait until it has joined as {node}",
             question=f"Make the machine at {self._way} the new {node}? The old one has to stay off.",
         )
+        run.turn(node)
         self._set_up(facts, sbd)
         self._await()
         return self._answer(is_changed=True)

@@ -177,7 +177,11 @@ def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = Fal
         from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 
         return change_third_vote(session, ArbiterRequest(kind=ARBITER, question=f"Remove the arbiter {node}?"))
-    with repeatable(session):
+    from hashell.cluster.procedures.recording import recorded
+    from hashelld.cib.procedures import Procedure
+
+    # It is one commit, and so writes no record. But it ends that of an unfinished addition or replacement of the node.
+    with repeatable(session), recorded(session, Procedure.REMOVE, again=f"cluster remove {node}", about=(node,)):
         return _remove_node(session, node, cascade=cascade)
 
 
