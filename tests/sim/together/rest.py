@@ -60,7 +60,7 @@ class _Unrest:
         self.last_ms = world.timeline.now
         self.last = "the faults changed"
         self.moved_ms: Millis = -1
-        """When an agent last changed a resource."""
+        """When an agent last began to change a resource."""
         self._explained_ms: Millis = -1
         self._epoch = self._newest_epoch()
         self._elections = 0
@@ -83,7 +83,7 @@ class _Unrest:
         if process.operation == "stop" and any(is_sent_by_lost(one, machine, process.instance) for one in statuses):
             return
         if process.operation in _MOVING and self._note(f"{machine} ran {process.operation} of {process.instance}"):
-            self.moved_ms = now
+            self.moved_ms = max(self.moved_ms, process.began_ms)
 
     def look(self) -> None:
         """Note elections, resets and boots."""
@@ -181,5 +181,5 @@ def _commit(world: SimWorld, unrest: _Unrest) -> None:
     world.run(1_000 + world.faults.work_max_ms)
     unrest.look()
     is_alone = all(name in str(what) for _, _, what in commits) and unrest.daemons_ms <= began_ms - WHOLE_QUIET_MS
-    if unrest.moved_ms > began_ms and is_alone:
+    if unrest.moved_ms >= began_ms and is_alone:
         raise Violation(INVARIANT, f"the DC had forgotten to plan: after a commit of no effect, {unrest.last}")
