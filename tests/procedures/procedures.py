@@ -123,7 +123,7 @@ def back_up_and_restore(site: Site, cluster: Cluster) -> None:
             site.give("cluster", "ticket", "grant", "site").ok()
             site.give("maintenance", "off").ok()
         else:
-            site.carry_out("cluster", "restore", BACKUP, "--end-maintenance")
+            site.carry_out("cluster", "restore", BACKUP, "--end-maintenance", is_shown=True)
     assert "after-the-backup" not in site.give("configure", "show").ok().out
 
 

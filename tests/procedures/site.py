@@ -82,8 +82,9 @@ class Site(sbd.NewMachines):
     def carry_out(self, *words: str, on: str = HERE, is_shown: bool = False, once_done: tuple[str, ...] = ()) -> Ran:
         """Give a command again and again. Each time it is interrupted one step later, until it comes to its end.
 
-        With `is_shown`, `status` has to tell of it for as long as steps are left. A command that would begin anew
-        after its last step is followed by `once_done` instead.
+        With `is_shown`, `status` has to tell of it for as long as steps are left, and no daemon may be stopped.
+        After Ctrl-C, a command may go back instead. One that would begin anew after its last step
+        is followed by `once_done` instead.
         """
         if self.interruption is None:
             return self.give(*words, on=on).ok()
@@ -96,15 +97,18 @@ class Site(sbd.NewMachines):
             assert "Traceback" not in ran.err, ran.err
             self.assert_unharmed()
             if len(steps := self.lines("steps")) == count:
-                self._note(f"shown: {shown}")
-                assert not shown or any(shown), "status never told of the unfinished procedure"
-                return ran.ok()
+                ran.ok()
+                untold = [step for step, is_told in zip(steps[:-1], shown, strict=False) if is_told is False]
+                assert not untold, f"status did not tell of the unfinished procedure after {untold}"
+                return ran
             self.interruptions += 1
             self._note(f"{self.interruption.name} after {steps[-1]}")
-            if once_done and self._shows_procedure() is False and any(shown):
-                words = once_done
             if once_done or (is_shown and self.interruption is signal.SIGKILL):
                 shown.append(self._shows_procedure())
+                if shown[-1] and shown.count(True) == 1:
+                    self._assert_crossing_refused()
+                if once_done and shown[-1] is False:
+                    words = once_done
         raise AssertionError(f"{words} has more than {STEPS_MAX} steps")
 
     def findings(self, on: str = HERE) -> list[dict[str, Any]] | None:
@@ -162,6 +166,10 @@ class Site(sbd.NewMachines):
     def _shows_procedure(self) -> bool | None:
         found = self.findings()
         return None if found is None else any(one["kind"] == "procedure" for one in found)
+
+    def _assert_crossing_refused(self) -> None:
+        ran = self.give("cluster", "stop", HERE)
+        assert (ran.code, "To go on with it" in ran.err) == (1, True), ran
 
     def _noted(self, on: str, words: tuple[str, ...], ran: Ran) -> Ran:
         self._note(f"{on}# {' '.join(words)[:200]}\n{ran.err}{ran.out}exit {ran.code}")
