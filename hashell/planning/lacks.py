@@ -44,7 +44,7 @@ class Missing(msgspec.Struct, frozen=True):
         thing = f"the {lack.kind} {lack.name}"
         needed = f"which {names} {by_count(len(self.resources), 'needs', 'need')}"
         if lack.kind == INTERFACE and lack.why:  # Its name may be the address for which there is no interface.
-            return f"{self.node} has no interface for {names} ({lack.why})"
+            return f"{self.node} has no usable interface for {names} ({lack.why})"
         if lack.why:
             return f"{self.node} cannot use {thing}, {needed} ({lack.why})"
         return f"{self.node} lacks {thing}, {needed}"

@@ -17,7 +17,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.policy.prospects import Prospects, located
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
-from hashelld.wire.self_check import Lack
+from hashelld.wire.self_check import Lack, SelfCheck
 
 
 GoOn = Callable[[Part, int, int], bool]
@@ -141,6 +141,16 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
     elif status.setup is None:
         pair = ", and two_node" if voters.electorate.two_node else ""
         yield f"votes, timers and links are not known here: one vote for each node is assumed{pair}"
-    elif not cluster.is_pacemaker and (mute := [node for node in cluster.nodes if node not in status.setup.checks]):
+    elif not cluster.is_pacemaker:
+        yield from _unchecked(cluster.nodes, status.setup.checks)
+
+
+def _unchecked(nodes: Sequence[NodeId], checks: Mapping[NodeId, SelfCheck]) -> Iterator[str]:
+    """The nodes that may lack more than is known."""
+    if late := [node for node in nodes if node in checks and not checks[node].is_current]:
+        yield f"the check of agents, secrets and disks has not ended on {some(late)}: more may be missing there"
+    if full := [node for node in nodes if node in checks and checks[node].unlisted]:
+        yield f"more is missing on {some(full)} than a daemon can report; the rest is not counted"
+    if mute := [node for node in nodes if node not in checks]:
         text = f"{some(mute)} {by_count(len(mute), 'was', 'were')} not asked for agents, secrets and disks"
         yield f"{text}: hashelld is older there, or has just started"

@@ -13,7 +13,10 @@ from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Loss, LossKind
 from hashell.run import run_line
 from hashell.status.overview import report
-from hashelld.model.ids import Millis
+from hashelld.cib.resources import is_device
+from hashelld.model.ids import Millis, without_number
+from hashelld.model.resource import Primitive
+from hashelld.wire.self_check import AGENT
 from tests.sim.machines.agents import Running
 from tests.sim.readiness.clusters import Restless, random_cluster, rest, session_on, switch_off
 from tests.sim.world import SimWorld
@@ -88,13 +91,15 @@ def watched(world: SimWorld, loss: Loss, said: Places) -> Trial:
     return Trial(loss, said, really(world), took_ms)
 
 
-def lose_a_node(seed: int) -> Trial | None:
+def lose_a_node(seed: int, *, with_lack: bool = False) -> Trial | None:
     """A random node of a random cluster loses its power. None if it had no quorum, or no rest, even before."""
     try:
         world, _text = random_cluster(seed)
     except Restless:
         return None
     random = Random(seed)
+    if with_lack and not _take_an_agent(world, random):
+        return None
     readiness = readiness_of(world, random.choice(world.running()))
     losses = [loss for loss in readiness.losses if loss.kind is LossKind.NODE]
     if not losses:
@@ -105,6 +110,19 @@ def lose_a_node(seed: int) -> Trial | None:
     said = foreseen(world, readiness, loss)
     switch_off(world, loss.name)
     return watched(world, loss, said)
+
+
+def _take_an_agent(world: SimWorld, random: Random) -> bool:
+    """One node loses an agent that it does not use now, if there is any."""
+    cib = session_on(world, world.running()[0]).cib()
+    agents = {one.id: str(one.agent) for one in cib.resources if isinstance(one, Primitive) and not is_device(cib, one)}
+    used = {(node, agents.get(without_number(what))) for what, node, _ in really(world)}
+    spare = sorted({(node, agent) for node in world.running() for agent in agents.values()} - used)
+    if spare:
+        node, agent = random.choice(spare)
+        world.host(node).equipment.take(AGENT, agent)
+        world.run(1_000)
+    return bool(spare)
 
 
 def _compare_with_check(world: SimWorld, readiness: Readiness) -> None:

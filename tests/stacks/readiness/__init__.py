@@ -1,0 +1,1 @@
+"""`cluster readiness` against real losses, on servers of which one lacks something."""
