@@ -15,6 +15,8 @@ from hashell.cluster.fitness import Concern, Snapshot
 from hashell.configuration.lifetimes import without_timed
 from hashell.planning.consequences import Forecast, forecast
 from hashell.planning.failback.homes import PROMOTION_SCORE
+from hashell.planning.lacks import Lacks
+from hashell.planning.preview import active
 from hashell.planning.readiness.services import Running, running_in
 from hashell.session.intent import Intent
 from hashell.status.findings.facts import some
@@ -130,7 +132,7 @@ class RollingSnapshot(Snapshot):
         because some agents give one to a single replica, which may be another one afterwards.
         """
         cloned, counts = copies_of(self.cib), Counter[str]()
-        for one in (one for active in self.running.services.values() for one in active):
+        for one in (one for found in self.running.services.values() for one in found):
             if (name := without_number(one.resource)) in cloned:
                 score = parse_score(self.transient(one.node).get(f"{PROMOTION_SCORE}{one.resource}", "0")) or 0
                 counts[f"{_RUNNING} {name}"] += 1
@@ -165,6 +167,8 @@ class RollingSnapshot(Snapshot):
             yield Obstacle(Kind.FINAL, f"{node} is in maintenance: node ready {node}")
         elif staying := RollingSnapshot(self.status, moves.after).services_on(node):
             yield Obstacle(Kind.FINAL, f"{some(staying)} would not leave {node}: see resource why {staying[0]}")
+        for missing in Lacks(self.status).against_moves(active(self.view), moves.placement):
+            yield Obstacle(Kind.LOSS, f"{missing.text}; {missing.advice}")
         if lost := moves.planned.nowhere:
             yield Obstacle(Kind.LOSS, f"without {node}, {some(lost)} would run nowhere: see resource why {lost[0]}")
         if lost := moves.planned.unpromoted:

@@ -102,7 +102,12 @@ def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | 
 def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str], lacks: Lacks | None) -> ClusterView:
     """Instances that have started get the lowest promotion score: one that runs already is preferred."""
     undone = _undone(transition, lacks)
-    view = carry_out(view, transition, {transition.actions[at].label: OCF_ERR_INSTALLED for at in undone})
+    failures = {transition.actions[at].label: OCF_ERR_INSTALLED for at, missing in undone.items() if missing}
+    # Without a node, an action does nothing. `carry_out` alone would go on after a probe that finds no agent.
+    begun = (
+        replace(one, node=None) if at in undone and not undone[at] else one for at, one in enumerate(transition.actions)
+    )
+    view = carry_out(view, replace(transition, actions=tuple(begun)) if undone else transition, failures)
     scores: dict[NodeId | None, dict[str, str]] = {}
     for action in (one for at, one in enumerate(transition.actions if scored else ()) if at not in undone):
         if action.kind is ActionKind.RESOURCE and action.operation == "start" and action.resource in scored:

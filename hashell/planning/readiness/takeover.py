@@ -18,6 +18,7 @@ from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
 from hashell.planning.stale_copies import mirrored, stale_copies, with_stale_unpromotable
+from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
@@ -165,9 +166,21 @@ class Cluster:
         view = reduce(partial(self._lost, side) if covers and not is_claim else whatif.node_down, lost, self.view)
         began_ms = sum(wait.ms for wait in waits)
         view = view if view.dc in side else replace(view, dc=min(side.intersection(self.full_nodes)))
-        found = self.recovered(view, lost, covers, began_ms, obstacle)
+        found = self.recovered(self._probed_again(view), lost, covers, began_ms, obstacle)
         asked = (cover.levels[0] for cover in covers.values() if cover.means is Means.ASKED)
         return replace(found, waits=(*waits, *found.waits), asked=tuple(one.id for level in asked for one in level))
+
+    def _probed_again(self, view: ClusterView) -> ClusterView:
+        """The DC probes for what a lost node may have been migrating, and so finds a missing agent before any start."""
+        if not self.lacks.nodes:
+            return view
+        online = {node.node for node in view.nodes if node.online}
+        active = {one.resource for found in self.running.services.values() for one in found if one.node in online}
+        sought = tuple(sorted(view.cib.derived(migratable) - active))
+        probed = online & self.lacks.nodes
+        return replace(
+            view, nodes=tuple(replace(one, outdated=sought) if one.node in probed else one for one in view.nodes)
+        )
 
     def _unpromised(self, lost: tuple[NodeId, ...]) -> Obstacle | None:
         """Without fencing, `takeover_delay` does not end for a node whose watchdog would not count."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.outcomes import CheckState
 from hashell.outcomes.readiness import Loss, Survival, Wait
 from hashell.planning.readiness.report import examine
@@ -122,6 +123,19 @@ def test_only_a_node_that_may_be_dc_has_to_fence_and_another_device_will_do() ->
 def test_nothing_is_said_of_a_node_that_may_never_get_the_resource(more: str) -> None:
     shell = cluster(THREE, POWER + more, node3=lacking(AGENT))
     assert (checked(shell).state, readiness(shell).notes) == (CheckState.OK, ())
+
+
+def test_a_rolling_run_sends_no_service_to_a_node_that_cannot_start_it() -> None:
+    session = cluster(TWO, node2=lacking(UNIT)).session
+    snapshot = RollingSnapshot(session.status(), session.view())
+    first, second = (list(snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True))) for node in (N1, N2))
+    assert ([one.text.partition(",")[0] for one in first], second) == (["node2 lacks the unit x"], [])
+
+
+def test_a_check_that_is_not_complete_is_named() -> None:
+    late, full = readiness(cluster(THREE, node2=SelfCheck(is_current=False), node3=SelfCheck(unlisted=1))).notes
+    assert "has not ended on node2" in late
+    assert "more is missing on node3" in full
 
 
 def test_further_lacks_count_like_those_that_nodes_tell() -> None:
