@@ -48,7 +48,8 @@ def parts_of(cluster: Cluster) -> Iterator[Part]:
 
 def _loss(kind: LossKind, name: str, takeover: Takeover) -> Loss:
     obstacle = takeover.obstacle
-    fails = any(fate.kind.is_down for fate in takeover.fates) or (obstacle is not None and obstacle.cause == "fencing")
+    is_stuck = obstacle is not None and (obstacle.cause == "fencing" or obstacle.is_midway)
+    fails = is_stuck or any(fate.kind.is_down for fate in takeover.fates)
     after_ms = max((fate.after_ms for fate in takeover.fates if fate.after_ms is not None), default=None)
     return Loss(
         kind=kind,

@@ -44,6 +44,8 @@ class Obstacle(msgspec.Struct, frozen=True):
     cause: str
     text: str
     advice: str
+    is_midway: bool = False
+    """It ends a takeover that has begun, which may leave any service stopped."""
 
 
 class Takeover(msgspec.Struct, frozen=True, kw_only=True):
@@ -232,7 +234,7 @@ class Cluster:
             first, side = next(iter(fenced.values())), self.voters.present.difference(lost, fenced)
             text = f"{first.text}; the stop fails there, so {stated(fenced, 'is fenced')}"
             if obstacle := self.without_quorum(side):
-                obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", first.advice)
+                obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", first.advice, is_midway=True)
                 found = self._stopped(side, (*lost, *fenced), obstacle)
             else:
                 found = replace(found, obstacle=Obstacle("lack", text, first.advice))

@@ -25,7 +25,7 @@ def losses(facts: Facts) -> Iterator[Finding]:
         if loss.cause == "fencing" and loss.name in bare:
             continue
         down = [fate for fate in loss.services if fate.kind.is_down and fate.is_managed]
-        if loss.cause == "only-disk" or (not down and loss.cause in ("fencing", "split", "reset")):
+        if loss.cause == "only-disk" or (not down and loss.cause in ("fencing", "split", "reset", "lack")):
             kind, command = "disk" if loss.cause == "only-disk" else "unprotected", f"cluster readiness {loss.name}"
             text = f"the cluster would not survive the loss of {loss.called}: {loss.text}"
             resources = facts.within(fate.service for fate in down)

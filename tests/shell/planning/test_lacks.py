@@ -221,3 +221,9 @@ def test_a_node_with_an_older_daemon_is_named_and_taken_to_have_everything() -> 
     set_up(shell, checks={N1: SOUND})
     assert readiness(shell).is_ready
     assert readiness(shell).notes[0].startswith("node2 was not asked")
+
+
+def test_a_quorum_that_is_lost_during_a_takeover_fails_it_whatever_would_run_on() -> None:
+    more = "clone webs web meta clone-max=2\nlocation far webs 70: node3\nproperty no-quorum-policy=ignore"
+    shell = cluster(THREE, POWER + more, node2=lacking(AGENT))
+    assert (loss(shell).fails, loss(shell).services[0].nodes) == (True, (N3,))

@@ -26,3 +26,10 @@ def test_what_readiness_said_of_the_loss_of_a_node_happens() -> None:
     # When agents change promotion scores, the DC plans again, and may find a shorter or a longer way.
     assert sum(trial.is_near for trial in timed) >= 0.85 * len(timed)
     assert all(0.5 <= (trial.took_ms or 0) / (trial.loss.after_ms or 1) <= 2 for trial in timed)
+
+
+@pytest.mark.seeds
+def test_it_also_happens_if_a_node_lacks_an_agent() -> None:
+    trials = {seed: trial for seed in range(50) if (trial := lose_a_node(seed, with_lack=True))}
+    assert [seed for seed, trial in trials.items() if trial.said != trial.happened] == []
+    assert any(trial.loss.cause == "lack" for trial in trials.values())
