@@ -15,7 +15,7 @@ from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in
 from hashell.client.variables import FILE as CIB_FILE
 from hashell.client.variables import SHADOW, file_named, refuse_others, shadow_named
 from hashell.errors import HashellError, Refused, TimedOut, Usage, error_for, report_of
-from hashell.settings import HASHELLD, HOST, PACEMAKER, SERVE, prefer
+from hashell.settings import CHECK_NODE, HASHELLD, HOST, PACEMAKER, SERVE, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often, report_errors_of_threads
 from hashell.views.redaction.streams import complain, complain_in_json, say
 
@@ -176,6 +176,11 @@ def _run(argv: list[str]) -> int:
 
         prefer(os.environ)
         return serve(main, lambda line: _back_end(parse(line)))
+    if argv == [CHECK_NODE]:
+        from hashell.cluster.deep_check.on_node import answer_request
+
+        say(answer_request(), is_exact=True)
+        return 0
     arguments = parse(argv)
     hosts = _hosts(arguments)
     prefer(os.environ)

@@ -64,7 +64,7 @@ _CACHE_FORMAT: Final = "4"
 _OWN_FOLDER: Final = Path(shared.__file__).parents[1] / "agents" / "ocf"
 
 
-class _Around(msgspec.Struct, frozen=True):
+class SurroundingsByHand(msgspec.Struct, frozen=True):
     """What the daemon's settings say about agents, for agents that are run by hand."""
 
     ocf_root: str = "/usr/lib/ocf"
@@ -74,7 +74,7 @@ class _Around(msgspec.Struct, frozen=True):
     environment: dict[str, str] = {}
 
 
-_AROUND: Final = _Around()
+_AROUND: Final = SurroundingsByHand()
 
 
 class Places(msgspec.Struct, frozen=True, kw_only=True):
@@ -195,7 +195,7 @@ class InstalledAgents:
         return not any((folder / agent.type).exists() for folder in own)
 
     def _title(self, agent: Agent) -> str:
-        path = self._path(agent)
+        path = self.file_of(agent)
         known = self._metadata.get(agent)
         if known is None and agent.standard in ("systemd", "service"):
             files = (folder / unit_name(agent.type) for folder in self._places.unit_folders)
@@ -218,7 +218,7 @@ class InstalledAgents:
         """How to run an operation of an agent here; None if it is not installed, or does not have the operation."""
         if agent.standard not in ("ocf", "stonith"):
             return self._call_of_class(agent, operation, resource, parameters)
-        path = self._path(agent)
+        path = self.file_of(agent)
         if path is None or not _is_program(path):
             return None
         environment = {"PATH": PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
@@ -254,12 +254,12 @@ class InstalledAgents:
             called = invocation(action, NodeId(os.uname().nodename), _AROUND, os.path.exists)
         except AgentRefused:
             return None
-        path = self._path(agent)
+        path = self.file_of(agent)
         command = called.argv if path is None else (str(path), *called.argv[1:])
         return AgentCall(command=command, environment={"PATH": PATH, "LC_ALL": "C"} | called.environment, action=action)
 
     def _read_metadata(self, agent: Agent) -> Metadata | None:
-        path = self._path(agent)
+        path = self.file_of(agent)
         if path is None or agent.standard not in ("ocf", "stonith") or not _is_program(path):
             return None
         kept = self._cache_file(path)
@@ -283,7 +283,7 @@ class InstalledAgents:
 
     def metadata_text(self, agent: Agent) -> str | None:
         """The XML by which an agent describes itself; None if it is not installed, or is of a class that has none."""
-        path = self._path(agent)
+        path = self.file_of(agent)
         if path is None or agent.standard not in ("ocf", "stonith") or not _is_program(path):
             return None
         return self._written(agent, path)
@@ -313,10 +313,10 @@ class InstalledAgents:
         return next((agent for agent in candidates if self._is_here(agent)), None)
 
     def _is_here(self, agent: Agent) -> bool:
-        path = self._path(agent)
+        path = self.file_of(agent)
         return path is not None and _is_program(path)
 
-    def _path(self, agent: Agent) -> Path | None:
+    def file_of(self, agent: Agent) -> Path | None:
         """The file of an agent; None for classes without files, and for names that contain a path."""
         name = agent.type.removeprefix(EXTERNAL) if agent.standard == "stonith" else agent.type
         if any("/" in part or part.startswith((".", "_")) for part in (name, agent.provider)) or not name:

@@ -5,10 +5,16 @@ from __future__ import annotations
 import errno
 import os
 import stat
+from typing import Final
 
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.files import NotWritten, install_file, make_folder
 from hashelld.model.secret import SECRET_BYTES_MAX, SECRETS_DIR, SecretRefused, flaw, path_of, secret_in, value_in
+
+
+KEPT_BY_PACEMAKER: Final = "lrm://"
+PACEMAKERS_SECRETS: Final = "/var/lib/pacemaker/lrm/secrets"
+"""`cibsecret` gives a parameter that value, and keeps the real one in RESOURCE/PARAMETER in this folder."""
 
 
 def secrets_dir(config: str = CONFIG) -> str:

@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     # Outcomes are only encoded, which needs no types; most commands need none of these modules.
     from collections.abc import Collection
 
+    from hashell.outcomes.deep_check import DeepCheck
     from hashell.outcomes.fencing import LastFenced, PowerAnswer
     from hashell.outcomes.objects import ObjectData
     from hashell.outcomes.readiness import Loss
@@ -422,6 +423,8 @@ class Readiness(msgspec.Struct, frozen=True, kw_only=True, tag="readiness"):
     notes: tuple[str, ...] = ()
     is_detailed: bool = False
     """The losses were asked for by name."""
+    deep: DeepCheck | None = None
+    """What --deep has found on the nodes."""
 
     @property
     def word(self) -> str:

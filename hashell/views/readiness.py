@@ -45,6 +45,10 @@ def render_readiness(readiness: Readiness, theme: Theme) -> list[str]:
             rows.append([Cell(theme.mark(mark), style), Cell(name, Style.NAME), *first])
             rows += ([Cell(""), Cell(""), *cells] for cells in rest)
         lines += ["", *columns(theme, rows, indent="")]
+    if readiness.deep is not None:
+        from hashell.views.deep_check import render_deep_check
+
+        lines += ["", *render_deep_check(readiness.deep, theme)]
     below = [line for text in remarks(readiness) for line in paragraph(theme, one_line(text), indent="  ", first="")]
     return [*lines, "", *below] if below else lines
 

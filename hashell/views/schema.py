@@ -11,6 +11,7 @@ from typing import Annotated, Any, Final, Literal, NewType, Union, get_args, get
 import msgspec
 
 from hashell.outcomes import Incidents, Listing, Outcome, Simulated, Simulation, Table
+from hashell.outcomes.deep_check import DeepCheck
 from hashell.outcomes.fencing import LastFenced, PowerAnswer
 from hashell.outcomes.objects import ObjectData
 from hashell.outcomes.readiness import Loss
@@ -40,6 +41,7 @@ _FIELDS: Final[dict[type, tuple[str, ...]]] = {Incidents: ("incidents",), Listin
 _OPTIONAL: Final[dict[type, tuple[str, ...]]] = {Listing: ("objects", "data", "exit_code")}
 """Their fields that only some commands print."""
 _NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, Said, StatusIs, Transition)} | {
+    "DeepCheck": DeepCheck,
     "LastFenced": LastFenced,
     "NodeId": NodeId,
     "ObjectData": ObjectData,

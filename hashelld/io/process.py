@@ -14,7 +14,7 @@ from contextlib import suppress
 from heapq import heappop, heappush
 from typing import Final
 
-from hashelld.agents.kinds import SYSTEM_PATH
+from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
@@ -29,11 +29,6 @@ from hashelld.model.ids import Millis
 from hashelld.model.secret import SECRETS_DIR, SecretRefused, Told
 
 
-BASE_ENVIRONMENT: Final = {
-    "PATH": SYSTEM_PATH,
-    "LC_ALL": "C",
-    "HOME": "/",
-}
 _F_SETPIPE_SZ: Final = 1031
 """Portable builds of Python lack this constant."""
 _READS_PER_TURN_MAX: Final = 4

@@ -260,6 +260,8 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     ),
 )
 
+COMPARE_FILES: Final = "compare-files"
+COMPARE_FILES_EXCEPT: Final = "compare-files-except"
 META_ATTRIBUTES: Final[tuple[Option, ...]] = (
     _enum(
         "target-role",
@@ -309,6 +311,13 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "For fencing devices: a node must be unfenced (the device's `on` action) before resources that require it may "
         "start there.",
     ),
+    _text(
+        COMPARE_FILES,
+        None,
+        "More files and folders that `cluster readiness --deep` compares between the nodes: absolute paths, separated "
+        "by spaces. They may have wildcards.",
+    ),
+    _text(COMPARE_FILES_EXCEPT, None, "Files and folders that differ on purpose, written as in compare-files."),
     _text("resource-type", None, "Any word. Access rules can refer to it."),
     _integer("clone-max", None, "How many copies may run in the cluster (default: one per node)."),
     _integer("clone-node-max", "1", "How many copies may run on one node."),

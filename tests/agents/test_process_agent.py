@@ -16,7 +16,7 @@ import pytest
 
 import hashelld
 from hashelld.agents.classes import invocation
-from hashelld.io.process import BASE_ENVIRONMENT
+from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.model.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
 from tests.labs.waiting import wait_until

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell.client.device_calls import HARMLESS
 from hashell.client.port import Ended, Programs
+from hashell.client.secret_files import KEPT_BY_PACEMAKER, PACEMAKERS_SECRETS
 from hashell.configuration.agents import cause_of
 from hashell.configuration.outlets import call_of
 from hashell.errors import Refused
@@ -23,8 +24,6 @@ from hashelld.takeover.hosts import Check
 
 ACTIONS: Final = ("list", "status", "monitor")
 _STATES: Final = {STATUS_ON: PowerState.ON, STATUS_OFF: PowerState.OFF}
-_KEPT_BY_PACEMAKER: Final = "lrm://"
-_PACEMAKERS_SECRETS: Final = "/var/lib/pacemaker/lrm/secrets"
 
 Said = tuple[PowerState, str]
 """The state, and why it is neither on nor off."""
@@ -100,7 +99,7 @@ class Asker:
 def _with_pacemakers_secrets(device: str, parameters: Mapping[str, str]) -> dict[str, str]:
     """`cibsecret` keeps a value in a file on each node."""
     return {
-        name: read_file(f"{_PACEMAKERS_SECRETS}/{device}/{name}").rstrip() if value == _KEPT_BY_PACEMAKER else value
+        name: read_file(f"{PACEMAKERS_SECRETS}/{device}/{name}").rstrip() if value == KEPT_BY_PACEMAKER else value
         for name, value in parameters.items()
     }
 

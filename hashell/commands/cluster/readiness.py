@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Annotated
 
 from hashell.errors import HashellError
-from hashell.grammar.kinds import Kind
+from hashell.grammar.kinds import Kind, flag
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
@@ -35,19 +35,25 @@ def _parts(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
 
 
 PartName = Annotated[str, Kind(name="part", help="a node, link, fencing device, SBD disk or arbiter", offer=_parts)]
+Deep = Annotated[bool, flag("also validate the resources on all nodes and compare their files, by ssh")]
 
 
-@command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1"))
-def cluster_readiness(session: Session, *part: PartName) -> Outcome:
+@command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1", "cluster readiness --deep"))
+def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> Outcome:
     """Say whether the services would survive the loss of each node, link, fencing device, disk and arbiter.
 
     For one loss at a time, it plans as the cluster would: with its votes, fencing devices, constraints and failure
     counts. It shows which services would come back where and about how soon, which would not and why, and what to do.
     With names, it examines only these, and lists every service. Nothing is changed.
 
+    With --deep, each node that may get a resource runs the validation of its agent, and the resource's configuration
+    files, programs, unit and secrets are compared. The answer names what differs, and the commands that fix it. The
+    cluster is then ready only if all these nodes were checked, and nothing differs.
+
     The exit code is 0 if the cluster is ready, and 1 if a loss would leave a service down or a node unfenced. The loss
     of a cluster's only link is shown, but does not count. See hashelld-operation(7).
     """
+    from hashell.cluster.deep_check.verdict import lacks_in, with_deep_check
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
     from hashell.planning.readiness.report import examine
 
@@ -56,6 +62,13 @@ def cluster_readiness(session: Session, *part: PartName) -> Outcome:
         return True
 
     view, status = session.view(), session.status()
+    check = None
+    if deep:
+        from hashell.cluster.deep_check.run import check_deeply
+
+        examine(view, status, names=part, go_on=lambda *_: False)  # Refuses a wrong name before the nodes are asked.
+        check = check_deeply(session)
     with session.progress.waiting("planning for each loss"):
-        found = examine(view, status, names=part, go_on=go_on)
-    return with_sbd(found, sbd_findings(session))
+        found = examine(view, status, names=part, go_on=go_on, more_lacks={} if check is None else lacks_in(check))
+    found = with_sbd(found, sbd_findings(session))
+    return found if check is None else with_deep_check(found, check)

@@ -109,7 +109,7 @@ class Writer:
         """What an instance learns about its clone."""
         found = self._meta.get(item.index)
         if found is None:
-            found = self._meta[item.index] = _clone_meta(item)
+            found = self._meta[item.index] = clone_meta(item)
         return found
 
 
@@ -124,7 +124,8 @@ def _add_options(meta: dict[str, str], op: Op) -> None:
         meta[INTERVAL_ORIGIN] = op.origin
 
 
-def _clone_meta(item: Item) -> dict[str, str]:
+def clone_meta(item: Item) -> dict[str, str]:
+    """The meta attributes that tell the agent of an instance about its clone."""
     clone = item.clone
     if clone is None:
         return {}

@@ -29,7 +29,7 @@ OF_NODES = (
     *("cluster start", "cluster stop", "cluster restart", "cluster enable", "cluster disable"),
     *("script verify", "script run", "resource secret stash", "cluster health --fencing"),
     *("cluster backup", "cluster restore", "cluster reconfigure", "cluster rolling", "report"),
-    *("cluster sbd setup", "cluster sbd", "cluster health", "cluster readiness", "--host"),
+    *("cluster sbd setup", "cluster sbd", "cluster health", "cluster readiness", "cluster readiness --deep", "--host"),
 )
 OF_VOTES = (
     *("cluster init --arbiter", "cluster quorum set disk", "cluster add --arbiter", "cluster remove"),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import shlex
 from collections.abc import Iterator
 
@@ -171,6 +172,11 @@ def test_a_secret_reaches_every_node_and_every_node_asks_the_device_with_it(walk
         (asks, about): "working" for asks in NAMES for about in NAMES if asks != about
     }
     assert [one for one in told["findings"] if one["state"] == "critical"] == []
+
+
+def test_every_node_takes_part_in_a_deep_check(walk: Walk) -> None:
+    told = json.loads(walk.attempt("--json", "cluster", "readiness", "--deep").out)
+    assert told["deep"]["nodes"] == list(NAMES)
 
 
 def test_reconfigure_restarts_all_daemons_with_the_new_timers(walk: Walk) -> None:

@@ -1,0 +1,67 @@
+"""Has all nodes check themselves at once, by ssh."""
+
+from __future__ import annotations
+
+import os
+from functools import partial
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.deep_check.messages import NodeReport, NodeRequest
+from hashell.cluster.deep_check.on_node import AT_ONCE
+from hashell.cluster.deep_check.plan import DeepCheckPlan
+from hashell.cluster.deep_check.verdict import judge
+from hashell.cluster.fence_check.plan import FenceCheckPlan
+from hashell.cluster.machines import machines_of
+from hashell.cluster.ssh.at_once import watch_each
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import READ_S, Runner
+from hashell.cluster.ssh.script import Script
+from hashell.errors import Refused, Usage
+from hashell.outcomes.deep_check import DeepCheck
+from hashell.planning.engine import briefly
+from hashell.session.session import Session
+from hashell.settings import CHECK_NODE
+from hashelld.model.wording import listed
+
+
+_CHECK_NODE: Final = Script.beside(__file__, "check_node.sh").given(option=CHECK_NODE)
+_KEY_BYTES: Final = 32
+
+
+def check_deeply(session: Session) -> DeepCheck:
+    """Ask the nodes, and judge their reports. Raises `Refused` if there are no machines, or rights are lacking."""
+    machines = machines_of(session)
+    machines.require_system("cluster readiness --deep")
+    view, status = session.view(), session.status()
+    if status.is_restricted:
+        raise Refused("Your access rights hide a part of the configuration, so --deep is not possible. Ask as root.")
+    is_pacemaker = session.client.software != "hashelld"
+    fencing = FenceCheckPlan(view.cib, status, status.setup.agents if status.setup else {}, is_pacemaker=is_pacemaker)
+    callers = {node: {device.id for _, device in asked} for node, asked in fencing.questions.items()}
+    plan = briefly(view, lambda: DeepCheckPlan(view, callers))
+    requests = plan.requests(os.urandom(_KEY_BYTES), is_pacemaker=is_pacemaker)
+    online, runner = [node for node in requests if node not in plan.offline], machines.runner()
+    doing = "validating resources and reading their files"
+    with session.progress.waiting(doing):
+        jobs = [(node, partial(_ask, runner, requests[node])) for node in online]
+        reports = watch_each(jobs, lambda left: session.progress.update(f"{doing} on {listed(left)}"))
+    answers = dict(zip(online, reports, strict=True))
+    return judge(requests, {node: answers.get(node, "it is not online") for node in requests}, plan.bundles)
+
+
+def _ask(runner: Runner, request: NodeRequest) -> NodeReport | str:
+    """The report of a node, or why there is none. Agents run as root: what fails for another user says nothing."""
+    timeouts_s = [task.action.timeout_ms / 1000 for task in request.tasks]
+    limit_s = round(READ_S + max(timeouts_s) + sum(timeouts_s) / AT_ONCE)
+    script = _CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=limit_s)
+    answer = runner.read(request.node, script, limit_s=limit_s + READ_S, rights=Rights.ROOT)
+    if answer.code == Usage.exit_code:
+        return "its hashell is older, and has no cluster readiness --deep"
+    if answer.code != 0:
+        return answer.error.removeprefix("error: ").removesuffix(".")
+    try:
+        return msgspec.json.decode(answer.out, type=NodeReport)
+    except msgspec.DecodeError:
+        return "its answer cannot be read; install the same release of hashell on all nodes"

@@ -1,0 +1,94 @@
+"""What the reports of the nodes mean for the readiness of the cluster. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from msgspec.structs import replace
+
+from hashell.cluster.deep_check.compare import compare_files
+from hashell.cluster.deep_check.messages import NodeReport, NodeRequest, Task, TaskResult, Validation
+from hashell.outcomes import Readiness
+from hashell.outcomes.deep_check import DeepCheck, DeepEffect, DeepFinding, DeepKind
+from hashelld.model.ids import NodeId
+from hashelld.model.options import COMPARE_FILES
+from hashelld.model.wording import counted, listed
+from hashelld.wire.self_check import Lack
+
+
+def judge(
+    requests: Mapping[NodeId, NodeRequest], answers: Mapping[NodeId, NodeReport | str], bundles: tuple[str, ...] = ()
+) -> DeepCheck:
+    """The findings, the worst first. An answer is a report, or the reason why there is none."""
+    reports = {node: answer for node, answer in answers.items() if isinstance(answer, NodeReport)}
+    results = [(node, task, reports[node].results[task.resource]) for node in reports for task in requests[node].tasks]
+    files, of_files = compare_files(requests, reports)
+    findings = [
+        *(_of_node(node, answer) for node, answer in answers.items() if isinstance(answer, str)),
+        *of_files,
+        *filter(None, (_of_validation(requests[node], task, result) for node, task, result in results)),
+        *_of_lists(task for _, task, _ in results),
+    ]
+    if bundles:
+        text = "the agents and files inside containers"
+        findings.append(DeepFinding(kind=DeepKind.FILE, effect=DeepEffect.NOT_CHECKED, text=text, resources=bundles))
+    return DeepCheck(
+        nodes=tuple(reports),
+        validations=sum(result.validation in (Validation.PASSED, Validation.FAILED) for _, _, result in results),
+        files=files,
+        findings=tuple(sorted(findings, key=lambda one: list(DeepEffect).index(one.effect))),
+    )
+
+
+def lacks_in(check: DeepCheck) -> dict[NodeId, list[Lack]]:
+    """What keeps resources from starting on each node, for the plans of takeovers."""
+    lacks: dict[NodeId, list[Lack]] = {}
+    for one in (one for one in check.findings if one.effect is DeepEffect.FAILS):
+        kind, why = ("file", f"{one.path} is missing") if one.path else ("validation", "its validation fails")
+        lacks.setdefault(NodeId(one.node), []).append(Lack(kind=kind, name=one.path, resources=one.resources, why=why))
+    return lacks
+
+
+def with_deep_check(readiness: Readiness, check: DeepCheck) -> Readiness:
+    """A cluster is not called ready while a node is unchecked or differs, even if the plans find a place for all."""
+    told = replace(readiness, deep=check)
+    problems = [one for one in check.findings if one.effect is not DeepEffect.NOT_CHECKED]
+    if not problems or not readiness.is_ready:
+        return told
+    if unchecked := [one.node for one in problems if one.kind is DeepKind.NODE]:
+        return replace(told, is_ready=False, summary=f"{listed(unchecked)} could not be checked")
+    return replace(told, is_ready=False, summary=f"the deep check has found {counted(len(problems), 'problem')}")
+
+
+def _of_node(node: NodeId, why: str) -> DeepFinding:
+    text = f"{node} could not be checked: {why}"
+    return DeepFinding(kind=DeepKind.NODE, effect=DeepEffect.UNKNOWN, text=text, node=node)
+
+
+def _of_validation(request: NodeRequest, task: Task, result: TaskResult) -> DeepFinding | None:
+    node, effect, advice = request.node, DeepEffect.FAILS, ""
+    awaited = "" if task.is_active else request.absent.get(result.needed, task.awaited)
+    match result.validation:
+        case Validation.PASSED | Validation.UNIMPLEMENTED:
+            return None
+        case Validation.UNFINISHED:
+            effect, text = DeepEffect.UNKNOWN, f"the validation did not finish on {node}: {result.reason}"
+            advice = f"if it needs more time, give {task.resource} an op validate-all with a timeout"
+        case Validation.FAILED if awaited:
+            effect = DeepEffect.NOT_CHECKED
+            text = f"the validation on {node}, which needs {awaited} there ({result.reason})"
+        case Validation.FAILED | Validation.UNUSABLE:
+            text = f"the validation fails on {node}: {result.reason}"
+    return DeepFinding(
+        kind=DeepKind.VALIDATION, effect=effect, text=text, node=node, resources=(task.resource,), advice=advice
+    )
+
+
+def _of_lists(tasks: Iterable[Task]) -> Iterator[DeepFinding]:
+    wrong: dict[str, dict[str, None]] = {}
+    for task in tasks:
+        for entry in (entry for entry in task.listed if not entry.startswith("/")):
+            wrong.setdefault(entry, {})[task.resource] = None
+    for entry, resources in wrong.items():
+        text = f"'{entry}' in {COMPARE_FILES} is not an absolute path"
+        yield DeepFinding(kind=DeepKind.FILE, effect=DeepEffect.UNKNOWN, text=text, resources=tuple(resources))
