@@ -77,6 +77,7 @@ def test_the_advice_makes_a_standby_fit_to_take_over(tmp_path: Path) -> None:
         put(lab, "node1", f"{UNITS}/app.service.d/nice.conf", "[Service]\nNice=5\n")
         put(lab, "node1", "/etc/shop/my keys/shop.key", "key", "640")
         lab.run("node1", "chown", "-R", "nobody:nogroup", "/etc/shop/my keys").ok()
+        lab.run("node1", "chmod", "750", "/etc/shop/my keys").ok()
         lab.run("node1", "ln", "-s", "my keys/shop.key", "/etc/shop/current.key").ok()
         put(lab, "node2", "/etc/shop/nginx.conf", f"{NGINX}nonsense;\n")
         lab.run("node2", "rm", "/etc/shop/app.env").ok()

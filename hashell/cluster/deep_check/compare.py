@@ -203,7 +203,11 @@ class _File:
     def _copying(self, node: NodeId, reference: NodeId) -> Iterator[Fix]:
         """`cluster copy` makes no folders and links, and sets no owner."""
         path, wanted, state = self._path, self._states[reference], self._states.get(node)
-        for step in (*folders_above(path), path):
+        # `cluster copy` would make the folder of a link's target, but readable for all.
+        target = self._reports[reference].real_paths.get(path, path)
+        above = ((one, self._reports[reference].files.get(one)) for one in folders_above(target) if state is None)
+        private = [one for one, model in above if model and not model.mode & 0o001]
+        for step in dict.fromkeys((*folders_above(path), *private, path)):
             model = self._reports[reference].files.get(step)
             if model is None or step in self._reports[node].files:
                 continue

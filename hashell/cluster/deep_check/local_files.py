@@ -40,7 +40,8 @@ class LocalFiles:
     def look_at(self, named: Named) -> Named:
         """Note what a path stands for here, and return it with that."""
         paths = list(_tree(named.path)) if named.is_tree else [named.path]
-        for folder in {folder for path in (named.path, *paths) for folder in folders_above(path)}:
+        ways = (named.path, *paths, *map(os.path.realpath, paths))
+        for folder in {folder for path in ways for folder in folders_above(path)}:
             self._note(folder, named)
         states = {_as_text(path): self._note(path, named) for path in paths}
         found = (path for path, state in states.items() if state and (named.is_tree or not state.is_folder))

@@ -17,6 +17,7 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     resource: str
     action: Action
     """Its validation, with the parameters for this node."""
+    is_validated: bool = True
     is_active: bool = False
     listed: tuple[str, ...] = ()
     exempt: tuple[str, ...] = ()

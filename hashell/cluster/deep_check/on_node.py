@@ -128,7 +128,7 @@ class NodeCheck:
             if flaw := secret_flaw(name, self._secrets_of(task)):
                 return TaskResult(validation=Validation.UNUSABLE, reason=flaw)
         try:
-            called = self._invocation(task)
+            called = self._invocation(task) if task.is_validated else None
         except AgentRefused as refusal:
             return TaskResult(validation=Validation.UNUSABLE, reason=str(refusal))
         if called is None:

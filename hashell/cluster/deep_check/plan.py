@@ -12,6 +12,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.options import COMPARE_FILES, COMPARE_FILES_EXCEPT
+from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY
 from hashelld.policy.active import observed
 from hashelld.policy.placing.location_scores import apply_locations
@@ -24,6 +25,8 @@ from hashelld.policy.transition.write_actions import clone_meta
 
 
 VALIDATE: Final = "validate-all"
+_FOR_VALIDATION: Final = {"ocf:heartbeat:nginx": {"status10url": "http://localhost/nginx_status"}}
+"""Defaults for agents whose validation rejects their own, and so never gets to the configuration."""
 _PATHS: Final = {"Filesystem": "directory", "symlink": "link", "ZFS": "pool"}
 _ADDRESSES: Final = {"IPaddr": "ip", "IPaddr2": "ip", "Address": "ip", "IPv6addr": "ipv6addr"}
 """Agents that provide a path or an address only where they run, and the parameter that names it."""
@@ -76,6 +79,7 @@ class DeepCheckPlan:
     def _task(self, item: Item, node: Node) -> Task:
         """A start includes the validation, so it has the time of a start unless it has its own."""
         op = item.op(VALIDATE) or self._situation.operation(item, "start")
+        defaults = _FOR_VALIDATION.get(str(item.agent), {})
         action = Action(
             kind=ActionKind.RESOURCE,
             node=node.id,
@@ -83,17 +87,23 @@ class DeepCheckPlan:
             operation=VALIDATE,
             timeout_ms=op.timeout_ms,
             agent=item.agent,
-            parameters=parameters(self._situation, item, node.index) | op.params,
+            parameters=defaults | parameters(self._situation, item, node.index) | op.params,
             meta=clone_meta(item),
         )
         return Task(
             resource=item.base_id,
             action=action,
+            is_validated=not self._is_validation_disabled(item),
             is_active=self._is_active(item, node),
             listed=words_in(item.meta.get(COMPARE_FILES, "")),
             exempt=words_in(item.meta.get(COMPARE_FILES_EXCEPT, "")),
             awaited=next(self._awaited(item, node), ""),
         )
+
+    def _is_validation_disabled(self, item: Item) -> bool:
+        """An item lacks the operations that are written with enabled=false."""
+        written = self._situation.attributes.operations(item.source) if isinstance(item.source, Primitive) else ()
+        return item.op(VALIDATE) is None and any(one.name == VALIDATE and not one.interval_ms for one in written)
 
     def _awaited(self, item: Item, node: Node) -> Iterator[str]:
         providers = {name for users, names in _LAYERS if _type_of(item) in users for name in names}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -23,10 +23,11 @@ def judge(
     reports = {node: answer for node, answer in answers.items() if isinstance(answer, NodeReport)}
     results = [(node, task, reports[node].results[task.resource]) for node in reports for task in requests[node].tasks]
     files, of_files = compare_files(requests, reports)
+    of_active = {(task.resource, result.reason) for _, task, result in results if task.is_active}
     findings = [
         *(_of_node(node, answer) for node, answer in answers.items() if isinstance(answer, str)),
         *of_files,
-        *filter(None, (_of_validation(requests[node], task, result) for node, task, result in results)),
+        *filter(None, (_of_validation(requests[node], task, result, of_active) for node, task, result in results)),
         *_of_lists(task for _, task, _ in results),
     ]
     if bundles:
@@ -65,20 +66,28 @@ def _of_node(node: NodeId, why: str) -> DeepFinding:
     return DeepFinding(kind=DeepKind.NODE, effect=DeepEffect.UNKNOWN, text=text, node=node)
 
 
-def _of_validation(request: NodeRequest, task: Task, result: TaskResult) -> DeepFinding | None:
+def _of_validation(
+    request: NodeRequest, task: Task, result: TaskResult, of_active: Collection[tuple[str, str]]
+) -> DeepFinding | None:
+    """`of_active` has each resource with what its agent says where it runs.
+
+    The same complaint elsewhere does not prove that a start would fail: some validations demand more than a start.
+    """
+    if result.validation in (Validation.PASSED, Validation.UNIMPLEMENTED):
+        return None
     node, effect, advice = request.node, DeepEffect.FAILS, ""
-    awaited = "" if task.is_active else request.absent.get(result.needed, task.awaited)
-    match result.validation:
-        case Validation.PASSED | Validation.UNIMPLEMENTED:
-            return None
-        case Validation.UNFINISHED:
-            effect, text = DeepEffect.UNKNOWN, f"the validation did not finish on {node}: {result.reason}"
-            advice = f"if it needs more time, give {task.resource} an op validate-all with a timeout"
-        case Validation.FAILED if awaited:
-            effect = DeepEffect.NOT_CHECKED
-            text = f"the validation on {node}, which needs {awaited} there ({result.reason})"
-        case Validation.FAILED | Validation.UNUSABLE:
-            text = f"the validation fails on {node}: {result.reason}"
+    text, has_failed = f"the validation fails on {node}: {result.reason}", result.validation is Validation.FAILED
+    if result.validation is Validation.UNFINISHED:
+        effect, text = DeepEffect.UNKNOWN, f"the validation did not finish on {node}: {result.reason}"
+        advice = f"if it needs more time, give {task.resource} an op validate-all with a timeout"
+    elif has_failed and task.is_active:
+        effect, text = DeepEffect.UNKNOWN, f"it runs on {node}, but the validation fails there: {result.reason}"
+        advice = "correct that before its next start; if the agent is wrong, add: op validate-all enabled=false"
+    elif has_failed and (awaited := request.absent.get(result.needed, task.awaited)):
+        effect = DeepEffect.NOT_CHECKED
+        text = f"the validation on {node}, which needs {awaited} there ({result.reason})"
+    elif has_failed and (task.resource, result.reason) in of_active:
+        effect = DeepEffect.UNKNOWN
     return DeepFinding(
         kind=DeepKind.VALIDATION, effect=effect, text=text, node=node, resources=(task.resource,), advice=advice
     )

@@ -61,7 +61,7 @@ def test_sound_nodes_are_ready():
 )
 def test_the_cluster_is_not_ready_if_a_node_cannot_be_checked(ended: Ended, why: str):
     ran = run_line(Session(MemoryClient(TEXT), programs=Logins(ended)), LINE)
-    shown = render(ran.outcome, Theme())
+    shown = "\n".join(render(ran.outcome, Theme()))
     assert (ran.exit_code, shown.splitlines()[0]) == (1, "Readiness unknown: node2 could not be checked.")
     assert f"node2 could not be checked: {why}" in shown
     check_schema(json.loads(to_json(ran.outcome)))

@@ -49,7 +49,7 @@ def test_the_agent_gets_what_the_daemon_of_that_node_would_give_it(pair: Pair):
     secret = {"secrets/a": "Tr0ub4dor"}
     given = "$1 $OCF_RESKEY_port $SITE $OCF_RESKEY_CRM_meta_clone_max ${#OCF_RESKEY_word} $OCF_RESKEY_word"
     (line,) = pair.told(text, secret, secret | failing(given))
-    assert line.rstrip("*") == "fails: the validation fails on node2: validate-all 2 north 2 9 "
+    assert line.rstrip("*").endswith("fails there: validate-all 2 north 2 9 ")
 
 
 def test_an_agent_without_a_validation_is_no_failure(pair: Pair):
@@ -81,7 +81,16 @@ def test_a_validation_that_hangs_is_ended_with_its_children(pair: Pair):
 def test_a_standby_may_lack_what_moves_with_the_service(pair: Pair, setting: str, reason: str, said: str):
     text = f"{BELOW}{APP} params {setting}\ngroup g disk address app"
     assert [line[: len(said)] for line in pair.told(text, {}, failing(reason))] == [said]
-    assert pair.told(text, failing(reason), {}) == [f"fails: the validation fails on node1: {reason}"]
+    assert pair.told(text, failing(reason), {})[0].startswith("unknown: it runs on node1, but")
+
+
+def test_a_complaint_that_has_not_kept_the_service_from_running_proves_nothing(pair: Pair):
+    assert pair.told(APP, failing("no"), failing("no")) == [
+        "unknown: it runs on node1, but the validation fails there: no",
+        "unknown: the validation fails on node2: no",
+    ]
+    assert pair.told(APP, failing("no"), failing("never"))[0] == "fails: the validation fails on node2: never"
+    assert pair.told(f"{APP} op validate-all enabled=false", failing("no"), failing("no")) == []
 
 
 def test_a_volume_waits_for_the_promotion_of_its_disk(pair: Pair):
@@ -124,4 +133,4 @@ primitive db ocf:heartbeat:pgsql params pgdata=~/data/db pgctl=/bin/true psql=/b
 group g disk db
 """
     found = [one for one in pair.check(text, {}, {}).findings if one.resources == ("db",)]
-    assert [(one.node, one.effect.value) for one in found] == [("node1", "fails"), ("node2", "not-checked")]
+    assert [(one.node, one.effect.value) for one in found] == [("node1", "unknown"), ("node2", "not-checked")]
