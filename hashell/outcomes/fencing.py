@@ -29,6 +29,8 @@ class PowerAnswer(msgspec.Struct, frozen=True, kw_only=True):
     state: PowerState
     reason: str = ""
     """Why it is neither on nor off."""
+    lost_disks: tuple[str, ...] = ()
+    """The SBD disks that have failed, if the others are enough."""
 
 
 class LastFenced(msgspec.Struct, frozen=True, kw_only=True):

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.client.device_calls import HARMLESS
+from hashell.client.device_calls import HARMLESS, passed_to
 from hashell.client.port import Ended, Programs
 from hashell.client.secret_files import KEPT_BY_PACEMAKER, PACEMAKERS_SECRETS
 from hashell.configuration.agents import cause_of
@@ -17,7 +17,7 @@ from hashell.files import read_file
 from hashell.outcomes.fencing import PowerState
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON
 from hashelld.agents.outlet import listed_in
-from hashelld.model.device import ASKS_CLUSTER
+from hashelld.model.device import ASKS_CLUSTER, disks_in, disks_parameter
 from hashelld.takeover.devices import Device
 from hashelld.takeover.hosts import Check
 
@@ -38,6 +38,8 @@ class Asker:
     def __init__(self, programs: Programs, cluster_map: str) -> None:
         self._programs = programs
         self._cluster_map = cluster_map
+        self.lost_disks: dict[str, tuple[str, ...]] = {}
+        """For each node, the SBD disks without which the device has answered."""
         self._of_device: dict[str, Ended] = {}
         self._silence: Ended | None = None
         """The call that had no result. Further ones would only take as long."""
@@ -59,6 +61,27 @@ class Asker:
             if names is not None and device.plug.lower() not in names:
                 return PowerState.NOT_ITS_NODE, f"its list does not have {device.plug}"
             is_open = names is None
+        said = self._state(device, node, is_open=is_open)
+        is_used_anyway = said[0] is PowerState.FAILED and not is_open and self._cluster_map and self._silence is None
+        return (self._by_most_disks(device, node) or said) if is_used_anyway else said
+
+    def _by_most_disks(self, device: Device, node: str) -> Said | None:
+        """The agents of SBD fail a question if one disk is lost, but a pill needs only most of them. So ask each."""
+        name = disks_parameter(device.agent.type, device.parameters)
+        disks = disks_in(passed_to(device.agent, device.parameters).get(name, ""))
+        if len(disks) < 3:
+            return None
+        singles = {disk: replace(device, parameters=device.parameters | {name: disk}, checks=()) for disk in disks}
+        states = {disk: Asker(self._programs, self._cluster_map).ask(one, node)[0] for disk, one in singles.items()}
+        lost = [disk for disk, state in states.items() if state is PowerState.FAILED]
+        answers = set(states.values()) - {PowerState.FAILED}
+        if not lost or 2 * len(lost) >= len(disks) or len(answers) > 1:
+            return None
+        self.lost_disks[node] = tuple(lost)
+        return answers.pop(), ""
+
+    def _state(self, device: Device, node: str, *, is_open: bool) -> Said:
+        """`is_open`: it is not known yet whether the device is for this node."""
         # The exit code of another action in the place of `status` need not be a state.
         if not device.tells_status or device.parameters.get("pcmk_status_action", "status") != "status":
             ended = self._call(device, "monitor", node)

@@ -180,8 +180,11 @@ class _Questioning:
         for node, device in questions:
             if not self._is_over.is_set():
                 state, reason = asker.ask(device, node)
+                lost = asker.lost_disks.get(node, ())
                 answers.append(
-                    PowerAnswer(node=node, device=device.id, asked_from=self._own, state=state, reason=reason)
+                    PowerAnswer(
+                        node=node, device=device.id, asked_from=self._own, state=state, reason=reason, lost_disks=lost
+                    )
                 )
         return _Heard(tuple(answers))
 

@@ -85,6 +85,10 @@ def of_answers(plan: FenceCheckPlan, answers: Sequence[PowerAnswer], running: Co
         for device in dict.fromkeys(one.device for one in about):
             yield from _of_device(plan, about, device, is_running=node in running)
         yield from _of_unknown(plan, node, about)
+    for name, disk in dict.fromkeys((one.device, disk) for one in answers for disk in one.lost_disks):
+        callers = listed(dict.fromkeys(one.asked_from for one in answers if disk in one.lost_disks))
+        text = f"the SBD disk {disk} fails on {callers}; {name} still fences through the other disks"
+        yield finding(WARNING, text, device=name, advice="repair it before another one is lost; see: cluster sbd")
     mute = (plan.used[NodeId(one.node), one.device] for one in answers if one.state is PowerState.WORKING)
     for name in dict.fromkeys(device.id for device in mute if does_fence(device.agent)):
         text = f"{name} works, but cannot tell the state of a node"

@@ -35,6 +35,7 @@ SPARE = 'primitive spare stonith:fence_pdu params ip=2 pcmk_host_list="node1 nod
 PLUG = frozenset({"plug"})
 AGENTS = {
     "fence_pdu": Abilities(actions=ASSUMED.actions | {"list"}, parameters=PLUG),
+    "fence_sbd": Abilities(actions=ASSUMED.actions | {"list"}, parameters=PLUG),
     "fence_bmc": Abilities(actions=ASSUMED.actions, parameters=PLUG | {"port_as_ip"}),
     "fence_xvm": Abilities(actions=ASSUMED.actions, parameters=PLUG | {"domain"}),
     "fence_mute": Abilities(actions=frozenset({"off", "monitor"}), parameters=PLUG),
@@ -308,3 +309,16 @@ def test_it_is_refused_before_a_device_is_called(state: dict[str, object], word:
 def test_local_needs_fencing() -> None:
     with pytest.raises(Usage, match="belongs to --fencing"):
         run_line(Session(MemoryClient(ON + PDU)), "cluster health --local")
+
+
+@pytest.mark.parametrize(
+    ("disks", "lost", "is_working"), [("/a,/b,/c", "/b", True), ("/a,/b,/c", "/a /b", False), ("/a,/b", "/b", False)]
+)
+def test_sbd_works_while_most_of_its_disks_do(disks: str, lost: str, *, is_working: bool) -> None:
+    def sbd(node: str, told: dict[str, str]) -> Ended:
+        is_lost = node == "node2" and told["action"] != "list" and any(one in told["devices"] for one in lost.split())
+        return Ended(code=int(is_lost), out="node1,\nnode2,\nnode3,\n")
+
+    health = Nodes(f'{ON}primitive pill stonith:fence_sbd params devices="{disks}"', sbd).check()
+    warning = "the SBD disk /b fails on node2; pill still fences through the other disks"
+    assert (health.is_working, said(health, "warning")) == (is_working, [warning] * is_working)
