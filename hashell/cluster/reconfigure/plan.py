@@ -19,6 +19,7 @@ from hashell.cluster.reconfigure.watch import interruptions, places_of, status_n
 from hashell.cluster.sbd.checks import unprepared
 from hashell.cluster.sbd.device import pill_devices
 from hashell.cluster.sbd.examine import hosts_of
+from hashell.cluster.sbd.health import of_deadtime
 from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import error_of
@@ -237,6 +238,10 @@ class Planner:
             refuse_missing(self._status.missing(SBD))
         if starting and not self._request.sets_up_sbd:
             _refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
+        if slower := [node for node in workers if new[node].uses_sbd and new[node].deadtime_ms > old[node].deadtime_ms]:
+            machines = hosts_of(self._session, slower).survey()[0]
+            too_short = of_deadtime(machines.values(), new[slower[0]].deadtime_ms)
+            self._doubt(*(f"{one.text}. First {one.advice}" for one in too_short))
         ending = [node for node in workers if old[node].uses_sbd and not new[node].uses_sbd]
         if ending and (devices := [one.id for one in pill_devices(self._cib or Cib())]):
             self._doubt(

@@ -10,6 +10,8 @@ import msgspec
 
 PILLS: Final = frozenset({"reset", "off", "crashdump"})
 """The messages that end a node."""
+WATCHDOG_S: Final = 15
+"""Without Pacemaker, a node resets itself when it cannot read its disks for so long. sbd's own default is 5."""
 _FIELD: Final = re.compile(r"^([A-Za-z ()]+?) *: (\S+)$", re.MULTILINE)
 _SLOT: Final = re.compile(r"^([0-9]{1,3})\t([^\t\n]*)\t([a-z]+)\t(.*)$", re.MULTILINE)
 _SECONDS: Final = re.compile(r"[0-9]{1,10}")
@@ -72,6 +74,11 @@ class Disk(msgspec.Struct, frozen=True, kw_only=True):
     def slot_of(self, name: str) -> Slot | None:
         """sbd compares names without regard to case."""
         return next((slot for slot in self.slots if slot.name.lower() == name.lower()), None)
+
+
+def watchdog_s_for(deadtime_ms: int) -> int:
+    """The usual watchdog timeout. A machine that may pause for deadtime must not be reset for it."""
+    return max(WATCHDOG_S, -(-deadtime_ms // 500))
 
 
 def read_header(dump: str) -> Header | None:

@@ -9,7 +9,7 @@ import msgspec
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.device import pill_devices
-from hashell.cluster.sbd.health import findings, used_disks
+from hashell.cluster.sbd.health import findings, of_deadtime, used_disks
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.service import has_mode
 from hashell.cluster.sbd.survey import Machine
@@ -68,6 +68,8 @@ def examine(session: Session, reporting: Collection[str] = ()) -> Examined:
     machines, silent = survey_of(hosts_of(session, (node for node in nodes if node in online)), cib)
     unit = UNIT if session.client.software == HASHELLD else "corosync.service"
     found = list(findings(cib, machines, nodes, unit, reporting))
+    if unit == UNIT and status.setup is not None:
+        found += of_deadtime(machines.values(), status.setup.timers.deadtime_ms)
     for why in dict.fromkeys(silent.values()):
         text = f"sbd was not examined on {listed(node for node in silent if silent[node] == why)}: {why}"
         found.append(Finding(NOTE, "risk", "RISK", text, advice="run this as root on a node, or on each"))

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from hashell.cluster.sbd.device import enough_s, is_covered, pill_devices, short_timeouts, slot_name
-from hashell.cluster.sbd.disks import PILLS, Disk, Timeouts
+from hashell.cluster.sbd.disks import PILLS, Disk, Timeouts, watchdog_s_for
 from hashell.cluster.sbd.settings import NO_WATCHDOG
 from hashell.cluster.sbd.survey import Machine
 from hashell.cluster.service import UNIT
@@ -174,6 +174,23 @@ def _timeouts(found: Mapping[str, Timeouts]) -> Iterator[Finding]:
         if one.msgwait < 2 * one.watchdog:
             text = f"SBD has the timeouts {one.text}: a node may count as fenced before its watchdog has reset it"
             yield (_unsafe if one.msgwait <= one.watchdog else _weak)(text, f"msgwait should be twice as long; {anew}")
+
+
+def of_deadtime(machines: Iterable[Machine], deadtime_ms: int) -> Iterator[Finding]:
+    """A machine that may pause for deadtime must not be reset for it."""
+    headers = (disk.header for one in machines for disk in one.disks.values())
+    watchdog_s = min((header.timeouts.watchdog for header in headers if header is not None), default=None)
+    if watchdog_s is not None and watchdog_s * 1000 < deadtime_ms:
+        text = (
+            f"the watchdog timeout of the SBD disks, {watchdog_s}s, is shorter than deadtime, "
+            f"{format_duration(deadtime_ms)}: sbd resets a node after a pause that the cluster would bear"
+        )
+        wanted_s = watchdog_s_for(deadtime_ms)
+        advice = (
+            "give the disks new timeouts: maintenance on; systemctl stop sbd on every node; "
+            f"sbd -d DISK -1 {wanted_s} -4 {2 * wanted_s} create for each disk; {_SET_UP}; maintenance off"
+        )
+        yield Finding(WARNING, "risk", "RISK", text, advice=advice)
 
 
 def _patience(cib: Cib, longest: Timeouts) -> Iterator[Finding]:

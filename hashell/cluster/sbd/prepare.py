@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.cluster.sbd import checks
 from hashell.cluster.sbd.device import pill_devices, slot_name
-from hashell.cluster.sbd.disks import Disk, Timeouts
+from hashell.cluster.sbd.disks import Disk, Timeouts, watchdog_s_for
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.service import MARK_OUTDATED, writing
 from hashell.cluster.sbd.settings import for_hashelld, settings_of
@@ -24,8 +24,6 @@ from hashelld.model.wording import listed
 from hashelld.takeover.pills import disks_of
 
 
-WATCHDOG_S: Final = 15
-"""Without Pacemaker, a node resets itself when it cannot read its disks for so long. sbd's own default is 5."""
 _ALLOCATE: Final = Script.beside(__file__, "allocate.sh")
 
 
@@ -62,8 +60,7 @@ class Preparation:
         self._texts: dict[str, str] = {}
         if found := list(dict.fromkeys(self._obstacles())):
             raise Refused("\n  ".join(("Nothing was changed, because SBD cannot be set up:", *found)))
-        # A machine that may pause for deadtime must not be reset for it.
-        watchdog_s = request.watchdog_s or max(WATCHDOG_S, -(-deadtime_ms // 500))
+        watchdog_s = request.watchdog_s or watchdog_s_for(deadtime_ms)
         usual = (request.saved and request.saved.timeouts) or Timeouts(watchdog=watchdog_s, msgwait=2 * watchdog_s)
         self.timeouts = next((disk.header.timeouts for disk in self._disks.values() if disk.header), usual)
         self.cautions = tuple(checks.cautions(self.paths))

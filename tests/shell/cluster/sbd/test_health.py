@@ -6,7 +6,7 @@ import pytest
 
 from hashell.cluster.sbd.disks import Disk, Header, Slot, Timeouts
 from hashell.cluster.sbd.examine import with_sbd
-from hashell.cluster.sbd.health import findings
+from hashell.cluster.sbd.health import findings, of_deadtime
 from hashell.cluster.sbd.survey import Machine, Watcher
 from hashell.outcomes import Readiness
 from tests.shell.cluster.sbd.machines import DEVICE, NODES, PATHS, SLOTS, TIMEOUTS, cib_of, disk, disks_with, machine
@@ -127,3 +127,10 @@ def test_with_the_start_mode_clean_a_pill_has_to_be_cleared_by_hand(more: str, s
     alone = machine("node1", more=more, disks=disks_with(a=disk("/dev/a", slots=PILL)))
     (found,) = findings(cib_of(), {"node1": alone}, NODES, "hashelld.service")
     assert ("sbd -d /dev/a message node2 clear" in found.advice, "clears it" in found.advice) == (stays, not stays)
+
+
+def test_a_watchdog_timeout_below_deadtime_is_a_warning_with_the_steps():
+    assert list(of_deadtime(with_timeouts(10, 20), 6_000)) == []
+    (found,) = of_deadtime(with_timeouts(10, 20), 35_000)
+    assert found.severity == "warning"
+    assert "sbd -d DISK -1 70 -4 140 create" in found.advice
