@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable, Generator, Sequence
 from contextlib import closing, suppress
+from itertools import takewhile
 from typing import Final, Literal, Self, TypeVar
 from weakref import WeakSet
 
@@ -29,6 +30,8 @@ from hashelld.model.secrecy.texts import masked_text
 T = TypeVar("T")
 Place = str | os.PathLike[str]
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
+_LEADING: Final = frozenset({"--yes", "-y", "--force", "-F", "--dry-run", "--json"})
+"""Options that may also stand before the command, as they do after `hashell`."""
 _ENDLESS: Final = "it does not end by itself"
 _NO_STATE: Final = "it would switch to a shadow, but each call stands alone"
 _REFUSED: Final = {
@@ -183,13 +186,17 @@ def _words(line: str) -> tuple[str, ...]:
     words = split(line)
     if words and not words[-1].is_closed:
         raise Usage("a quote in the line is not closed")
+    options = list(takewhile(lambda word: word.text.startswith("-"), words))
+    if wrong := [word.text for word in options if word.text not in _LEADING]:
+        raise Usage(f"{wrong[0]} cannot stand before the command: write it after it, or use an argument of connect()")
+    words = words[len(options) :]
     target = resolve(line, words, "") if words else None
     if target is None or target.command is None:
         raise Usage("run() takes a whole command, such as: resource stop web")
     rest = [word.text.partition("=")[0] for word in words[target.used :]]
     if "--help" not in rest:
         _admit(target.command, rest)
-    return tuple(word.text for word in words)
+    return tuple(word.text for word in (*words[: target.used], *options, *words[target.used :]))
 
 
 def _admit(command: Command, rest: list[str]) -> None:

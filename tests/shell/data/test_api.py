@@ -95,6 +95,19 @@ def test_a_command_that_would_ask_needs_yes(cluster):
     assert ids(cluster) == []
 
 
+def test_options_may_stand_before_the_command(cluster):
+    before = ids(cluster)
+    cluster.run("--dry-run -y configure erase")
+    cluster.run("--dry-run --force configure primitive more ocf:hashell:Dummy")
+    assert ids(cluster) == before
+    with pytest.raises(Usage, match="--cib cannot stand before the command"):
+        cluster.run("--cib other.xml status")
+    with pytest.raises(Usage, match="not possible from Python"):
+        cluster.run("--yes mon")
+    cluster.run("--yes configure erase")
+    assert ids(cluster) == []
+
+
 def test_the_files_of_a_simulation(cluster, tmp_path):
     cluster.run(f"configure save {tmp_path}/a.xml")
     answer = cluster.run(f"simulate {tmp_path}/a.xml {tmp_path}/none.xml")
