@@ -214,6 +214,16 @@ def test_an_instance_that_does_not_start_again_is_an_error(world: SimWorld) -> N
         say(world, "resource restart proxies n2")
 
 
+@pytest.mark.parametrize("is_instance", [False, True])
+def test_a_restart_tells_that_a_failed_stop_has_cost_the_node(world: SimWorld, *, is_instance: bool) -> None:
+    name = "proxy" if is_instance else resource_of(world, "n3")
+    with_proxies(world)
+    world.host("n3").agents.broken.add((name, "stop"))
+    world.checkers.excused.add(NodeId("n3"))
+    with pytest.raises(Failed, match=f"n3 was fenced: .*stop.*\n{name} now runs on n"):
+        say(world, f"resource restart {name} n3")
+
+
 def test_the_ban_of_a_restart_ends_by_itself_if_the_shell_is_gone(world: SimWorld) -> None:
     class Dying(SimClient):
         """Its connection ends with the first commit."""

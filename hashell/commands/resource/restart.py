@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from msgspec.structs import replace
@@ -18,7 +19,9 @@ from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.moves import ban, until
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
+from hashelld.model.incident import FENCING
 from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.wire.client import GetHistory, HistoryIs, StatusIs
 
 
 _ROLE: Final = "target-role"
@@ -36,7 +39,8 @@ _BAN_MARGIN_MS: Final = 60_000
 def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
     """Stop a resource, wait until it is stopped, and start it again.
 
-    The target-role is restored afterwards, even if something fails. A resource that is not managed is refused.
+    The target-role is restored afterwards, even if something fails. A resource that is not managed is refused. If its
+    node is fenced meanwhile, as after a failed stop, the command says so, and the exit code is 1.
 
     With a node, only the instance of a clone on that node restarts. A ban stops it, so its promoted role can move to
     another node. If the shell is killed, the ban ends by itself after the time limit of the wait, or with
@@ -78,6 +82,7 @@ def _restart(session: Session, resource: ResourceId) -> Message:
     before = value_of(resource_of(cib, resource).meta, _ROLE)
     stop = with_meta(cib, resource, _ROLE, "Stopped")
     _intend(session, resource, stop)
+    status, nodes = session.status(), active_nodes(session, resource)
     try:
         carry_out(session, stop, "", wait=True)
         if found := troubles(session):
@@ -85,6 +90,7 @@ def _restart(session: Session, resource: ResourceId) -> Message:
     finally:
         session.commit(with_meta(session.applied().cib, resource, _ROLE, before))
     settle(session)
+    _tell_fencing(session, resource, nodes, status)
     return Message(
         text=f"{resource} was restarted; it runs {whereabouts(session, resource)}.", data={"resource": resource}
     )
@@ -98,6 +104,7 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     name = ConstraintId(f"{usual.id}-restart")
     stop = (Put(until(replace(usual, id=name), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
     _intend(session, resource, stop, f" on {node}")
+    status = session.status()
     try:
         carry_out(session, stop, "", wait=True)
         if node in active_nodes(session, resource):
@@ -107,6 +114,21 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
         if session.applied().cib.find(name) is not None:
             session.commit((Delete(name),))
     settle(session, session.committed)
+    _tell_fencing(session, resource, (node,), status)
     if node not in active_nodes(session, resource):
         complain(session, f"{resource} has not started on {node} again; it runs {whereabouts(session, resource)}.")
     return Message(text=f"{resource} was restarted on {node}.", data={"resource": resource, "node": node})
+
+
+def _tell_fencing(session: Session, resource: ResourceId, nodes: Collection[str], before: StatusIs) -> None:
+    """Raise `Failed` if one of the nodes was fenced since. That clears its failures; incidents keep the cause."""
+    new = (one for one in session.status().fenced if one not in before.fenced and one.ok and one.operation != "on")
+    fenced = dict.fromkeys(one.target for one in new if one.target in nodes)
+    if not fenced:
+        return
+    history = session.client.ask(GetHistory(1, with_incidents=True))
+    incidents = (history.incidents or ()) if isinstance(history, HistoryIs) else ()
+    reasons = {one.node: one.reason for one in sorted(incidents, key=lambda one: one.at_ms) if one.kind == FENCING}
+    told = (f"{node} was fenced: {reasons.get(node) or 'see history fencings'}" for node in fenced)
+    now = f"{resource} now runs {whereabouts(session, resource)}."
+    raise Failed("\n".join((f"{resource} did not restart cleanly:", *told, now)))
