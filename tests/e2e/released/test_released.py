@@ -75,6 +75,8 @@ TO_NEWER_ONLY = frozenset(
         "picture?",
         "expect",
         "expect-heard",
+        "self-check",
+        "self-check-heard",
     )
 )
 """Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
