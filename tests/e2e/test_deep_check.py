@@ -30,6 +30,8 @@ primitive disk ocf:heartbeat:Filesystem params device=none directory=/srv/data f
 primitive address ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24
 primitive web ocf:heartbeat:nginx params configfile=/etc/shop/nginx.conf
 primitive app systemd:app
+primitive second ocf:hashell:Address params ip=192.0.2.9 cidr_netmask=32 nic=eth0
+primitive worker ocf:hashell:Process params command="/bin/sleep infinity"
 group shop disk address web app meta compare-files="/etc/shop /srv/data/*.conf" compare-files-except=/etc/shop/name
 location home shop 100: node1
 """

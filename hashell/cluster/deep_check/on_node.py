@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -89,8 +90,9 @@ class NodeCheck:
         with ThreadPoolExecutor(AT_ONCE) as pool:
             validated = list(pool.map(self._validate, tasks))
         files = LocalFiles(self._request.key)
+        look_at = cache(files.look_at)  # A list in rsc_defaults is the same for all resources.
         results = {
-            task.resource: replace(result, named=tuple(map(files.look_at, self._named(task))))
+            task.resource: replace(result, named=tuple(map(look_at, self._named(task))))
             for task, result in zip(tasks, validated, strict=True)
         }
         return NodeReport(results=results, files=files.states, real_paths=files.real_paths)
