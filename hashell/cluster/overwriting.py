@@ -11,12 +11,14 @@ Other machines get their files by `cluster join` there, so the same rules hold f
 from __future__ import annotations
 
 import fcntl
+import glob
 import os
 import time
 from itertools import count
 from pathlib import Path
 from typing import Final
 
+from hashell.client.demo_folder import demo_of
 from hashell.cluster import config_files
 from hashell.cluster.config_files import DEFAULT_DIR
 from hashell.errors import Refused
@@ -95,13 +97,19 @@ def _keep(session: Session, path: Path) -> tuple[str, ...]:
         return ()
     usual = COPIES if os.geteuid() == 0 else f"{os.environ.get('HOME', '')}/.hashell-backups"
     copies = os.environ.get("HASHELL_COPIES") or usual
-    first = f"{copies}{path.resolve()}.{time.strftime('%Y%m%d-%H%M%S')}"
+    if demo_of(session.client.socket):  # It writes only into the folder that the user has named.
+        copies = str(path.parent / ".hashell-backups")
+    place = Path(f"{copies}{path.resolve()}")
+    first = f"{place}.{time.strftime('%Y%m%d-%H%M%S')}"
     names = (first if number == 1 else f"{first}-{number}" for number in count(1))
     try:
         content = read_bytes(str(path))
         make_folder(copies, 0o700)
-        make_folder(Path(first).parent, 0o700)
-        copy = next(name for name in names if publish_file(name, content, replaces=False))
+        make_folder(place.parent, 0o700)
+        earlier = (
+            str(one) for one in place.parent.glob(f"{glob.escape(place.name)}.[0-9]*") if _content(one) == content
+        )
+        copy = next(earlier, "") or next(name for name in names if publish_file(name, content, replaces=False))
     except Refused as refusal:
         raise Refused(
             f"{path} was not changed, because no copy of it could be kept: {refusal}. "

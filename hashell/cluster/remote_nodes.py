@@ -199,10 +199,16 @@ class _Addition:
             f"give {names} that file, the cluster key and the secrets, and enable and start hashelld there",
             edits=self._edits()[0],
         )
-        facts = self._prepare(new)
-        progress.heading("Tell the other nodes")
-        warnings = () if is_told else reconfigure(session, request, FORM_S).warnings
+        facts = self._examine(new)
         run.turn(new[0].name)
+        try:
+            self._install(new, facts)
+            progress.heading("Tell the other nodes")
+            warnings = () if is_told else reconfigure(session, request, FORM_S).warnings
+        except Refused:
+            if run.earlier is None:  # The cluster is as it was.
+                run.undone()
+            raise
         session.forget()
         edits, dropped = self._edits()
         session.commit(edits)
@@ -231,14 +237,14 @@ class _Addition:
                 sbd.carry_out()
         self._steps.start(member)
 
-    def _prepare(self, new: list[Member]) -> dict[str, Facts]:
-        """Examine the machines that ssh reaches, and install hashell there."""
+    def _examine(self, new: list[Member]) -> dict[str, Facts]:
+        """Examine the machines that ssh reaches."""
         steps, progress = self._steps, self._session.progress
         progress.heading("Check the new nodes")
         facts: dict[str, Facts] = {}
         obstacles: list[str] = []
         for member in new:
-            if reason := steps.reach(member, may_ask=self._session.is_interactive):
+            if reason := steps.try_login(member, may_ask=self._session.is_interactive):
                 progress.event(f"{member.name} cannot be reached by ssh ({reason}): it joins with a token")
                 continue
             facts[member.name], defects = steps.ask(member)
@@ -250,12 +256,16 @@ class _Addition:
             raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
         for member in (member for member in new if member.name in facts):
             self._sbd[member.name] = like_this_node(self._session, self._plan.toml, member.name, member.addresses[0])
+        return facts
+
+    def _install(self, new: list[Member], facts: dict[str, Facts]) -> None:
+        steps = self._steps
         for member in (member for member in new if member.name in facts):
+            steps.know_host(member)
             steps.install(member, facts[member.name], f"hashell {__version__}")
             steps.add_names(member, facts[member.name])
         own = next(member for member in self._plan.members if member.name == self._plan.own)
         steps.add_names(own, steps.ask(own)[0])
-        return facts
 
     def _other_clusters(self, member: Member, facts: Facts) -> Iterator[str]:
         """Two cluster managers must never act on one machine; --force does not change that."""

@@ -84,11 +84,9 @@ def _is_name(name: str) -> bool:
 
 def _advice(toml: str, node: str, folder: str, missing: Collection[str]) -> str:
     source, address = secrets_folder(toml), next(iter(config_files.addresses_in(toml)[node]), node)
-    host = f"[{address}]" if ":" in address else address
-    words, target = (
-        (("hashell", "cluster", "copy"), address) if source == folder else (("scp", "-p"), f"{host}:{folder}/")
-    )
-    lines = (shlex.join((*words, f"{source}/{name}", target)) for name in missing)
     only = " An arbiter needs only those of fencing devices." * (config_files.command_of(toml, node) == "arbiter")
     lacks = f"{node} lacks the {by_count(len(missing), 'secret')} {listed(missing)}.{only}"
+    if source != folder:
+        return f"{lacks} Before you start it, copy each from {source} of a node to {folder} here, with mode 0600."
+    lines = (f"hashell cluster copy {shlex.join((f'{source}/{name}', address))}" for name in missing)
     return "\n  ".join((f"{lacks} Before you start it, run this on a node of the cluster:", *lines))

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.backup.contents import File
-from hashell.cluster.reconfigure.nodes import RECORD_NAME
+from hashell.cluster.config_files import RECORD_NAME
 from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script

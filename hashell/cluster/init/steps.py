@@ -25,7 +25,7 @@ from hashell.cluster.service import PLAIN, Service, service_script
 from hashell.cluster.ssh.answer import OF_SSH, Answer
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.options import key_copying
-from hashell.cluster.ssh.runner import NOTHING, login
+from hashell.cluster.ssh.runner import COMMAND_S, NOTHING, login
 from hashell.cluster.ssh.script import Script
 from hashell.errors import HashellError, Refused
 from hashell.files import read_file
@@ -103,6 +103,12 @@ class Steps:
         )
 
     def reach(self, member: Member, *, may_ask: bool) -> str:
+        """`try_login`, and then `know_host`."""
+        if not (reason := self.try_login(member, may_ask=may_ask)):
+            self.know_host(member)
+        return reason
+
+    def try_login(self, member: Member, *, may_ask: bool) -> str:
         """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible."""
         address = member.addresses[0]
         tried = self._log_in(member)
@@ -112,7 +118,6 @@ class Steps:
             tried = self._log_in(member)
         if tried.code != 0:
             return with_host_key_advice(tried.error, member)
-        self.know_host(member)
         self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
 
@@ -128,7 +133,7 @@ class Steps:
 
     def _log_in(self, member: Member) -> Answer:
         with self._progress.waiting(f"{member.name}: logging in by ssh"):
-            return self._runner.run(member.addresses[0], NOTHING, rights=Rights.LOGIN)
+            return self._runner.read(member.addresses[0], NOTHING, rights=Rights.LOGIN)
 
     def _copy_key(self, address: str) -> None:
         key = Path("~/.ssh/id_ed25519").expanduser()
@@ -154,8 +159,8 @@ class Steps:
     def run(self, member: Member, doing: str, script: Script, advice: str = "", *, only_reads: bool = False) -> Answer:
         """Run a script by the first address of a node, whose name may be unknown yet. `Refused` if it fails."""
         with self._progress.waiting(f"{member.name}: {doing}"):
-            call = self._runner.read if only_reads and self._session.options.dry_run else self._runner.run
-            answer = call(None if member.name == self._plan.own else member.addresses[0], script)
+            call = self._runner.read if only_reads else self._runner.run
+            answer = call(None if member.name == self._plan.own else member.addresses[0], script, limit_s=COMMAND_S)
         if answer.code != 0:
             raise Refused(f"{member.name}: {answer.error}\n{advice}".strip())
         return answer

@@ -11,7 +11,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import own_name_in
+from hashell.cluster.config_files import RECORD_NAME, own_name_in
 from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.instances import HOST_SURVEY, host_of
 from hashell.cluster.reconfigure.record import ReconfigureRecord
@@ -33,7 +33,6 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 OLD: Final = f"{DEFAULT_PATH}.old"
 FAILED: Final = f"{DEFAULT_PATH}.failed"
-RECORD_NAME: Final = "reconfigure.json"
 LOCK: Final = "/run/hashell-reconfigure.lock"
 _SURVEY: Final = Script.beside(__file__, "survey.sh").given(config_bytes_max=CONFIG_BYTES_MAX)
 _EDITED: Final = Script.beside(__file__, "edited.sh")

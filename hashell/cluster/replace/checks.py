@@ -13,7 +13,7 @@ from hashell.errors import Refused
 from hashelld.model.address import without_domain
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
-from hashelld.wire.self_check import Lack
+from hashelld.wire.self_check import SelfCheck
 
 
 def member_to_replace(status: StatusIs, toml: str, node: str) -> Member:
@@ -82,7 +82,10 @@ def why_not_back(status: StatusIs, member: Member) -> str:
     return ""
 
 
-def lack_text(node: str, lack: Lack) -> str:
-    """One thing that a node lacks, as a warning."""
-    users = f" for {listed(lack.resources)}" if lack.resources else ""
-    return f"{node} still lacks the {lack.kind} {lack.name}{users}{f': {lack.why}' * bool(lack.why)}"
+def lack_texts(node: str, check: SelfCheck) -> Iterator[str]:
+    """What a node lacks, as warnings."""
+    for lack in check.lacks:
+        users = f" for {listed(lack.resources)}" if lack.resources else ""
+        yield f"{node} still lacks the {lack.kind} {lack.name}{users}{f': {lack.why}' * bool(lack.why)}"
+    if check.unlisted:
+        yield f"{node} lacks more than it can report: see cluster readiness when you have mended these"

@@ -51,7 +51,7 @@ from hashelld.wire.self_check import SelfCheck
 JOIN_S: Final = 180.0
 STEADY_S: Final = 2.0
 """A node with an empty store may join before the DC takes its old vote away and gives it a new one."""
-REPORT_S: Final = 20.0
+REPORT_S: Final = 30.0
 _MARK: Final = "/run/hashell-replaced"
 """On the new machine, once it has all that it needs. A daemon that runs there is then the new one."""
 _LOOK: Final = Script.beside(__file__, "look.sh").given(mark=_MARK)
@@ -123,7 +123,7 @@ class _Replacement:
     def _after_login(self, failed: Answer) -> Answer:
         """A fresh machine may not accept this node's key yet."""
         may_ask = self._session.is_interactive and not self._session.options.dry_run
-        seen = self._look() if may_ask and not self._steps.reach(self._member, may_ask=True) else failed
+        seen = self._look() if may_ask and not self._steps.try_login(self._member, may_ask=True) else failed
         if seen.code != 0:
             what = f"{self._node} cannot be examined" if seen.has_run else f"ssh does not reach {self._node}"
             raise Refused(
@@ -206,7 +206,8 @@ class _Replacement:
         node, votes = self._node, not self._member.is_remote
 
         def judge(status: StatusIs) -> SelfCheck | NotYet:
-            return (status.setup and status.setup.checks.get(NodeId(node))) or NotYet()
+            check = None if status.setup is None else status.setup.checks.get(NodeId(node))
+            return check if check is not None and check.is_current else NotYet()
 
         found = await_status(self._session, f"asking {node} what it lacks", judge, REPORT_S, Clock())
         lacks = None if isinstance(found, NotYet) else found.lacks
@@ -219,5 +220,5 @@ class _Replacement:
         return Message(
             text=text,
             data={**data, "lacks": None if lacks is None else [msgspec.structs.asdict(one) for one in lacks]},
-            warnings=unknown if lacks is None else tuple(checks.lack_text(node, one) for one in lacks),
+            warnings=unknown if isinstance(found, NotYet) else tuple(checks.lack_texts(node, found)),
         )

@@ -39,6 +39,7 @@ CROSSED: Final = {
 FREE: Final = {
     *(f"node {name}" for name in ("fence", "clearstate", "power", "online", "maintenance", "ready", "attribute")),
     *(f"node {name}" for name in ("status-attr", "utilization")),
+    "cluster replace",
     *(f"cluster {name}" for name in ("start", "enable", "disable", "run", "copy", "ticket", "backup", "export")),
     *(f"cluster {name}" for name in ("init", "join", "add", "import", "qdisk", "restore")),
 }
