@@ -130,9 +130,10 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
         outcome = _carry_out(session, call)
         _wait(session, gate)
         if session.has_waited and session.touched and isinstance(outcome, Message):
-            from hashell.status.unmet_changes import awaited_tickets
+            from hashell.status.unmet_changes import awaited_tickets, fencings_since
 
-            outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *awaited_tickets(session)))
+            fenced = () if session.before is None else fencings_since(session, session.before).values()
+            outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *fenced, *awaited_tickets(session)))
         return gate.told(session, outcome)
     from hashell.configuration.gate.dry_run import rehearse
 

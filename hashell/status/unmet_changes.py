@@ -21,10 +21,11 @@ from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.resources import members_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.ids import NodeId, without_number
+from hashelld.model.incident import FENCING
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
 from hashelld.policy.history.report import failure_text
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import GetHistory, HistoryIs, StatusIs
 
 
 def complain(session: Session, *unmet: str) -> None:
@@ -54,6 +55,15 @@ def awaited_tickets(session: Session) -> tuple[str, ...]:
         for one in tickets_of(view, name)
         if not one.is_usable
     )
+
+
+def fencings_since(session: Session, before: StatusIs) -> dict[NodeId, str]:
+    """A sentence for each node that was fenced meanwhile. That clears its failures; incidents keep the cause."""
+    new = [one for one in session.status().fenced if one not in before.fenced and one.ok and one.operation != "on"]
+    history = session.client.ask(GetHistory(1, with_incidents=True)) if new else None
+    incidents = (history.incidents or ()) if isinstance(history, HistoryIs) else ()
+    reasons = {one.node: one.reason for one in sorted(incidents, key=lambda one: one.at_ms) if one.kind == FENCING}
+    return {one.target: f"{one.target} was fenced: {reasons.get(one.target) or 'see history fencings'}" for one in new}
 
 
 def _troubles(session: Session) -> dict[str, str]:

@@ -224,6 +224,15 @@ def test_a_restart_tells_that_a_failed_stop_has_cost_the_node(world: SimWorld, *
         say(world, f"resource restart {name} n3")
 
 
+@pytest.mark.parametrize("line", ["resource stop {}", "resource move {} n2", "resource ban {} n3", "node standby n3"])
+def test_a_command_that_waits_warns_that_a_failed_stop_has_cost_the_node(world: SimWorld, line: str) -> None:
+    name = resource_of(world, "n3")
+    world.host("n3").agents.broken.add((name, "stop"))
+    world.checkers.excused.add(NodeId("n3"))
+    told = run_line(Session(SimClient(world, NodeId("n1"))), f"{line.format(name)} --wait").outcome
+    assert [text for text in told.warnings if text.startswith("n3 was fenced: ") and "stop" in text]
+
+
 def test_the_ban_of_a_restart_ends_by_itself_if_the_shell_is_gone(world: SimWorld) -> None:
     class Dying(SimClient):
         """Its connection ends with the first commit."""

@@ -19,9 +19,8 @@ from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.moves import ban, until
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
-from hashelld.model.incident import FENCING
 from hashelld.model.resource import Bundle, Clone, value_of
-from hashelld.wire.client import GetHistory, HistoryIs, StatusIs
+from hashelld.wire.client import StatusIs
 
 
 _ROLE: Final = "target-role"
@@ -121,14 +120,9 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
 
 
 def _tell_fencing(session: Session, resource: ResourceId, nodes: Collection[str], before: StatusIs) -> None:
-    """Raise `Failed` if one of the nodes was fenced since. That clears its failures; incidents keep the cause."""
-    new = (one for one in session.status().fenced if one not in before.fenced and one.ok and one.operation != "on")
-    fenced = dict.fromkeys(one.target for one in new if one.target in nodes)
-    if not fenced:
-        return
-    history = session.client.ask(GetHistory(1, with_incidents=True))
-    incidents = (history.incidents or ()) if isinstance(history, HistoryIs) else ()
-    reasons = {one.node: one.reason for one in sorted(incidents, key=lambda one: one.at_ms) if one.kind == FENCING}
-    told = (f"{node} was fenced: {reasons.get(node) or 'see history fencings'}" for node in fenced)
-    now = f"{resource} now runs {whereabouts(session, resource)}."
-    raise Failed("\n".join((f"{resource} did not restart cleanly:", *told, now)))
+    """Raise `Failed` if one of the nodes was fenced since."""
+    from hashell.status.unmet_changes import fencings_since
+
+    if told := [text for node, text in fencings_since(session, before).items() if node in nodes]:
+        now = f"{resource} now runs {whereabouts(session, resource)}."
+        raise Failed("\n".join((f"{resource} did not restart cleanly:", *told, now)))
