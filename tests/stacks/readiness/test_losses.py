@@ -1,6 +1,6 @@
 """One node lacks something. Readiness is the same on every node, and the real loss then goes as it said.
 
-With HASHELL_READINESS=all, every case runs; otherwise a sample.
+With READINESS_CASES=all, every case runs; otherwise a sample.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ location second app 50: node2
 """
 
 
-@pytest.mark.parametrize("name", CASES if os.environ.get("HASHELL_READINESS") == "all" else SAMPLE)
+@pytest.mark.parametrize("name", CASES if os.environ.get("READINESS_CASES") == "all" else SAMPLE)
 def test_all_nodes_foresee_what_the_loss_then_does(tmp_path: Path, name: str) -> None:
     case = CASES[name]
     with lab_of(tmp_path, case) as lab:
