@@ -98,6 +98,18 @@ class Lacks:
             if one.is_failed or one.rc in CANNOT_RUN
         }
 
+    @property
+    def gaps(self) -> dict[NodeId, str]:
+        """The online nodes that may lack more than they say, each with the reason."""
+        checks = {} if self._status.setup is None else self._status.setup.checks
+        found = {}
+        for node in (one.node for one in self._status.nodes if one.online and one.node in checks):
+            if not checks[node].is_current:
+                found[node] = f"{node} has not finished checking its agents, units, secrets and disks"
+            elif checks[node].unlisted:
+                found[node] = f"more is missing on {node} than its daemon can report"
+        return found
+
     def of(self, node: str, resource: str) -> Missing | None:
         """What a node lacks for a primitive or one of its instances."""
         name = without_number(resource)

@@ -50,6 +50,10 @@ def report(
     from hashell.planning.failback.failovers import read_past
 
     end_s = time.monotonic() + within_ms / 1000
+    if is_thorough:
+        from hashell.status.current_checks import CHECKS_S, await_checks
+
+        await_checks(session, min(CHECKS_S, within_ms / 2000))
     has_cluster, status = session.client.has_cluster, session.status()
     flaw = session.programs.secret_flaw if is_thorough else None
     cib = session.applied().cib

@@ -56,11 +56,14 @@ def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> 
     from hashell.cluster.deep_check.verdict import lacks_in, with_deep_check
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
     from hashell.planning.readiness.report import examine
+    from hashell.status.current_checks import await_checks
 
     def go_on(lost: Part, number: int, count: int) -> bool:
         session.progress.update(f"planning for the loss of {lost.name} ({number} of {count})")
         return True
 
+    with session.progress.waiting("waiting for the nodes to check themselves"):
+        await_checks(session)
     view, status = session.view(), session.status()
     check = None
     if deep:

@@ -128,7 +128,7 @@ def _with_unfenceable(loss: Loss, before: Cluster, after: Cluster, *broken: str)
 def _sbd_disk(cluster: Cluster, name: str) -> Loss:
     """No node reads the disk any more. After its watchdog's timeout, sbd resets those that have too few left."""
     after = cluster.without_disk(name)
-    reset = [node for node in cluster.nodes if after.disks.is_reset(node)]
+    reset = [node for node in cluster.nodes if after.disks.is_reset(node) and not cluster.coverage.unread(node)]
     if not reset:
         return _with_unfenceable(_loss(LossKind.DISK, name, Takeover()), cluster, after)
     takeover = after.going_on_with(cluster.voters.present.difference(reset), Wait("sbd", cluster.disks.watchdog_ms))

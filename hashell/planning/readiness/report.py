@@ -17,7 +17,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.policy.prospects import Prospects, located
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
-from hashelld.wire.self_check import Lack, SelfCheck
+from hashelld.wire.self_check import Lack
 
 
 GoOn = Callable[[Part, int, int], bool]
@@ -55,7 +55,8 @@ def examine(
         for number, part in enumerate(parts, start=1)
     )
     return Readiness(
-        is_ready=all(loss.survival in (Survival.SURVIVES, Survival.WEAKENED) for loss in losses),
+        is_ready=not cluster.lacks.gaps
+        and all(loss.survival in (Survival.SURVIVES, Survival.WEAKENED) for loss in losses),
         summary=_summary(cluster, losses, is_whole=not names),
         losses=losses,
         placement=tuple(
@@ -82,6 +83,8 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
         return f"the cluster would not survive the loss of {named}"
     if unexamined:
         return f"{len(unexamined)} of {len(losses)} losses were not examined"
+    if cluster.lacks.gaps:
+        return f"it is not fully known what is missing on {some(list(cluster.lacks.gaps))}"
     if not is_whole:
         is_harmless = not any(fate.kind.is_down for loss in losses for fate in loss.services)
         names = listed((loss.called for loss in losses), "or")
@@ -128,6 +131,7 @@ def _lacking(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
 def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
     """What the answer cannot tell."""
     status, voters = cluster.status, cluster.voters
+    yield from cluster.lacks.gaps.values()
     if asked := dict.fromkeys(name for loss in losses if loss.kind is LossKind.NODE for name in loss.asked):
         yield f"{stated(asked, 'has no host list')}: check with node power NODE status that each node is known"
     if not cluster.has_fencing and status.quorum.unsafe:
@@ -141,16 +145,6 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
     elif status.setup is None:
         pair = ", and two_node" if voters.electorate.two_node else ""
         yield f"votes, timers and links are not known here: one vote for each node is assumed{pair}"
-    elif not cluster.is_pacemaker:
-        yield from _unchecked(cluster.nodes, status.setup.checks)
-
-
-def _unchecked(nodes: Sequence[NodeId], checks: Mapping[NodeId, SelfCheck]) -> Iterator[str]:
-    """The nodes that may lack more than is known."""
-    if late := [node for node in nodes if node in checks and not checks[node].is_current]:
-        yield f"the check of agents, secrets and disks has not ended on {some(late)}: more may be missing there"
-    if full := [node for node in nodes if node in checks and checks[node].unlisted]:
-        yield f"more is missing on {some(full)} than a daemon can report; the rest is not counted"
-    if mute := [node for node in nodes if node not in checks]:
+    elif not cluster.is_pacemaker and (mute := [node for node in cluster.nodes if node not in status.setup.checks]):
         text = f"{some(mute)} {by_count(len(mute), 'was', 'were')} not asked for agents, secrets and disks"
         yield f"{text}: hashelld is older there, or has just started"

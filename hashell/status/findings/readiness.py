@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from hashell.outcomes import NOTE, WARNING, Finding
 from hashell.outcomes.readiness import Loss, LossKind, Survival
+from hashell.planning.lacks import Lacks
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.protection import unprotected
 from hashelld.model.wording import listed
@@ -50,7 +51,9 @@ def losses(facts: Facts) -> Iterator[Finding]:
 
 
 def unexamined(facts: Facts) -> Iterator[Finding]:
-    """The losses for which there was no time."""
+    """The losses for which there was no time, and the nodes whose checks of themselves are not complete."""
+    for node, text in Lacks(facts.status).gaps.items():
+        yield Finding(NOTE, "unexamined", "RISK", text, node=node, advice=f"see the log of hashelld on {node}")
     found = () if facts.readiness is None else facts.readiness.losses
     if names := [loss.called for loss in found if loss.survival is Survival.UNEXAMINED]:
         text = f"there was no time to plan for the loss of {some(names)}"

@@ -45,7 +45,8 @@ def test_a_split_leaves_one_node_and_the_resource_never_runs_twice(tmp_path: Pat
         lab.start(device(agent))  # Its disks are those of sbd's file.
         await_readers(lab)
         node2 = lab.network["node2"]
-        assert node2.shell("check").code == 0
+        assert node2.shell("check", "--ignore", "disk").code == 0
+        assert ("sbd resets all nodes" in node2.shell("check").out) == (disks == 1)
         assert "working" in node2.shell("node", "power", "node1", "monitor").ok().out
 
         lab.network.cut()

@@ -9,6 +9,8 @@ from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.outcomes import CheckState
 from hashell.outcomes.readiness import Loss, Survival, Wait
 from hashell.planning.readiness.report import examine
+from hashell.session.retry import Clock
+from hashell.status.current_checks import await_checks
 from hashell.status.overview import report
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import judge, quorum_status
@@ -132,10 +134,25 @@ def test_a_rolling_run_sends_no_service_to_a_node_that_cannot_start_it() -> None
     assert ([one.text.partition(",")[0] for one in first], second) == (["node2 lacks the unit x"], [])
 
 
-def test_a_check_that_is_not_complete_is_named() -> None:
-    late, full = readiness(cluster(THREE, node2=SelfCheck(is_current=False), node3=SelfCheck(unlisted=1))).notes
-    assert "has not ended on node2" in late
-    assert "more is missing on node3" in full
+@pytest.mark.parametrize("check", [SelfCheck(is_current=False), SelfCheck(unlisted=1)])
+def test_a_cluster_is_not_ready_while_a_check_is_not_complete(check: SelfCheck) -> None:
+    session = cluster(THREE, node2=check).session
+    found = examine(session.view(), session.status())
+    assert (found.is_ready, found.summary) == (False, "it is not fully known what is missing on node2")
+    assert ("unexamined", N2) in {
+        (one.kind, one.node) for one in report(session, is_thorough=True, within_ms=0).findings
+    }
+
+
+def test_a_check_that_is_under_way_is_waited_for() -> None:
+    shell = cluster(TWO, node2=SelfCheck(is_current=False))
+
+    class Ending(Clock):
+        def rest(self) -> None:
+            set_up(shell, checks={N1: SOUND, N2: SOUND})
+
+    await_checks(shell.session, clock=Ending())
+    assert examine(shell.session.view(), shell.session.status()).is_ready
 
 
 def test_further_lacks_count_like_those_that_nodes_tell() -> None:

@@ -80,9 +80,6 @@ class CaseLab(HashelldLab):
             host.write("/etc/hashell/hashelld.toml", text.replace(remote, f"{remote}remote = true\n"))
 
     def _found(self) -> None:
-        if self._case.remote:
-            self.await_idle(*(name for name in self.names if name != self._case.remote))
-            self.configure(f"node {self._case.remote}:remote")
         if not self._case.sbd_disks:
             super()._found()
         self.await_idle()

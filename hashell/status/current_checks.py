@@ -1,0 +1,26 @@
+"""Waits until the nodes have checked themselves, which they do anew after a commit and after a daemon's start."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
+
+
+CHECKS_S: Final = 5.0
+"""A check that takes longer is named in the answer."""
+
+
+def await_checks(session: Session, limit_s: float = CHECKS_S, clock: Clock | None = None) -> None:
+    """Renew the session's status until the checks of all online nodes are current, or the time is over."""
+
+    def look() -> NotYet | None:
+        status = session.status()
+        checks = {} if status.setup is None else status.setup.checks
+        if all(checks[one.node].is_current for one in status.nodes if one.online and one.node in checks):
+            return None
+        session.forget()
+        return NotYet()
+
+    wait_until(look, limit_s, clock or Clock())
