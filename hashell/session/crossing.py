@@ -7,10 +7,11 @@ from collections.abc import Callable
 from hashell.errors import HashellError, Refused
 from hashell.session.intent import Intent
 from hashelld.cib.crossing import Disturbance, crossing
-from hashelld.wire.client import ChangeQuorum, CibIs, SetAttribute
+from hashelld.cib.document import Cib
+from hashelld.wire.client import ChangeQuorum, SetAttribute
 
 
-def refuse_crossing(intent: Intent, applied: Callable[[], CibIs], *, has_force: bool) -> None:
+def refuse_crossing(intent: Intent, applied: Callable[[], Cib], *, has_force: bool) -> None:
     """Raise `Refused` if the change would cross a procedure. A configuration that cannot be read hinders nothing."""
     change = Disturbance(
         edits=intent.edits,
@@ -21,7 +22,7 @@ def refuse_crossing(intent: Intent, applied: Callable[[], CibIs], *, has_force: 
     if change == Disturbance():
         return
     try:
-        cib = applied().cib
+        cib = applied()
     except HashellError:
         return
     if refusal := crossing(cib, change, has_force=has_force):

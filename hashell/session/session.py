@@ -207,6 +207,17 @@ class Session:
             self._applied = self._fresh_cib()
         return self._applied
 
+    def applied_with_records(self) -> Cib:
+        """The applied configuration. If it is still empty, this machine may know of a restore that is to fill it."""
+        from hashell.settings import SOCKET_DEFAULT
+
+        cib = self.applied().cib
+        if len(cib.objects) > len(cib.nodes) or not self.client.has_cluster or self.client.socket != SOCKET_DEFAULT:
+            return cib
+        from hashell.session.restore_mark import with_marked_restore
+
+        return with_marked_restore(cib)
+
     def status(self) -> wire.StatusIs:
         """The status of the cluster."""
         if self._status is None:
@@ -394,7 +405,7 @@ class Session:
         if self.client.has_cluster and not (self.is_in_procedure or self.options.is_forced_by_user):
             from hashell.session.crossing import refuse_crossing
 
-            refuse_crossing(intent, self.applied, has_force=self.options.is_force_given is None)
+            refuse_crossing(intent, self.applied_with_records, has_force=self.options.is_force_given is None)
         if self.gate is not None:
             self.gate(self, intent)
         elif self.options.dry_run:

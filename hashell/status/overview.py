@@ -56,7 +56,7 @@ def report(
         await_checks(session, min(CHECKS_S, within_ms / 2000))
     has_cluster, status = session.client.has_cluster, session.status()
     flaw = session.programs.secret_flaw if is_thorough else None
-    cib = session.applied().cib
+    cib = session.applied_with_records()
     past = read_past(session.client, status, cib)
     shown = report_of(
         status, cib, past=past, has_cluster=has_cluster, secret_flaw=flaw, has_time=lambda: time.monotonic() < end_s

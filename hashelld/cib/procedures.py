@@ -19,14 +19,12 @@ from hashelld.model.wording import listed
 class Procedure(enum.Enum):
     """A command of several steps. The value names its set, and stands before the names in it."""
 
-    INIT = "init"
     ADD = "add"
     REMOVE = "remove"
     REPLACE = "replace"
     ROLLING = "rolling"
     RECONFIGURE = "reconfigure"
     ARBITER = "arbiter"
-    KEY = "key"
     SBD = "sbd"
     RESTORE = "restore"
 
@@ -40,7 +38,6 @@ SET_IDS: Final = {one.set_id: one for one in Procedure}
 _TITLES: Final = {
     Procedure.ROLLING: "a rolling run",
     Procedure.ARBITER: "a change of the arbiter or quorum disk",
-    Procedure.KEY: "a change of the key",
     Procedure.SBD: "cluster sbd setup",
 }
 
@@ -58,6 +55,8 @@ class ProcedureRecord(msgspec.Struct, frozen=True, kw_only=True):
     runner: str = ""
     """The node of the shell that carries it out, which may have been killed. Empty if that shell has given up."""
     process: str = ""
+    mark: str = ""
+    """The file on each node that stands for the record, while the cluster has not stored it."""
     holds_maintenance: bool = False
     """The cluster has to stay in maintenance."""
     holds_standby: bool = False
@@ -81,6 +80,8 @@ class ProcedureRecord(msgspec.Struct, frozen=True, kw_only=True):
         """The command that gives it up, and leaves the cluster as it is."""
         if self.procedure is Procedure.ROLLING:
             return "cluster rolling --abort"
+        if self.mark:
+            return f"delete {self.mark} on every node"
         return f"configure delete {self.procedure.set_id} --force"
 
     @property
@@ -108,6 +109,7 @@ def record_of(cib: Cib, procedure: Procedure) -> ProcedureRecord | None:
         node=node,
         runner=values.get("runner", ""),
         process=values.get("process", ""),
+        mark=values.get("mark", ""),
         holds_maintenance=values.get("holds") == "maintenance",
         holds_standby=is_rolling and bool(node) and values.get("stage") != "settle",
     )
@@ -129,6 +131,7 @@ def as_set(record: ProcedureRecord) -> Properties:
         "node": record.node,
         "runner": record.runner,
         "process": record.process,
+        "mark": record.mark,
         "holds": "maintenance" * record.holds_maintenance,
     }
     pairs = tuple(NvPair(f"{record.procedure.value}-{name}", value) for name, value in values.items() if value)

@@ -23,7 +23,7 @@ from hashell.cluster.backup import disk, scripts
 from hashell.cluster.backup.contents import Backup, File
 from hashell.cluster.backup.layout import Layout, layout_of
 from hashell.cluster.backup.new_cluster import NewCluster
-from hashell.cluster.backup.survey import DONE, Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
+from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
@@ -37,6 +37,7 @@ from hashell.cluster.ssh.script import Script
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.grammar.words import join
 from hashell.outcomes import Message
+from hashell.session.restore_mark import DONE
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
 from hashelld.cib.procedures import Procedure

@@ -16,11 +16,11 @@ from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
+from hashell.session.restore_mark import MARK_NAME
 from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.wire.sector import PLACES_MAX, image_bytes
 
 
-MARK_NAME: Final = "restoring"
 """In the state directory, while the store there is that of a restore which is not complete. It names the backup."""
 ADDRESSES: Final = Script.beside(__file__, "addresses.sh")
 _READ_FILES: Final = Script.beside(__file__, "read_files.sh").given(bytes_max=CONFIG_BYTES_MAX)

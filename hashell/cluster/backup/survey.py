@@ -10,7 +10,6 @@ import ipaddress
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Final
 
 import msgspec
 
@@ -27,13 +26,10 @@ from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.ways import first_fitting
 from hashell.errors import Refused
+from hashell.session.restore_mark import DONE
 from hashelld.config.instances import is_instance, state_path
 from hashelld.config.tables import SYSTEM_STATE, ClusterTable
 from hashelld.model.wording import listed
-
-
-DONE: Final = "-done"
-"""Follows the mark of a restore once the new cluster has its configuration."""
 
 
 class Machine(msgspec.Struct, frozen=True, kw_only=True):

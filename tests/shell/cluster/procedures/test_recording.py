@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -12,6 +13,8 @@ from hashell.client.port import Ended
 from hashell.cluster.procedures.recording import recorded
 from hashell.errors import Failed, Refused
 from hashell.outcomes import StatusReport
+from hashell.session.restore_mark import DONE, MARK_NAME, with_marked_restore
+from hashelld.cib.document import Cib
 from hashelld.cib.procedures import Procedure, records_in
 from tests.shell.cluster.frames import fact
 from tests.shell.cluster.procedures.records import during
@@ -130,3 +133,12 @@ def test_status_names_an_unfinished_reconfigure_and_does_not_advise_to_undo_its_
     assert isinstance(report, StatusReport)
     assert {one.kind: one.command for one in report.findings} == {"procedure": "go on", "node": "", "maintenance": ""}
     assert report.findings[0].text == "cluster reconfigure is unfinished; it is the turn of node2"
+
+
+def test_the_open_mark_of_a_restore_stands_for_its_record(tmp_path: Path) -> None:
+    assert with_marked_restore(Cib(), str(tmp_path)) == Cib()
+    (mark := tmp_path / MARK_NAME).write_text("1-digest\n")
+    (record,) = records_in(with_marked_restore(Cib(), str(tmp_path)))
+    assert (record.text, record.way_out) == ("cluster restore is unfinished", f"delete {mark} on every node")
+    mark.write_text(f"1-digest{DONE}\n")
+    assert with_marked_restore(Cib(), str(tmp_path)) == Cib()
