@@ -11,6 +11,7 @@ from hashelld.config.tables import SYSTEM_STATE
 
 
 MARK_NAME: Final = "restoring"
+"""In the state directory, if the store there is that of a restore. It names the backup."""
 DONE: Final = "-done"
 """Follows the mark of a restore once the new cluster has its configuration."""
 

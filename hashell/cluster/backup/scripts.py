@@ -21,7 +21,6 @@ from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.wire.sector import PLACES_MAX, image_bytes
 
 
-"""In the state directory, while the store there is that of a restore which is not complete. It names the backup."""
 ADDRESSES: Final = Script.beside(__file__, "addresses.sh")
 _READ_FILES: Final = Script.beside(__file__, "read_files.sh").given(bytes_max=CONFIG_BYTES_MAX)
 _IS_BUSY: Final = Script.beside(__file__, "is_busy.sh")
