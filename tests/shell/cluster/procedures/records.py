@@ -17,7 +17,10 @@ def during(shell: Shell, procedure: Procedure) -> Shell:
         found = as_object(RollingRecord(began_ms=1, nodes=NODES, node="node2"))
         edits = standby_edits(cib, "node2", is_on=True)
     else:
-        found = as_set(ProcedureRecord(procedure=procedure, again="go on", node="node2", holds_maintenance=holds))
+        about = ("node2",) if procedure in (Procedure.ADD, Procedure.REMOVE, Procedure.REPLACE) else ()
+        found = as_set(
+            ProcedureRecord(procedure=procedure, again="go on", about=about, node="node2", holds_maintenance=holds)
+        )
         edits = set_property(cib, "maintenance-mode", "true") if holds else ()
     shell.client.by_somebody_else(apply(cib, (Put(found), *edits)))
     shell.client.settle()

@@ -23,8 +23,8 @@ CHANGES: Final = [one.path for one in all_commands() if one.changes]
 OF_NODES: Final = {path for path in CHANGES if path.startswith(("node ", "cluster "))}
 CROSSED: Final = {
     "node standby": {ROLLING},
-    "node delete": ALL - {Procedure.REMOVE},
-    "cluster remove": ALL - {Procedure.REMOVE},
+    "node delete": ALL,
+    "cluster remove": ALL,
     "cluster quorum": ALL,
     "cluster stop": ALL,
     "cluster restart": ALL,
