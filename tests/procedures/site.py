@@ -107,6 +107,8 @@ class Site(sbd.NewMachines):
                 shown.append(self._shows_procedure())
                 if shown[-1] and shown.count(True) == 1:
                     self._assert_crossing_refused()
+                if self.interruption is signal.SIGINT and not any(shown):
+                    shown[-1] = None  # It had done nothing yet, and has taken its record back.
                 if once_done and shown[-1] is False:
                     words = once_done
         raise AssertionError(f"{words} has more than {STEPS_MAX} steps")
