@@ -239,8 +239,14 @@ class _Change:
         config = self._check(edit, deeds, "" if session.options.force else question).configs[self._status.node]
         with self._resumable():
             if not is_ready:
-                disk.format(config)
-                disk.refuse_unshared(others, is_formatted=True)
+                self._run.turn(self._status.node)
+                try:
+                    disk.format(config)
+                    disk.refuse_unshared(others, is_formatted=True)
+                except Refused:
+                    if self._run.earlier is None:  # The cluster is as it was.
+                        self._run.undone()
+                    raise
             return self._finish(edit)
 
     def _folder(self) -> Path:

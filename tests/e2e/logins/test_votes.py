@@ -82,5 +82,14 @@ def test_the_remote_node_is_replaced_and_its_store_is_kept(walk: Walk) -> None:
     await_votes(walk, 2, None, ["node3"])
 
 
+def test_a_full_node_is_replaced(walk: Walk) -> None:
+    walk.lab.await_idle(*NAMES)
+    walk.text("cluster", "quorum", "set", "two_node", "on")
+    walk.text("cluster", "stop", "node2")
+    walk.lab.await_idle("node1", "node3")
+    assert "it has joined, and votes" in walk.text("cluster", "replace", "node2")
+    await_votes(walk, 2, None, ["node3"])
+
+
 def test_every_command_has_met_every_kind_of_login(walk: Walk) -> None:
     assert (walk.unmet(), walk.lab.fenced) == ([], [])
