@@ -10,7 +10,7 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import CANNOT_RUN
+from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
 from hashelld.model.wording import by_count, shortened
@@ -58,6 +58,21 @@ class Missing(msgspec.Struct, frozen=True):
     def fails_stop(self) -> bool:
         """Does every operation fail, and not only the start?"""
         return self.lack.kind in _UNCALLABLE
+
+    def rc_of(self, action: Action) -> int:
+        """How an action fails. IPaddr2 takes an unknown `nic` for a wrong parameter, which rules out all nodes.
+
+        The other address agents of its package are taken to do the same.
+        """
+        if self.lack.kind != INTERFACE:
+            return OCF_ERR_INSTALLED
+        if self.lack.why:
+            return OCF_ERR_GENERIC
+        return (
+            OCF_ERR_CONFIGURED
+            if action.agent is not None and action.agent.provider == "heartbeat"
+            else OCF_ERR_INSTALLED
+        )
 
     @property
     def _remedy(self) -> str:

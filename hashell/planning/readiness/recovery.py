@@ -14,7 +14,6 @@ from hashell.planning.readiness.durations import Durations
 from hashell.planning.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import ActionKind
-from hashelld.model.history import OCF_ERR_INSTALLED
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
@@ -102,7 +101,9 @@ def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | 
 def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str], lacks: Lacks | None) -> ClusterView:
     """Instances that have started get the lowest promotion score: one that runs already is preferred."""
     undone = _undone(transition, lacks)
-    failures = {transition.actions[at].label: OCF_ERR_INSTALLED for at, missing in undone.items() if missing}
+    failures = {
+        transition.actions[at].label: missing.rc_of(transition.actions[at]) for at, missing in undone.items() if missing
+    }
     # Without a node, an action does nothing. `carry_out` alone would go on after a probe that finds no agent.
     begun = (
         replace(one, node=None) if at in undone and not undone[at] else one for at, one in enumerate(transition.actions)

@@ -244,3 +244,9 @@ def test_a_quorum_that_is_lost_during_a_takeover_fails_it_whatever_would_run_on(
     more = "clone webs web meta clone-max=2\nlocation far webs 70: node3\nproperty no-quorum-policy=ignore"
     shell = cluster(THREE, POWER + more, node2=lacking(AGENT))
     assert (loss(shell).fails, loss(shell).services[0].nodes) == (True, (N3,))
+
+
+def test_ipaddr2_without_its_interface_is_tried_on_no_further_node() -> None:
+    more = "primitive ip ocf:heartbeat:IPaddr2 params ip=10.0.0.9 nic=x\ncolocation near inf: ip web"
+    fates = loss(cluster(THREE, POWER + more, node2=lacking(INTERFACE, "ip"))).services
+    assert [one.why for one in fates if one.kind.is_down] == ["node2 lacks the interface x, which ip needs"]

@@ -8,10 +8,12 @@ from tests.labs.hosts.netns import GATEWAY, NET
 
 
 AGENT = "/usr/lib/ocf/resource.d/lab/App"
-SCRIPT = "/etc/init.d/app"
+SCRIPT = "/etc/init.d/legacy"
+"""It has another name than the unit: systemd would make that from it."""
 UNIT = "/etc/systemd/system/app.service"
 SECRET = "/etc/hashell/secrets/word"
 ADDRESS = "10.211.56.24"
+ON_FRONT = f"params ip={ADDRESS} nic=front cidr_netmask=24"
 OCF = "ocf:lab:App"
 WITH_SECRET = f"{OCF} params password=secret:word"
 LOGIN = "primitive power stonith:fence_dummy params password=secret:word\n"
@@ -51,7 +53,7 @@ CASES = {
     "agent-not-needed": Case(
         nodes=3, more="location no app -inf: node2", harm=f"rm {AGENT}", named="", ends_on="node3"
     ),
-    "init-script": Case(app="lsb:app", harm=f"rm {SCRIPT}", named="the agent lsb:app"),
+    "init-script": Case(app="lsb:legacy", harm=f"rm {SCRIPT}", named="the agent lsb:legacy"),
     "unit": Case(app="systemd:app", harm=NO_UNIT, named="the unit app.service"),
     "unit-masked-of-three": Case(
         nodes=3, app="systemd:app", harm=f"rm {UNIT}; systemctl mask app", named="masked", ends_on="node3"
@@ -62,11 +64,10 @@ CASES = {
     ),
     "interface": Case(app=f"ocf:hashell:Address params ip={ADDRESS}", harm=NO_INTERFACE, named="interface"),
     "interface-of-three": Case(
-        nodes=3,
-        app=f"ocf:heartbeat:IPaddr2 params ip={ADDRESS} nic=front cidr_netmask=24",
-        harm=NO_INTERFACE,
-        named="interface",
-        ends_on="node3",
+        nodes=3, app=f"ocf:hashell:Address {ON_FRONT}", harm=NO_INTERFACE, named="interface front", ends_on="node3"
+    ),
+    "interface-of-ipaddr2": Case(
+        nodes=3, app=f"ocf:heartbeat:IPaddr2 {ON_FRONT}", harm=NO_INTERFACE, named="interface front"
     ),
     "fence-agent": Case(harm="rm /usr/sbin/fence_dummy", named="fence_dummy"),
     "secret-of-device": Case(more=LOGIN, harm=f"rm {SECRET}", named="the secret word"),
