@@ -19,7 +19,14 @@ WITH_REAL_PEERS = {
     "tests/e2e/reconfigure",
     *("tests/web/browser", "tests/e2e/disks", "tests/services", "tests/stacks"),
     *("tests/e2e/rights", "tests/e2e/systemd", "tests/e2e/watchdogs", "tests/model_checks"),
-    *("tests/e2e/arbiters", "tests/e2e/remote_nodes", "tests/e2e/sbd", "tests/e2e/sites", "tests/stacks/sbd"),
+    *(
+        "tests/e2e/arbiters",
+        "tests/e2e/remote_nodes",
+        "tests/e2e/sbd",
+        "tests/e2e/sites",
+        "tests/stacks/readiness",
+        "tests/stacks/sbd",
+    ),
 }
 """The folders of which every test needs real daemons, a browser, spin or the repository's history."""
 

@@ -6,7 +6,8 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.cluster.rolling.snapshot import RollingSnapshot
-from hashell.outcomes import CheckState
+from hashell.errors import Refused
+from hashell.outcomes import Checked, CheckState, Readiness
 from hashell.outcomes.readiness import Loss, Survival, Wait
 from hashell.planning.readiness.report import examine
 from hashell.session.retry import Clock
@@ -14,17 +15,18 @@ from hashell.status.current_checks import await_checks
 from hashell.status.overview import report
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import judge, quorum_status
-from hashelld.wire.log import Electorate
+from hashelld.wire.log import DISK, Electorate
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack, SbdDisk, SelfCheck
 from hashelld.wire.setup import Link, Setup, Timers
-from tests.shell.cluster.test_quorum_without import N1, N2, N3, PAIR, WITH_ARBITER, WITH_DISK, refusal
-from tests.shell.commands.test_readiness import checked, readiness
-from tests.shell.memory import Shell
+from tests.shell.memory import NODES, Shell
 
 
-TWO = replace(PAIR, two_node=True)
+N1, N2, N3 = map(NodeId, NODES)
+TWO = Electorate(votes={N1: 1, N2: 1}, two_node=True)
 THREE = Electorate(votes={N1: 1, N2: 1, N3: 1})
 FIVE = Electorate(votes={NodeId(f"node{number}"): 1 for number in range(1, 6)})
+WITH_DISK = replace(TWO, two_node=False, arbiter=f"{DISK}1234")
+WITH_ARBITER = replace(THREE, network_arbiter=N3)
 SOUND = SelfCheck(is_arbiter_heard=True)
 WEB = "primitive web ocf:test:Web op monitor interval=10s\nlocation home web 100: node1\nlocation next web 50: node2\n"
 POWER = 'primitive power stonith:fence_x params pcmk_host_list="{}"\n'
@@ -61,6 +63,24 @@ def reading(disks: str) -> SelfCheck:
         for one in disks
     )
     return SelfCheck(sbd_disks=tuple(found))
+
+
+def readiness(shell: Shell, name: str = "") -> Readiness:
+    found = shell.run(f"cluster readiness {name}")
+    assert isinstance(found, Readiness)
+    return found
+
+
+def checked(shell: Shell) -> Checked:
+    found = shell.run("check")
+    assert isinstance(found, Checked)
+    return found
+
+
+def refusal(shell: Shell, line: str) -> str:
+    with pytest.raises(Refused) as refused:
+        shell.run(line)
+    return str(refused.value)
 
 
 def loss(shell: Shell, name: str = "node1") -> Loss:
