@@ -184,7 +184,9 @@ class _File:
             return self._finding(DeepKind.CONTENT, node, text, advice="move it away, and check again")
         is_secret = Origin.SECRET in self._origins
         if state.digest and wanted.digest and state.digest != wanted.digest and not self._is_per_node:
-            text = f"{path} has another {'value' if is_secret else 'content'} on {node} than on {reference}"
+            text = (
+                f"{path} has {'a different value' if is_secret else 'different content'} on {node} than on {reference}"
+            )
             doubt = "" if self._active == {reference} else f"make sure first that the file of {reference} is right"
             return self._with_copy(self._finding(DeepKind.CONTENT, node, text, advice=doubt), node, reference)
         if is_secret or (state.mode, state.owner) == (wanted.mode, wanted.owner):

@@ -39,7 +39,7 @@ def copy(name: str) -> str:
 )
 def test_the_active_node_is_the_reference_for_a_file_that_differs(pair: Pair, text: str, name: str):
     assert pair.told(text, {name: AGENT}, {name: AGENT}) == []
-    differs = f"unknown: ~/{name} has another content on node2 than on node1"
+    differs = f"unknown: ~/{name} has different content on node2 than on node1"
     assert pair.told(text, {name: AGENT}, {name: f"{AGENT}#"}) == [differs, copy(name)]
 
 
@@ -122,7 +122,7 @@ def test_a_unit_has_its_template_its_drop_ins_and_its_programs(pair: Pair):
 def test_only_the_value_of_a_secret_counts(pair: Pair):
     text, first = f"{APP} params word=secret:a", {"secrets/a": "one\n"}
     assert pair.told(text, first, {"secrets/a": ("one", 0o400)}) == []
-    differs = "unknown: ~/secrets/a has another value on node2 than on node1"
+    differs = "unknown: ~/secrets/a has a different value on node2 than on node1"
     assert pair.told(text, first, {"secrets/a": "two\n"}) == [differs, copy("secrets/a")]
     assert pair.told(text, first, {"secrets/b": ""})[:2] == [
         "fails: ~/secrets/a is missing on node2",
