@@ -136,13 +136,14 @@ class _Change:
             deeds += [f"stop hashelld on {old}, if ssh reaches it"] * (request.kind == ARBITER)
             deeds.append(_RESTARTS.format(listed(sorted(self.files.nodes.routes))))
         self._intend(deeds, request.last_change, request.question)
-        done = votes.send(
-            self._session, request.last_change, "waiting until the nodes have stored the change", PATIENCE_S / 6
-        )
+        changes_files = self.files is not None and (is_left or (is_tidied and self.files.is_unfinished))
+        with self._first_step() if changes_files else nullcontext():
+            done = votes.send(
+                self._session, request.last_change, "waiting until the nodes have stored the change", PATIENCE_S / 6
+            )
         has_two_node = votes.electorate_of(self._session).two_node
         steps = by_hand.to_clear(old if request.kind == ARBITER else "", has_two_node=has_two_node)
-        if self.files is not None and (is_left or (is_tidied and self.files.is_unfinished)):
-            self._run.turn()
+        if self.files is not None and changes_files:
             self._retire_named()
             try:
                 self._warnings += self.files.change(partial(_without, has_two_node=has_two_node))
@@ -239,14 +240,9 @@ class _Change:
         config = self._check(edit, deeds, "" if session.options.force else question).configs[self._status.node]
         with self._resumable():
             if not is_ready:
-                self._run.turn(self._status.node)
-                try:
+                with self._first_step(self._status.node):
                     disk.format(config)
                     disk.refuse_unshared(others, is_formatted=True)
-                except Refused:
-                    if self._run.earlier is None:  # The cluster is as it was.
-                        self._run.undone()
-                    raise
             return self._finish(edit)
 
     def _folder(self) -> Path:
@@ -351,6 +347,17 @@ class _Change:
     def _checked(self, done: str) -> Result:
         votes.await_vote(self._session, self._new)
         return Result(done, tuple(self._warnings))
+
+    @contextmanager
+    def _first_step(self, node: str = "") -> Iterator[None]:
+        """The record is written before the step. If the step is refused, the cluster is as it was."""
+        self._run.turn(node)
+        try:
+            yield
+        except Refused:
+            if self._run.earlier is None:
+                self._run.undone()
+            raise
 
     @contextmanager
     def _resumable(self) -> Iterator[None]:
