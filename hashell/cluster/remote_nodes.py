@@ -200,15 +200,10 @@ class _Addition:
             edits=self._edits()[0],
         )
         facts = self._examine(new)
-        run.turn(new[0].name)
-        try:
+        with run.first_step(new[0].name):
             self._install(new, facts)
             progress.heading("Tell the other nodes")
             warnings = () if is_told else reconfigure(session, request, FORM_S).warnings
-        except Refused:
-            if run.earlier is None:  # The cluster is as it was.
-                run.undone()
-            raise
         session.forget()
         edits, dropped = self._edits()
         session.commit(edits)

@@ -105,6 +105,17 @@ class Recording:
                 self._is_undone = self.earlier is None
                 raise
 
+    @contextmanager
+    def first_step(self, node: str = "") -> Iterator[None]:
+        """`turn`, before a step whose refusal leaves the cluster as it was. The record of an earlier run stays then."""
+        self.turn(node)
+        try:
+            yield
+        except Refused:
+            if self.earlier is None:
+                self.undone()
+            raise
+
     def undone(self) -> None:
         """Nothing is left half done, so the failure that follows leaves no record. A nested step cannot say that."""
         self._is_undone = not self._depth
