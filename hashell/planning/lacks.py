@@ -95,7 +95,7 @@ class Lacks:
     """What the nodes say that they lack. A node that says nothing is taken to have everything."""
 
     def __init__(self, status: StatusIs, more: Mapping[NodeId, Sequence[Lack]] | None = None) -> None:
-        checks = {} if status.setup is None else status.setup.checks
+        checks = status.checks
         self._status = status
         self._told = [(node, lack) for node in sorted(checks) for lack in checks[node].lacks]
         found = [*self._told, *((node, lack) for node, lacks in (more or {}).items() for lack in lacks)]
@@ -116,12 +116,11 @@ class Lacks:
     @property
     def gaps(self) -> dict[NodeId, str]:
         """The online nodes that may lack more than they say, each with the reason."""
-        checks = {} if self._status.setup is None else self._status.setup.checks
         found = {}
-        for node in (one.node for one in self._status.nodes if one.online and one.node in checks):
-            if not checks[node].is_current:
+        for node, check in self._status.online_checks.items():
+            if not check.is_current:
                 found[node] = f"{node} has not finished checking its agents, units, secrets and disks"
-            elif checks[node].unlisted:
+            elif check.unlisted:
                 found[node] = f"more is missing on {node} than its daemon can report"
         return found
 

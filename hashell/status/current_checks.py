@@ -16,9 +16,7 @@ def await_checks(session: Session, limit_s: float = CHECKS_S, clock: Clock | Non
     """Renew the session's status until the checks of all online nodes are current, or the time is over."""
 
     def look() -> NotYet | None:
-        status = session.status()
-        checks = {} if status.setup is None else status.setup.checks
-        if all(checks[one.node].is_current for one in status.nodes if one.online and one.node in checks):
+        if all(check.is_current for check in session.status().online_checks.values()):
             return None
         session.forget()
         return NotYet()

@@ -14,6 +14,7 @@ from hashelld.wire.drops import Dropped
 from hashelld.wire.features import missing_text
 from hashelld.wire.log import Author
 from hashelld.wire.said import Said
+from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.setup import Setup
 from hashelld.wire.unknown import Unknown
 from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
@@ -389,6 +390,16 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
 
     hashelld sends it only if it knows of tickets.
     """
+
+    @property
+    def checks(self) -> dict[NodeId, SelfCheck]:
+        """What the nodes say of themselves; empty without `setup`."""
+        return {} if self.setup is None else self.setup.checks
+
+    @property
+    def online_checks(self) -> dict[NodeId, SelfCheck]:
+        """Those of the nodes that are online, in their order."""
+        return {one.node: self.checks[one.node] for one in self.nodes if one.online and one.node in self.checks}
 
     def missing(self, feature: str) -> str:
         """Why hashelld refuses a feature of `OF_ALL_NODES`; empty if it does not. An older daemon drops such fields."""

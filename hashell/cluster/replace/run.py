@@ -206,7 +206,7 @@ class _Replacement:
         node, votes = self._node, not self._member.is_remote
 
         def judge(status: StatusIs) -> SelfCheck | NotYet:
-            check = None if status.setup is None else status.setup.checks.get(NodeId(node))
+            check = status.checks.get(NodeId(node))
             return check if check is not None and check.is_current else NotYet()
 
         found = await_status(self._session, f"asking {node} what it lacks", judge, REPORT_S, Clock())

@@ -80,8 +80,7 @@ def sbd_findings(session: Session) -> tuple[Finding, ...]:
     """What is wrong with SBD, if the cluster relies on it, besides what the status tells."""
     if not is_used(session):
         return ()
-    setup = session.status().setup
-    reporting = [] if setup is None else [node for node, check in setup.checks.items() if check.sbd_disks]
+    reporting = [node for node, check in session.status().checks.items() if check.sbd_disks]
     return examine(session, reporting).findings
 
 

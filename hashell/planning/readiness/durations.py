@@ -39,7 +39,7 @@ class Durations:
                     self._on_node[*key, node.node] = result.duration_ms
                     self._anywhere[key] = max(result.duration_ms, self._anywhere.get(key, 0))
         self._fenced = {one.device: one.duration_ms for one in status.fenced if one.ok and one.operation != "on"}
-        checks = () if status.setup is None else status.setup.checks.values()
+        checks = status.checks.values()
         self._msgwait_ms = max((disk.msgwait_ms for check in checks for disk in check.sbd_disks), default=0)
         self.assumed: dict[str, None] = {}
         """What was not measured: `start of web`, `fencing with ipmi`."""

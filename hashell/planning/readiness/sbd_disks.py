@@ -15,7 +15,7 @@ class SbdDisks:
 
     def __init__(self, status: StatusIs, nodes: Sequence[NodeId], lost: str = "") -> None:
         """No node reads the disk `lost`. A node that tells nothing is taken to read the disks of the others."""
-        checks = {} if status.setup is None else status.setup.checks
+        checks = status.checks
         told = {node: checks[node].sbd_disks for node in sorted(nodes) if node in checks}
         disks = [disk for own in told.values() for disk in own]
         self._names = {disk.uuid: disk.path for disk in reversed(disks) if disk.uuid}

@@ -23,7 +23,7 @@ class Voters:
         self.arbiter = self.electorate.network_arbiter or self.disk
         """The voter that runs nothing."""
         self.arbiter_called = "the quorum disk" if self.arbiter == self.disk else f"the arbiter {self.arbiter}"
-        self._checks = {} if setup is None else setup.checks
+        self._checks = status.checks
         self._candidates = frozenset(members).difference(status.quorum.remotes, [self.arbiter])
         self._with_arbiter = frozenset(filter(self._reaches_arbiter, self._candidates if self.arbiter else ()))
         self.is_arbiter_heard = bool(self._with_arbiter)

@@ -34,7 +34,7 @@ Source = Callable[[Facts], Iterable[Finding]]
 
 
 def _keys(facts: Facts) -> Iterable[Finding]:
-    checks = () if facts.status.setup is None else facts.status.setup.checks.values()
+    checks = facts.status.checks.values()
     if not any(len(check.keys) > 1 or check.is_key_file_refused for check in checks):
         return ()
     from hashell.status.findings import keys

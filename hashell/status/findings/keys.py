@@ -17,8 +17,7 @@ _MANUAL: Final = "see REPLACE THE KEY in hashelld-operation(7)"
 
 def replacement(facts: Facts) -> Iterator[Finding]:
     """Reloads that were refused, and the step that is next on which nodes."""
-    setup = facts.status.setup
-    checks = {} if setup is None else {node: check for node, check in setup.checks.items() if check.keys}
+    checks = {node: check for node, check in facts.status.checks.items() if check.keys}
     for node in (node for node, check in checks.items() if check.is_key_file_refused):
         text = f"{node} has refused its key file and keeps its previous keys; after a restart it may not join"
         advice = f"the log of {node} says why (io.keys-unread): correct the file, and reload hashelld there"

@@ -27,7 +27,7 @@ _ROUTINE: Final = frozenset({"stale_messages", "unread_answers"})
 
 def secrets(facts: Facts) -> Iterator[Finding]:
     """Secrets whose files cannot be used on this machine, unless its daemon tells that to all nodes."""
-    if facts.status.setup is not None and facts.status.node in facts.status.setup.checks:
+    if facts.status.node in facts.status.checks:
         return
     for one, why in () if facts.secret_flaw is None else flaws(facts.cib, facts.secret_flaw):
         text = f"the secret of {one.object}'s {one.parameter} cannot be used on this machine: {why}"

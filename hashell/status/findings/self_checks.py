@@ -13,7 +13,7 @@ from hashelld.wire.self_check import SECRET, SelfCheck
 
 def lacks(facts: Facts) -> Iterator[Finding]:
     """Agents, units, secrets and interfaces that a node lacks for what it may have to run or call."""
-    if not any(check.lacks for check in _checks(facts).values()):
+    if not any(check.lacks for check in facts.status.online_checks.values()):
         return
     from hashell.planning.lacks import Lacks
 
@@ -47,7 +47,7 @@ def arbiters(facts: Facts) -> Iterator[Finding]:
 
 def links(facts: Facts) -> Iterator[Finding]:
     """Faults of a link that the answering node does not notice itself."""
-    status, checks = facts.status, _checks(facts)
+    status, checks = facts.status, facts.status.online_checks
     for at, link in enumerate(() if status.setup is None else status.setup.links):
         told = {*link.silent, *([status.node] if link.is_missing else [])}
         for node, check in checks.items():
@@ -61,7 +61,7 @@ def links(facts: Facts) -> Iterator[Finding]:
 
 def sbd_disks(facts: Facts) -> Iterator[Finding]:
     """SBD disks that a node cannot read."""
-    checks = _checks(facts)
+    checks = facts.status.online_checks
     if all(disk.is_readable for check in checks.values() for disk in check.sbd_disks):
         return
     from hashell.planning.readiness.sbd_disks import SbdDisks
@@ -87,15 +87,9 @@ def without_repeats(facts: Facts, found: Iterable[Finding]) -> Iterator[Finding]
             yield one
 
 
-def _checks(facts: Facts) -> dict[NodeId, SelfCheck]:
-    """Those of the nodes that are online."""
-    checks = {} if facts.status.setup is None else facts.status.setup.checks
-    return {one.node: checks[one.node] for one in facts.status.nodes if one.online and one.node in checks}
-
-
 def _of_voters(facts: Facts) -> dict[NodeId, SelfCheck]:
-    quorum = facts.status.quorum
-    return {node: check for node, check in _checks(facts).items() if node not in (quorum.arbiter, *quorum.remotes)}
+    quorum, checks = facts.status.quorum, facts.status.online_checks
+    return {node: check for node, check in checks.items() if node not in (quorum.arbiter, *quorum.remotes)}
 
 
 def _without_arbiter(facts: Facts) -> list[NodeId]:
