@@ -200,7 +200,7 @@ class _Addition:
             edits=self._edits()[0],
         )
         facts = self._examine(new)
-        with run.first_step(new[0].name):
+        with run.first_turn(new[0].name):
             self._install(new, facts)
             progress.heading("Tell the other nodes")
             warnings = () if is_told else reconfigure(session, request, FORM_S).warnings

@@ -137,7 +137,7 @@ class _Change:
             deeds.append(_RESTARTS.format(listed(sorted(self.files.nodes.routes))))
         self._intend(deeds, request.last_change, request.question)
         changes_files = self.files is not None and (is_left or (is_tidied and self.files.is_unfinished))
-        with self._run.first_step() if changes_files else nullcontext():
+        with self._run.first_turn() if changes_files else nullcontext():
             done = votes.send(
                 self._session, request.last_change, "waiting until the nodes have stored the change", PATIENCE_S / 6
             )
@@ -240,7 +240,7 @@ class _Change:
         config = self._check(edit, deeds, "" if session.options.force else question).configs[self._status.node]
         with self._resumable():
             if not is_ready:
-                with self._run.first_step(self._status.node):
+                with self._run.first_turn(self._status.node):
                     disk.format(config)
                     disk.refuse_unshared(others, is_formatted=True)
             return self._finish(edit)

@@ -106,7 +106,7 @@ class Recording:
                 raise
 
     @contextmanager
-    def first_step(self, node: str = "") -> Iterator[None]:
+    def first_turn(self, node: str = "") -> Iterator[None]:
         """`turn`, before a step whose refusal leaves the cluster as it was. The record of an earlier run stays then."""
         self.turn(node)
         try:
