@@ -10,6 +10,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from hashelld.model.history import OCF_RUNNING_PROMOTED
 from tests.labs.loopback import PATIENT, LoopbackCluster
 from tests.labs.waiting import stays, wait_until
 
@@ -59,6 +60,14 @@ def await_roles(cluster: LoopbackCluster, resource: str, wanted: list[str], seer
         0.2,
     )
     return roles(cluster, resource, seer)
+
+
+def probed(cluster: LoopbackCluster, node: str, seer: str) -> list[int]:
+    """The exit codes of the probes on a node."""
+    (view,) = [one for one in cluster[seer].status()["status"]["nodes"] if one["node"] == node]
+    return [
+        one["rc"] for one in view["status"]["operations"] if (one["operation"], one["interval_ms"]) == ("monitor", 0)
+    ]
 
 
 def promoted(found: dict[str, str]) -> str:
@@ -157,6 +166,7 @@ def test_the_promoted_instance_survives_a_restart_of_its_daemon(cluster):
     (state,) = cluster[first].folder.rglob("Stateful-db.state")
     written = state.stat().st_mtime_ns
     cluster.bring_back(first, seer)
+    wait_until(lambda: probed(cluster, first, seer) == [OCF_RUNNING_PROMOTED], SETTLE_LIMIT_S, "the new probe", 0.2)
     wait_until(lambda: roles(cluster, "db", seer) == before, SETTLE_LIMIT_S, "the same roles", 0.2)
     stays(lambda: roles(cluster, "db", seer) == before, 3.0, "the same roles")
     assert state.stat().st_mtime_ns == written, "the agent changed its state"

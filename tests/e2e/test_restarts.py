@@ -46,6 +46,7 @@ def test_a_killed_daemon_keeps_its_attributes_and_one_that_leaves_does_not(tmp_p
         cluster["node1"].shell("configure", "location", "up", "tick", "rule", "-inf:", "not_defined", "uplink").ok()
         for node in cluster.daemons:
             kill_and_restart(cluster, node)
+        cluster.await_online(*cluster.daemons, seen_by="node2")  # It hears the DC before the DC hears it.
         assert len(signatures(file)) == 1
         assert updater("node1", "-n", "position", "-N", "node2") == 'name="position" host="node2" value="node2"\n'
         cluster["node2"].end(signal.SIGTERM)

@@ -227,13 +227,18 @@ class LoopbackCluster:
         self.start_again(name, seer)
 
     def start_again(self, name: str, seer: str) -> None:
-        """Start a daemon that has ended. Wait until another node has noticed the restart and all nodes are online."""
+        """Start a daemon that has ended. Wait until another node has noticed the restart and all nodes are online.
+
+        The seer may notice the restart before the DC does, and still show the old daemon as online. So the new one is
+        asked first: it is online only when it has joined.
+        """
         event = f"event=peer.restarted peer={name}"
         before = self.daemons[seer].log.read_text().count(event)
         self.daemons[name].start()
         wait_until(
             lambda: self.daemons[seer].log.read_text().count(event) > before, START_LIMIT_S, f"{name} restarted", 0.1
         )
+        self.await_online(*self.daemons, seen_by=name)
         self.await_online(*self.daemons, seen_by=seer)
 
     def await_online(self, *names: str, seen_by: str | None = None) -> None:
