@@ -98,7 +98,10 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     good_ms: int = 0
     """If a recurring monitor failed: when it succeeded last (wall-clock milliseconds)."""
     is_final: bool = False
-    """It is a stop after which the resource stays stopped (multiple-active=stop_only)."""
+    """A stop: the resource stays stopped after it (multiple-active=stop_only).
+
+    A past failure of a monitor: the monitors were cancelled, and this is what they saw last.
+    """
     version: str = ""
     """The crm_feature_set of the transition to which the operation belonged."""
     transition: str = ""

@@ -21,6 +21,7 @@ from hashelld.model.history import (
     Role,
 )
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.on_fail import on_fail_of
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.history.report import InstanceState, named_items, shared_state, state_on
@@ -33,7 +34,8 @@ from hashelld.policy.state.stages import Kind
 Unseen = Mapping[NodeId, Collection[ResourceId] | None]
 """Nodes out of sight: None if nothing is known, otherwise what each may have started beyond its history."""
 
-_FOUND: Final = frozenset({OCF_OK, 190, OCF_RUNNING_PROMOTED, 191})
+_PROMOTED: Final = frozenset({OCF_RUNNING_PROMOTED, 191})
+_FOUND: Final = _PROMOTED | {OCF_OK, 190}
 _TURNING: Final = frozenset({"promote", "demote"})
 """An active resource keeps running meanwhile, in an unknown role."""
 _LEAVING: Final = frozenset({"stop", "migrate_to"})
@@ -99,7 +101,19 @@ class _Judge:
         """Its state on a node where it counts as active; None: it may have ended, or not have begun."""
         if self._situation.node_id(at) in self._unseen:
             return None
+        last = self._cancelled_failure(item, at)
+        if last is not None:
+            role = self._role_after(item, at, [last])
+            return role if (role is Role.PROMOTED) == (last.rc in _PROMOTED) else None
         return self._role_after(item, at, _telling(item.results.get(at, [])))
+
+    def _cancelled_failure(self, item: Item, at: int) -> ActionResult | None:
+        """A failed monitor that is the newest look at the resource, but was cancelled, as in maintenance."""
+        past = item.past_failures.get(at)
+        if past is None or not (past.interval_ms and past.is_final) or self._is_ignored(item, past):
+            return None
+        is_outdated = any(call_order(one) > call_order(past) for one in _telling(item.results.get(at, [])))
+        return None if is_outdated else past
 
     def _role_after(self, item: Item, at: int, results: list[ActionResult]) -> Role | None:
         """If a node's own results do not say that it is active, only a migration that may have reached it does."""
@@ -131,8 +145,13 @@ class _Judge:
         found = self._situation.nodes[at]
         is_looked_for = not (first.is_removed or first.container is not None or first.top.kind is Kind.BUNDLE)
         is_there = (found.is_online or found.is_pending or node in self._unseen) and found.discovers
-        is_known = any(at in item.known for item in items)
+        is_known = any(self._is_known(item, at) for item in items)
         return is_there and is_looked_for and not is_known and is_discovered(first.top, first, at)
+
+    def _is_known(self, item: Item, at: int) -> bool:
+        """A monitor for the role Stopped may have found it running just before it was cancelled."""
+        last = self._cancelled_failure(item, at)
+        return at in item.known and (last is None or last.finds_stopped)
 
 
 def _telling(results: list[ActionResult]) -> list[ActionResult]:

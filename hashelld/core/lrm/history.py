@@ -148,9 +148,16 @@ class OperationHistory:
         self._changed(result.resource)
 
     def drop(self, operation: Operation) -> None:
-        """Forget the result of one operation."""
-        if self._results.drop(operation):
-            self._changed(operation[0])
+        """Forget the result of a monitor that has ended, but note whether it agreed with the last failure."""
+        last, failed = self.newest(operation), self._last_failed.get(operation[0])
+        if last is None:
+            return
+        has_ended = last.status is not OpStatus.PENDING
+        if has_ended and failed is not None and failed.interval_ms and last.call >= failed.call:
+            agrees = (last.status, last.rc) == (failed.status, failed.rc)
+            self._last_failed[last.resource] = msgspec.structs.replace(failed, is_final=agrees)
+        self._results.drop(operation)
+        self._changed(last.resource)
 
     def clear_failures(self, resource: ResourceId) -> None:
         """Forget how often a resource failed, and the results of recurring monitors that failed."""
