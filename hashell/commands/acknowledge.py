@@ -42,7 +42,9 @@ What = Annotated[
     in_web=True,
 )
 def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Message:
-    """Take note of what went wrong and is over, so that status, check and the page no longer show it.
+    """Take note of problems that are over.
+
+    Then `status`, `check` and the page no longer show them.
 
     It holds for all nodes and users; the history keeps everything. What is still going on cannot be acknowledged, and
     what happens again is shown again. To forget the failures that keep a resource from a node, use resource cleanup.

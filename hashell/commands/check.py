@@ -82,7 +82,9 @@ def check(
     no_daemon: StateName = "unknown",
     timeout: Timeout = TIMEOUT_MS,
 ) -> Checked:
-    """Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.
+    """Check the cluster for a monitoring system.
+
+    Nagios, Icinga, Checkmk and others can read the answer.
 
     The first line has the verdict and figures for graphs. The exit code is 0 if all is well, 1 for a warning, 2 if
     something that should run does not run or the node has no quorum, and 3 if the state is unknown. It tells

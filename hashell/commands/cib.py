@@ -46,7 +46,9 @@ Empty = Annotated[bool, flag("start empty, not from the cluster's configuration"
 
 @command(LEVEL, "new", examples=("cib new test", "cib new test --empty"), changes=True)
 def cib_new(session: Session, shadow: NewName, *, empty: Empty = False) -> Outcome:
-    """Copy the cluster's configuration into a shadow, and work on the shadow; --force replaces an existing one.
+    """Copy the configuration into a shadow, and work on it.
+
+    The copy is of the cluster's configuration. --force replaces an existing shadow.
 
     On the command line, choose the shadow with --shadow NAME.
     """
@@ -58,7 +60,9 @@ def cib_new(session: Session, shadow: NewName, *, empty: Empty = False) -> Outco
 
 @command(LEVEL, "use", examples=("cib use test", "cib use"), changes=True)
 def cib_use(session: Session, shadow: ShadowName = "") -> Outcome:
-    """Switch to a shadow until this shell ends; without a name, switch back to the cluster.
+    """Switch to a shadow, or back to the cluster.
+
+    The switch lasts until this shell ends. Without a name, it switches back to the cluster.
 
     On the command line, --shadow NAME does it for one command: `hashell --shadow test configure show`.
     """
@@ -71,7 +75,10 @@ def cib_use(session: Session, shadow: ShadowName = "") -> Outcome:
 
 @command(LEVEL, "list", aliases=("show",), examples=("cib list",))
 def cib_list(session: Session) -> Outcome:
-    """List the shadows: which one is in use, when each was changed, and how it differs from the cluster."""
+    """List the shadows.
+
+    It shows which one is in use, when each was changed, and how it differs from the cluster.
+    """
     shadows, live = _shadows(session), session.live
     rows = []
     for name in shadows.names():
@@ -89,7 +96,10 @@ def cib_list(session: Session) -> Outcome:
 
 @command(LEVEL, "diff", examples=("cib diff", "cib diff test"))
 def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSecrets = False) -> Outcome:
-    """Show how a shadow (by default the one in use) differs from the cluster's configuration."""
+    """Show how a shadow differs from the cluster.
+
+    The default is the shadow in use.
+    """
     name, saved = _meant(session, shadow)
     text = unified(*shown_pair(session, session.live.cib, saved.cib), "cluster", name)
     return (
@@ -101,14 +111,19 @@ def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSec
 
 @command(LEVEL, "preview", aliases=("simulate",), examples=("cib preview", "cib preview test"))
 def cib_preview(session: Session, shadow: ShadowName = "") -> Outcome:
-    """Show what the cluster would do if a shadow were committed, and why; nothing is changed."""
+    """Show what a commit of a shadow would do, and why.
+
+    Nothing is changed.
+    """
     name, saved = _meant(session, shadow)
     return _foreseen(session, name, saved)
 
 
 @command(LEVEL, "commit", examples=("cib commit", "cib commit test", "cib commit test --dry-run"), changes=True)
 def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
-    """Commit a shadow: it becomes the cluster's configuration in one step. The shadow is kept.
+    """Make a shadow the cluster's configuration.
+
+    This is one step. The shadow is kept.
 
     Changes that others committed since the shadow was created are kept, and so is what agents have written, such as
     promotion scores. If both changed the same objects, the commit is refused. A shadow that `crm` or `crm_shadow` has
@@ -144,7 +159,10 @@ def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
 
 @command(LEVEL, "reset", destroys=True, examples=("cib reset test",))
 def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
-    """Discard the changes of a shadow: it is a copy of the cluster's configuration again."""
+    """Discard the changes of a shadow.
+
+    It is a copy of the cluster's configuration again.
+    """
     name, saved = _meant(session, shadow)
     live = session.live
     question = "" if saved.cib in (saved.original, live.cib) else f"Discard the changes in {name}?"
@@ -155,7 +173,10 @@ def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
 
 @command(LEVEL, "delete", aliases=("rm",), destroys=True, examples=("cib delete test",))
 def cib_delete(session: Session, shadow: ShadowName) -> Outcome:
-    """Delete a shadow. If it is in use, the shell switches back to the cluster first."""
+    """Delete a shadow.
+
+    If it is in use, the shell switches back to the cluster first.
+    """
     name, saved = _meant(session, shadow)
     is_changed = saved.cib not in (saved.original, session.live.cib)
     session.intend(
@@ -170,7 +191,9 @@ def cib_delete(session: Session, shadow: ShadowName) -> Outcome:
 
 @command(LEVEL, "import", examples=("cib import cib.xml", "cib import saved.crm test"), changes=True)
 def cib_import(session: Session, path: Path, shadow: NewName | None = None) -> Outcome:
-    """Create a shadow from a file (CIB XML or the configure language), and work on it; it is named after the file.
+    """Create a shadow from a file, and work on it.
+
+    The file is CIB XML or in the configure language. The shadow is named after it.
 
     The status section of the file is not used: `simulate FILE` shows what it leads to.
     """
@@ -186,7 +209,10 @@ def cib_import(session: Session, path: Path, shadow: NewName | None = None) -> O
 
 @command(LEVEL, "export", examples=("cib export cib.xml", "cib export - test", "cib export all.crm"), changes=True)
 def cib_export(session: Session, path: OutputPath, shadow: ShadowName = "") -> Outcome:
-    """Save a shadow (by default the configuration in use) as CIB XML, or to a .crm file in the configure language."""
+    """Save a shadow to a file.
+
+    The default is the configuration in use. It is saved as CIB XML, or to a .crm file in the configure language.
+    """
     cib = without_records(_meant(session, shadow)[1].cib if shadow else session.applied().cib)
     text = format_cib(cib) if path.endswith(".crm") else as_xml(cib)
     if path == "-":

@@ -69,7 +69,9 @@ Old = Annotated[
 def demo(
     session: Session, action: Action = "", node: Target = "", *, script: Script | None = None, as_: Old | None = None
 ) -> Outcome:
-    """Try a cluster of three nodes on this machine, without root; at its prompt, kill and revive its nodes.
+    """Try a cluster of three nodes on this machine.
+
+    It needs no root. At its prompt, you can kill and revive its nodes.
 
     Three daemons start, with their state in a temporary folder and a few resources; then comes the prompt. With
     --script, a scenario runs instead, and each step is shown with its time. With --as, the first example of an older

@@ -27,7 +27,9 @@ def events(
     all_: All = False,
     announce: Announce = False,
 ) -> Outcome:
-    """Show the latest events, newest last: commits, nodes, failures, outages, moves, starts and stops.
+    """Show the latest events, newest last.
+
+    Events are commits, changes of nodes, failures, outages, moves, starts and stops.
 
     It is the list of history events. With --follow, new events are printed as they happen, until Ctrl-C, including
     quorum and actions. With --json, each line is then an object.

@@ -81,7 +81,7 @@ def leave(session: Session) -> Outcome:
 
 @command(EVERYWHERE, "help", aliases=("?",), examples=("help", "help resource move", "help commit"))
 def show_help(session: Session, topic: Topic = "", word: Topic = "") -> Outcome:
-    """Explain a command or a level; without a topic, list the commands that are available here.
+    """Explain a command, a level or a topic, or search.
 
     A command of another level is found by its name, too.
     """

@@ -38,7 +38,9 @@ def failback(
     node: Home | None = None,
     wait: WaitLonger = False,
 ) -> Outcome:
-    """Move resources (by default all) back to their home nodes, and tell how long they were interrupted.
+    """Move resources back to their home nodes.
+
+    By default it moves all of them. It tells how long they were interrupted.
 
     A resource's home is where its constraints would put it without stickiness. If they name no preference, it is where
     the resource ran before a fail-over or a standby. The promoted role of a clone has a home, too. What must run with a

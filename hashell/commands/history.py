@@ -100,7 +100,9 @@ Agents = Annotated[bool, flag("also show the commits of agents, such as promotio
 def history_log(
     session: Session, *ids: PastResource, limit: Limit = 30, since: Moment | None = None, agents: Agents = False
 ) -> Outcome:
-    """Show who changed what and when, newest last; with ids, only changes of these objects.
+    """Show who changed what and when, newest last.
+
+    With ids, it shows only changes of these objects.
 
     Agents change the configuration, too. Their commits are shown with --agents.
     """
@@ -121,7 +123,9 @@ def history_log(
 
 @command(LEVEL, "events", examples=("history events", "history events --since 10min", "history events --all"))
 def history_events(session: Session, *, limit: Limit = 50, since: Moment | None = None, all_: All = False) -> Outcome:
-    """Show what happened, newest last: commits, nodes, failures, outages, moves, and the last starts and stops.
+    """Show what happened, newest last.
+
+    It shows commits, nodes, failures, outages, moves, and the last starts and stops.
 
     With --all or --json, probes and monitors that succeeded are listed, too.
     """
@@ -137,7 +141,10 @@ def latest_events(session: Session, limit: int, since: str | None, *, wants_rout
 def history_resource(
     session: Session, resource: PastResource, *more: PastResource, limit: Limit = 50, since: Moment | None = None
 ) -> Outcome:
-    """Show what happened to resources and to what is inside them: changes, operations, failures, outages."""
+    """Show what happened to resources.
+
+    It shows changes, operations, failures and outages, also of what is inside them.
+    """
     cib = session.applied().cib
     names = {name for given in (resource, *more) for name in (given, *members_of(cib, given))}
     return _told(session, concerning(names), limit, since)
@@ -147,7 +154,10 @@ def history_resource(
 def history_node(
     session: Session, node: PastNode, *more: PastNode, limit: Limit = 50, since: Moment | None = None
 ) -> Outcome:
-    """Show what happened to nodes and on them: changes, operations, failures, losses, fencing."""
+    """Show what happened to nodes and on them.
+
+    It shows changes, operations, failures, losses and fencing.
+    """
     return _told(session, concerning({node, *more}), limit, since)
 
 
@@ -157,7 +167,10 @@ def history_node(
 def history_show(
     session: Session, version: VersionRef, *selection: Selector, show_secrets: ShowSecrets = False
 ) -> Outcome:
-    """Print the configuration, or some objects, as of an earlier change; -2 is the second newest."""
+    """Print the configuration as of an earlier change.
+
+    With ids, it prints only these objects. -2 is the second newest change.
+    """
     entries = all_entries(session)
     cib, unknown = at_version(entries, find(entries, version), session.live.cib)
     wanted = frozenset(word for word in selection if word != "xml")
@@ -180,7 +193,7 @@ def history_show(
 def history_diff(
     session: Session, version: VersionRef, other: VersionRef | None = None, *, show_secrets: ShowSecrets = False
 ) -> Outcome:
-    """Show one change in full, or all that was changed between two versions."""
+    """Show one change in full, or compare two versions."""
     entries, now = all_entries(session), session.live.cib
     at = find(entries, version)
     first, last = (at - 1, at) if other is None else (at, find(entries, other))
@@ -198,7 +211,9 @@ def history_diff(
 
 @command(LEVEL, "transitions", aliases=("peinputs",), examples=("history transitions",))
 def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | None = None) -> Outcome:
-    """List the changes that led to operations, with the number of operations; `history transition` shows them.
+    """List the changes that led to operations.
+
+    Each has the number of its operations; `history transition` shows them.
 
     Only the newest result of each operation on a node is known: older ones are not counted.
     """
@@ -217,7 +232,10 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
 
 @command(LEVEL, "transition", examples=("history transition", "history transition 3.node1:17"))
 def history_transition(session: Session, version: VersionRef | None = None) -> Outcome:
-    """Show the operations that followed a change (by default the newest that any followed), with their outcome."""
+    """Show the operations that followed a change.
+
+    Each has its outcome. The default is the newest change that any followed.
+    """
     entries, status = all_entries(session), session.status()
     at = _newest_with_operations(session, entries) if version is None else find(entries, version)
     if at < 0:
@@ -239,14 +257,17 @@ def history_transition(session: Session, version: VersionRef | None = None) -> O
 
 @command(LEVEL, "latest", examples=("history latest",))
 def history_latest(session: Session) -> Outcome:
-    """Wait until the cluster is idle, and show what it did last."""
+    """Show what the cluster did last, once it is idle.
+
+    It waits until the cluster is idle.
+    """
     settle(session)
     return history_transition(session)
 
 
 @command(LEVEL, "info", aliases=("source", "refresh"), examples=("history info",))
 def history_info(session: Session) -> Outcome:
-    """Show where the history comes from, how far back it goes, and which filters are active.
+    """Show the source, extent and filters of the history.
 
     It is read anew by every command.
     """
@@ -271,7 +292,10 @@ def history_info(session: Session) -> Outcome:
     LEVEL, "limit", aliases=("timeframe",), examples=("history limit 2h", "history limit 12:00 13:30", "history limit")
 )
 def history_limit(session: Session, since: Moment | None = None, until: Moment | None = None) -> Outcome:
-    """Limit the history to a period (since a time, or between two) in this shell; without times, show all again."""
+    """Limit the history to a period, in this shell.
+
+    The period is since a time, or between two. Without times, all is shown again.
+    """
     now_ms = now_of(session)
     since_ms = 0 if since is None else moment_of(since, now_ms)
     until_ms = 0 if until is None else moment_of(until, now_ms)
@@ -286,7 +310,10 @@ def history_limit(session: Session, since: Moment | None = None, until: Moment |
 
 @command(LEVEL, "exclude", examples=("history exclude monitor", "history exclude", "history exclude clear"))
 def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome:
-    """Hide entries that match a regular expression in this shell; `clear` ends it, no argument lists the filters."""
+    """Hide entries that match a regular expression.
+
+    This holds in this shell. `clear` ends it; without an argument, it lists the filters.
+    """
     hidden = session.window.hidden
     if pattern == CLEAR:
         hidden = ()

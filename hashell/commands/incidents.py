@@ -32,7 +32,9 @@ Name = Annotated[str, Kind(name="name", help="a resource or a node, or a regular
 
 @command(LEVEL, "failures", examples=("history failures", "history failures web --since 12h", "history failures node1"))
 def history_failures(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
-    """Show failed operations, the agent's own words, and what the cluster did about them.
+    """Show failed operations.
+
+    Each has the agent's own words, and what the cluster did about it.
 
     They stay in the list when they are repaired or cleaned up, for up to 90 days. Every node shows the same list.
     """
@@ -42,7 +44,7 @@ def history_failures(session: Session, *names: Name, limit: Limit = 50, since: M
 
 @command(LEVEL, "outages", examples=("history outages", "history outages web --since 2026-07-01"))
 def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
-    """Show when and for how long resources did not work, and why.
+    """Show when and how long resources were down, and why.
 
     An outage begins when the resource last worked: with the last monitor that succeeded, with the last sign of life of
     a lost node, or with the stop when the cluster moved or restarted the resource. It ends when the resource has been
@@ -64,14 +66,19 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
 
 @command(LEVEL, "fencings", examples=("history fencings", "history fencings node2 --since 7d"))
 def history_fencings(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
-    """Show which nodes were fenced: why, by which device, how long it took, and whether it worked."""
+    """Show which nodes were fenced, and why.
+
+    It also shows by which device, how long it took, and whether it worked.
+    """
     columns = ("when", "node", "operation", "result", "device", "by", "took", "why")
     return _shown(session, names, limit, since, (FENCING,), columns, _fencing)
 
 
 @command(LEVEL, "splits", examples=("history splits", "history splits --since 24h"))
 def history_splits(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
-    """Show lost nodes, resources that ran on several nodes at the same time, and hosts with a wrong cluster key.
+    """Show lost nodes, and resources that ran twice.
+
+    These are resources that ran on several nodes at the same time. It also shows hosts with a wrong cluster key.
 
     A resource can run on several nodes when the network between them fails and no device fences them. Then compare its
     data on these nodes.

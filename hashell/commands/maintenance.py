@@ -38,7 +38,10 @@ Action = Annotated[
     "maintenance", "on", examples=("maintenance on", "maintenance on web", "maintenance on --dry-run"), in_web=True
 )
 def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
-    """Put the whole cluster, or some resources, into maintenance: nothing is started, stopped or monitored."""
+    """Let the cluster leave all or some resources alone.
+
+    The whole cluster, or these resources, are then in maintenance: nothing is started, stopped or monitored.
+    """
     cib = session.applied().cib
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", "true"))
@@ -49,7 +52,7 @@ def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False
 
 @command("maintenance", "off", examples=("maintenance off", "maintenance off web"), in_web=True)
 def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
-    """End the maintenance of the whole cluster, or of some resources."""
+    """End the maintenance of the cluster or of resources."""
     cib = session.applied().cib
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", None))
@@ -60,7 +63,10 @@ def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = Fals
 
 @command("maintenance", "action", examples=("maintenance action web monitor",), changes=True)
 def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action) -> Outcome:
-    """Run an operation of an agent by hand, on this machine; operations other than checks need maintenance first."""
+    """Run an operation of an agent by hand, on this machine.
+
+    Operations other than checks need maintenance first.
+    """
     cib = session.applied().cib
     check_runnable(session, cib, primitive)
     is_harmless = action in CHECKS

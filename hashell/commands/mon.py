@@ -14,7 +14,7 @@ from hashell.settings import read
 
 @command("mon", examples=("mon",))
 def mon(session: Session) -> Outcome:
-    """Show the cluster on a full screen that follows it, with keys to act.
+    """Watch the cluster on a full screen, with keys to act.
 
     The arrow keys select a node or a resource, and Enter describes it: why it runs there, its failures with the last
     words of its agent, its dependencies and its operations. / filters the list, : runs any command, and ? lists all

@@ -41,7 +41,7 @@ Output = Annotated[str, choice("color:colours where the terminal has them", "pla
 
 @command(LEVEL, "show", aliases=("list",), examples=("options show", "options show editor"))
 def options_show(session: Session, *names: OptionName) -> Outcome:
-    """Show preferences with their values, and where each value comes from."""
+    """Show preferences, and where their values come from."""
     kept = read_settings(settings_path(os.environ))
     rows = []
     for name in names or KNOWN:
@@ -57,7 +57,10 @@ def options_show(session: Session, *names: OptionName) -> Outcome:
 
 @command(LEVEL, "set", examples=("options set editing vi", "options set editor nano"), changes=True)
 def options_set(session: Session, name: OptionName, value: OptionValue) -> Outcome:
-    """Change a preference. At the prompt it applies until the shell ends, unless you `save` it."""
+    """Change a preference.
+
+    At the prompt it applies until the shell ends, unless you `save` it.
+    """
     return _set(session, name, value)
 
 
@@ -73,7 +76,10 @@ def options_save(session: Session) -> Outcome:
 
 @command(LEVEL, "reset", examples=("options reset", "options reset editor"), changes=True)
 def options_reset(session: Session, *names: OptionName) -> Outcome:
-    """Delete saved preferences (by default all): the defaults apply again."""
+    """Delete saved preferences, by default all.
+
+    The defaults apply again.
+    """
     path = _path()
     kept = read_settings(path)
     if unknown := next((name for name in names if name not in KNOWN), None):
@@ -89,13 +95,19 @@ def options_reset(session: Session, *names: OptionName) -> Outcome:
 
 @command(LEVEL, "editor", examples=("options editor nano",), changes=True)
 def options_editor(session: Session, program: Program) -> Outcome:
-    """Choose the editor of `configure edit`."""
+    """Choose the editor for the configuration.
+
+    `configure edit` starts it.
+    """
     return _set(session, "editor", program)
 
 
 @command(LEVEL, "pager", examples=("options pager 'less -R'",), changes=True)
 def options_pager(session: Session, program: Program) -> Outcome:
-    """Choose the pager for long output; an empty name means none."""
+    """Choose the pager for long output.
+
+    An empty name means none.
+    """
     return _set(session, "pager", program)
 
 
@@ -107,19 +119,28 @@ def options_output(session: Session, colours: Output) -> Outcome:
 
 @command(LEVEL, "wait", examples=("options wait on",), changes=True)
 def options_wait(session: Session, state: OnOff) -> Outcome:
-    """Choose whether every change waits until the cluster is idle, as with --wait."""
+    """Choose whether every change waits, as with --wait.
+
+    A change then waits until the cluster is idle.
+    """
     return _set(session, "wait", "on" if state else "off")
 
 
 @command(LEVEL, "sort-elements", aliases=("sort_elements",), examples=("options sort-elements on",), changes=True)
 def options_sort_elements(session: Session, state: OnOff) -> Outcome:
-    """Choose whether `configure show` sorts objects by kind and id, or keeps their order."""
+    """Choose whether the configuration is shown sorted.
+
+    `configure show` sorts objects by kind and id, or keeps their order.
+    """
     return _set(session, "sort-elements", "on" if state else "off")
 
 
 @command(LEVEL, "user", examples=("options user admin",), changes=True)
 def options_user(session: Session, name: UserName) -> Outcome:
-    """Choose the ssh user for other nodes (`cluster run`, `copy`, `diff`); an empty name means your own."""
+    """Choose the ssh user for other nodes.
+
+    `cluster run`, `copy` and `diff` log in as this user. An empty name means your own.
+    """
     return _set(session, "user", name)
 
 

@@ -50,7 +50,7 @@ AgentType = Annotated[
 
 @command("ra", "classes", examples=("ra classes",))
 def ra_classes(session: Session) -> Outcome:
-    """List the classes of agents that are installed, with their providers."""
+    """List the installed classes of agents, with providers."""
     rows = []
     for standard, what in _HELP.items():
         agents = agents_of(session, standard)
@@ -87,7 +87,10 @@ def ra_providers(session: Session, type_: AgentType) -> Outcome:
 
 @command("ra", "info", aliases=("meta",), examples=("ra info ocf:heartbeat:IPaddr2", "ra info IPaddr2"))
 def ra_info(session: Session, agent: AgentName) -> Outcome:
-    """Show the description of an agent, its parameters (* marks required ones) and the timeouts that it advises."""
+    """Describe an agent and its parameters.
+
+    * marks the required parameters. It also shows the timeouts that the agent advises.
+    """
     found = session.agents.resolve(agent)
     metadata = None if found is None else session.agents.metadata(found)
     if metadata is None:
@@ -104,7 +107,10 @@ def ra_info(session: Session, agent: AgentName) -> Outcome:
 
 @command("ra", "validate", examples=("ra validate ocf:heartbeat:IPaddr2 ip=10.0.0.9",))
 def ra_validate(session: Session, agent: AgentName, *parameters: AgentParameter) -> Outcome:
-    """Check parameters (NAME=VALUE …) with an agent, on this machine."""
+    """Check parameters with an agent, on this machine.
+
+    Give them as NAME=VALUE.
+    """
     found = session.agents.resolve(agent)
     if found is None:
         raise Refused(f"There is no agent '{agent}' here. ra classes and ra list show what there is.")

@@ -38,7 +38,9 @@ Lines = Annotated[int, number("how many lines of each log and boot to include (d
 
 @command("report", examples=("report", "report /tmp/web.tar.gz", "report --lines 200"), changes=True)
 def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_000) -> Outcome:
-    """Create an archive for support: a timeline, configuration, status, history, and the journals of all nodes.
+    """Create an archive for support.
+
+    It has a timeline, the configuration, status and history, and the journals of all nodes.
 
     Its README begins with the timeline. The journals of hashelld and sbd, also of earlier boots, come by ssh from all
     nodes that answer, even if the daemon of this node is down. hashell-troubleshooting(7) has more.

@@ -9,7 +9,9 @@ from hashell.session.session import Session
 
 @command("", "schema", examples=("schema", "schema > hashell.schema.json"))
 def schema(session: Session) -> Outcome:
-    """Print the JSON Schema of everything that --json prints: answers, events and errors. It needs no cluster.
+    """Print the JSON Schema of all that --json prints.
+
+    It covers answers, events and errors, and needs no cluster.
 
     hashell-automation(7) explains the fields.
     """

@@ -71,14 +71,20 @@ Value = Annotated[
 
 @command(LEVEL, "list", examples=("script list",))
 def script_list(session: Session) -> Outcome:
-    """List the scripts of hashell, of this machine and your own."""
+    """List the recipes for services, addresses and fencing.
+
+    These are the scripts of hashell, of this machine and your own.
+    """
     rows = tuple((name, _summary(name, origin), origin) for name, origin in sorted(_all().items()))
     return Table(columns=("script", "what it creates", "from"), rows=rows)
 
 
 @command(LEVEL, "show", aliases=("describe", "info"), examples=("script show virtual-ip",))
 def script_show(session: Session, script: ScriptName) -> Outcome:
-    """Show the parameters of a script, its preconditions, and the statements that it creates."""
+    """Show the parameters of a recipe, and what it creates.
+
+    It prints the script's preconditions and statements, too.
+    """
     recipe = _find(script)
     width = max((len(one.name) for one in recipe.parameters), default=0)
     lines = [recipe.summary, "", "Parameters (* required, [] default):"]
@@ -93,7 +99,9 @@ def script_show(session: Session, script: ScriptName) -> Outcome:
 
 @command(LEVEL, "verify", examples=("script verify virtual-ip id=vip ip=10.0.0.9",))
 def script_verify(session: Session, script: ScriptName, *values: Value) -> Outcome:
-    """Check the preconditions of a script, and print what it would add to the configuration; nothing is changed.
+    """Check a recipe, and print what it would add.
+
+    It checks the preconditions of the script. Nothing is changed.
 
     The other nodes are checked through ssh. What cannot be checked is named in a warning.
     """
@@ -105,7 +113,9 @@ def script_verify(session: Session, script: ScriptName, *values: Value) -> Outco
 
 @command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",), changes=True)
 def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait = False) -> Outcome:
-    """Run a script: its resources are added to the configuration in one commit.
+    """Add a service, an address or fencing from a recipe.
+
+    The resources of the script are added to the configuration in one commit.
 
     If a precondition does not hold, nothing is changed; with --force, it is only a warning. See hashell-recipes(5).
     """

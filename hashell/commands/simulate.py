@@ -124,7 +124,9 @@ def simulate(
     date: Moment | None = None,
     graph: Picture | None = None,
 ) -> Outcome:
-    """Show what the cluster would do now, or after the events that you name. Nothing is changed.
+    """Show what the cluster would do, now or after events.
+
+    You name the events. Nothing is changed.
 
     Without files, this cluster is simulated, otherwise recorded CIBs with their status sections. Each is planned once,
     and the plan is carried out in memory. With --json there is an object on a line for each file:

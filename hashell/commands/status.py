@@ -33,7 +33,7 @@ View = Annotated[
     examples=("status", "status bynode", "status full", "status ops failcounts", "status --watch"),
 )
 def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
-    """Show the status of the cluster: problems first, then nodes, then resources.
+    """Show problems, nodes and resources.
 
     Each problem has a label, such as DOWN or EXPOSED; check, cluster health and the page show the same list. Of many
     with the same label, only status full shows all.

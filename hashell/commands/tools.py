@@ -36,7 +36,9 @@ _BY_NAME: Final = {one.name: one for one in PROGRAMS}
     changes=True,
 )
 def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
-    """Write programs with the names of other clusters' commands into a folder; by default all that `tools list` shows.
+    """Install programs named like other clusters' commands.
+
+    It writes them into a folder; by default all that `tools list` shows.
 
     They answer for this cluster, in the form of the original. On a Pacemaker cluster, Pacemaker's own commands are left
     out. Files of others with these names are kept; then the exit code is 1.
@@ -66,7 +68,10 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
 
 @command("tools", "list", aliases=("show",), examples=("tools list", "tools list /usr/local/sbin"))
 def tools_list(session: Session, folder: Folder | None = None) -> Outcome:
-    """List the programs that can be installed, and with a folder whether they are there."""
+    """List the programs that can be installed.
+
+    With a folder, it shows whether they are there.
+    """
     offered = _chosen(session, ())
     if folder is None:
         rows = tuple((one.name, one.origin, one.summary) for one in offered)
@@ -79,7 +84,10 @@ def tools_list(session: Session, folder: Folder | None = None) -> Outcome:
 
 @command("tools", "remove", aliases=("uninstall",), destroys=True, examples=("tools remove /usr/local/sbin",))
 def tools_remove(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
-    """Remove the programs that `tools install` wrote into a folder. Files of others stay."""
+    """Remove the installed programs from a folder.
+
+    It removes what `tools install` wrote. Files of others stay.
+    """
     del session
     wanted, where = programs or tuple(_BY_NAME), _folder(folder)
     ours = tuple(name for name in wanted if place_of(where / name, "") is Place.OLD)

@@ -18,7 +18,10 @@ What = Annotated[str, choice("scores:also each node's score for each resource")]
 
 @command("verify", examples=("verify", "verify scores"))
 def verify(session: Session, also: What | None = None) -> Outcome:
-    """Check the whole configuration, as `configure verify` does; with `scores`, print the placement scores too."""
+    """Check the configuration for mistakes.
+
+    This is the same as `configure verify`. With `scores`, it prints the placement scores too.
+    """
     from hashell.commands.configure.commit import configure_verify
 
     checked = configure_verify(session)
@@ -31,7 +34,10 @@ def verify(session: Session, also: What | None = None) -> Outcome:
 
 @command("version", examples=("version",))
 def version(session: Session) -> Outcome:
-    """Show the versions of the shell and of the cluster that answers, if any: hashelld or Pacemaker."""
+    """Show the versions of the shell and of the cluster.
+
+    The cluster is the one that answers, if any: hashelld or Pacemaker.
+    """
     try:
         daemon = session.status().daemon_version
     except HashellError:

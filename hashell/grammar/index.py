@@ -7,395 +7,395 @@ from typing import Final
 
 ROWS: Final = r"""
 - acknowledge hashell.commands.acknowledge
-  Take note of what went wrong and is over, so that status, check and the page no longer show it.
+  Take note of problems that are over.
 - apply hashell.commands.apply.command
-  Make the configuration what files say, in one commit; what an administrator did by hand stays.
+  Make the configuration what files say.
 - check hashell.commands.check
-  Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.
+  Check the cluster for a monitoring system.
 - demo hashell.commands.demo
-  Try a cluster of three nodes on this machine, without root; at its prompt, kill and revive its nodes.
+  Try a cluster of three nodes on this machine.
 - events hashell.commands.events
-  Show the latest events, newest last: commits, nodes, failures, outages, moves, starts and stops.
+  Show the latest events, newest last.
 - failback hashell.commands.failback
-  Move resources (by default all) back to their home nodes, and tell how long they were interrupted.
+  Move resources back to their home nodes.
 - metrics hashell.commands.metrics
   Print metrics for Prometheus, or serve them over HTTP.
 - mon hashell.commands.mon
-  Show the cluster on a full screen that follows it, with keys to act.
+  Watch the cluster on a full screen, with keys to act.
 - pcs hashell.commands.pcs
-  Carry out a command line of pcs, and say what hashell's own command is.
+  Carry out a command line of pcs.
 - report hashell.commands.report
-  Create an archive for support: a timeline, configuration, status, history, and the journals of all nodes.
+  Create an archive for support.
 - schema hashell.commands.schema
-  Print the JSON Schema of everything that --json prints: answers, events and errors. It needs no cluster.
+  Print the JSON Schema of all that --json prints.
 - simulate hashell.commands.simulate
-  Show what the cluster would do now, or after the events that you name. Nothing is changed.
+  Show what the cluster would do, now or after events.
 - status hashell.commands.status
-  Show the status of the cluster: problems first, then nodes, then resources.
+  Show problems, nodes and resources.
 - verify hashell.commands.verify
-  Check the whole configuration, as `configure verify` does; with `scores`, print the placement scores too.
+  Check the configuration for mistakes.
 - version hashell.commands.verify
-  Show the versions of the shell and of the cluster that answers, if any: hashelld or Pacemaker.
+  Show the versions of the shell and of the cluster.
 - web hashell.web.command
-  Show the cluster in a browser, until Ctrl-C: status, reasons, history, and buttons to act.
+  Show the cluster in a browser, until Ctrl-C.
 resource ban hashell.commands.resource.move
-  Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`).
+  Keep a resource away from a node.
 resource cleanup hashell.commands.resource.failures
-  Clear the failures of resources, and probe where they run.
+  Clear the failures of resources.
 resource clear hashell.commands.resource.move
-  Delete the constraints that `move` and `ban` created.
+  Delete the constraints that move and ban created.
 resource constraints hashell.commands.resource.show
-  List the constraints that concern a resource, also through its groups and clones.
+  List the constraints that concern a resource.
 resource demote hashell.commands.resource.start_stop
   Demote all instances of a promotable clone.
 resource failback hashell.commands.resource.failback
-  Move resources back to their home nodes, as `failback` does; or say whether the cluster does that by itself.
+  Move resources home, or set their failback policy.
 resource failcount hashell.commands.resource.failures
-  Show, set or clear the fail counts of a resource on each node.
+  Show, set or clear the fail counts of a resource.
 resource locate hashell.commands.resource.show
   Print where resources run.
 resource maintenance hashell.commands.resource.start_stop
-  Put a resource into maintenance (it is not started, stopped or monitored), or end it with off.
+  Begin or end the maintenance of a resource.
 resource manage hashell.commands.resource.start_stop
-  Let the cluster manage resources again: it starts, stops and monitors them.
+  Let the cluster manage resources again.
 resource meta hashell.commands.resource.parameters
   Set, delete or show a meta attribute of a resource.
 resource move hashell.commands.resource.move
-  Move a resource to a node, or (without a node) away from where it runs.
+  Move a resource to another node.
 resource operations hashell.commands.resource.show
   Show the newest result of each operation of a resource.
 resource param hashell.commands.resource.parameters
-  Set, delete or show a parameter of a resource. The resource restarts when a parameter changes.
+  Set, delete or show a parameter of a resource.
 resource promote hashell.commands.resource.start_stop
   Allow a promotable clone to have promoted instances.
 resource refresh hashell.commands.resource.failures
   Probe where resources run, and clear their failures.
 resource restart hashell.commands.resource.restart
-  Stop a resource, wait until it is stopped, and start it again.
+  Stop a resource, and start it again.
 resource scores hashell.commands.resource.show
-  Show each node's score for each resource; `resource why` explains how a score is made up.
+  Show each node's score for each resource.
 resource secret hashell.commands.resource.secret
-  Keep a password or other secret in a file instead of the configuration, where it becomes secret:RESOURCE-NAME.
+  Keep a password in a file, not in the configuration.
 resource start hashell.commands.resource.start_stop
-  Start resources by setting their target-role. Members that were stopped one by one start, too.
+  Start resources.
 resource status hashell.commands.resource.show
   Show the role, nodes and failures of resources.
 resource stop hashell.commands.resource.start_stop
-  Stop resources, and keep them stopped until `resource start`.
+  Stop resources, and keep them stopped.
 resource trace hashell.commands.resource.trace
-  Trace a shell agent: it logs every step of an operation (by default of start, monitor and stop).
+  Let a shell agent log every step of an operation.
 resource tree hashell.commands.resource.tree
-  Show what a resource needs and what needs it, as a tree.
+  Show what a resource needs and what needs it.
 resource unmanage hashell.commands.resource.start_stop
-  Do not manage resources: the cluster neither starts nor stops them.
+  Keep the cluster from starting or stopping resources.
 resource untrace hashell.commands.resource.trace
-  End the tracing of an agent. Operations that were added only for the trace are deleted.
+  End the tracing of an agent.
 resource utilization hashell.commands.resource.parameters
-  Set, delete or show how much of a node's capacities a primitive needs.
+  Set, delete or show the capacity a primitive needs.
 resource why hashell.commands.resource.show
-  Explain why a resource runs where it does, or why not on a node, with all scores.
+  Explain why a resource runs where it does.
 node attribute hashell.commands.node.attributes
   Set, delete or show a permanent attribute of a node.
 node clearstate hashell.commands.node.fence
-  Confirm that a lost node is powered off, so that its resources start elsewhere (`node fence NODE --confirm`).
+  Confirm that a lost node is powered off.
 node delete hashell.commands.node.delete
-  Remove a node that has left or is powered off from the cluster for good: the same as `cluster remove`.
+  Remove a node from the cluster for good.
 node fence hashell.commands.node.fence
-  Fence a node: it is powered off or restarted, even if it runs resources.
+  Power a node off, or restart it, by force.
 node fence-history hashell.commands.node.fence
-  Show the latest fencing operations: target, node that ran the device, device, result and duration.
+  Show the latest fencing operations.
 node maintenance hashell.commands.node.standby
-  Put nodes into maintenance: nothing is started, stopped or monitored there.
+  Put nodes into maintenance.
 node online hashell.commands.node.standby
-  End the standby of nodes: they can run resources again.
+  End the standby of nodes.
 node power hashell.commands.node.power
-  Call fencing devices for a node by hand, from this machine: one device, or all that are for this node.
+  Call the fencing devices of a node by hand.
 node ready hashell.commands.node.standby
   End the maintenance of nodes.
 node server hashell.commands.node.delete
-  Print the addresses of nodes from this machine's hashelld.toml; for remote nodes, the server.
+  Print the addresses of nodes.
 node show hashell.commands.node.show
   Show nodes with their state and attributes.
 node standby hashell.commands.node.standby
-  Put nodes into standby: their resources move to other nodes, or stop.
+  Move all resources off nodes, and keep them off.
 node status-attr hashell.commands.node.attributes
-  Set, delete or show a transient attribute of a node. It lasts until the node reboots or leaves the cluster.
+  Set, delete or show a transient attribute of a node.
 node utilization hashell.commands.node.attributes
-  Set, delete or show a capacity of a node, which resources with utilization share.
+  Set, delete or show a capacity of a node.
 configure acl_group hashell.commands.configure.statements
   Give a group of users roles.
 configure acl_target hashell.commands.configure.statements
   Give a user roles.
 configure alert hashell.commands.configure.statements
-  Define a program that is called when something happens in the cluster.
+  Call a program when something happens in the cluster.
 configure apply hashell.commands.configure.files
-  Apply files to the configuration, and report for each object whether it was changed.
+  Apply files to the configuration.
 configure bundle hashell.commands.configure.statements
-  Run a primitive in containers: their image, network and storage are part of it.
+  Run a primitive in containers.
 configure clone hashell.commands.configure.statements
   Run copies of a primitive or group on several nodes.
 configure colocation hashell.commands.configure.statements
-  Run the first resource on the same node as the second, or (negative score) on another one.
+  Keep resources on the same node, or apart.
 configure commit hashell.commands.configure.commit
   Make the draft the cluster's configuration.
 configure default-timeouts hashell.commands.configure.agents
   Set the timeouts that the agents advise.
 configure delete hashell.commands.configure.objects
-  Delete objects. The cluster stops running resources first.
+  Delete resources, constraints and other objects.
 configure diff hashell.commands.configure.commit
   Print what the draft changes, as a diff.
 configure edit hashell.commands.configure.edit
-  Edit the configuration, or a selection of it, as text (or `xml`) in $EDITOR. Errors are shown in the editor.
+  Edit the configuration in your editor.
 configure erase hashell.commands.configure.objects
-  Delete the whole configuration but nodes and cluster properties; with --nodes also delete attributes of nodes.
+  Delete everything but nodes and cluster properties.
 configure fencing_topology hashell.commands.configure.statements
-  Define which fencing devices are used for a node, level by level. Devices joined by commas must all succeed.
+  Define which devices fence a node, level by level.
 configure filter hashell.commands.configure.edit
-  Filter the configuration (or a selection, or `xml`) through a program, and put its output into the draft.
+  Filter the configuration through a program.
 configure get-property hashell.commands.configure.show
-  Print the values of cluster properties, or their defaults if they are not set.
+  Print the values of cluster properties.
 configure graph hashell.commands.configure.show
-  Show colocations, orders and preferred nodes as a graph: as text, or as a picture in a file.
+  Show the constraints as a graph.
 configure group hashell.commands.configure.statements
-  Put primitives into a group: on one node, started in order, stopped in reverse order.
+  Keep primitives on one node, and start them in order.
 configure load hashell.commands.configure.files
-  Read a file (- is standard input) in the configure language or as CIB XML.
+  Read a file into the configuration.
 configure location hashell.commands.configure.statements
-  Prefer or avoid a node for a resource, by a score; inf and -inf are mandatory.
+  Prefer or avoid a node for a resource.
 configure merge hashell.commands.configure.draft
-  Merge the draft with the changes that others have committed.
+  Merge the draft with what others have committed.
 configure modgroup hashell.commands.configure.objects
-  Add primitives to a group (at its end, or `before MEMBER`, `after MEMBER`), or remove them from it.
+  Add primitives to a group, or remove them from it.
 configure monitor hashell.commands.configure.statements
   Add a recurring monitor to a primitive.
 configure ms hashell.commands.configure.statements
-  Define a promotable clone: `clone` with meta promotable=true, in crmsh's older spelling.
+  Define a promotable clone, in crmsh's older spelling.
 configure node hashell.commands.configure.statements
   Describe a node: its attributes and capacities.
 configure op_defaults hashell.commands.configure.statements
-  Set defaults of operations, or remove them (-NAME); without any, list them all with their values.
+  Set, remove or list the defaults of operations.
 configure order hashell.commands.configure.statements
-  Start one resource before another, and stop them in reverse order.
+  Start one resource before another.
 configure preview hashell.commands.configure.commit
-  Show what the cluster would do if the draft were committed, and why; nothing is changed.
+  Show what a commit of the draft would do, and why.
 configure primitive hashell.commands.configure.statements
-  Define a resource that an agent starts, stops and monitors.
+  Define a resource.
 configure promotable hashell.commands.configure.statements
-  Define a promotable clone: `clone` with meta promotable=true.
+  Define a clone whose instances can be promoted.
 configure property hashell.commands.configure.statements
-  Set cluster properties, or remove them with a hyphen before the name; without any, list them all.
+  Set, remove or list cluster properties.
 configure redo hashell.commands.configure.draft
   Redo the change that was undone last.
 configure refresh hashell.commands.configure.draft
-  Discard the draft, and start again from the cluster's configuration.
+  Discard the draft.
 configure rename hashell.commands.configure.objects
-  Rename an object and all references to it. A running resource is restarted under the new name.
+  Rename an object and all references to it.
 configure resume hashell.commands.configure.draft
-  Resume the draft that you left without a commit, in this shell or an earlier one.
+  Resume the draft that you left without a commit.
 configure revert hashell.commands.configure.rollback
-  Take back one commit; `history log` lists them, and -1 is the newest. Later changes of other objects stay.
+  Take back one change from the history.
 configure role hashell.commands.configure.statements
-  Define a role: what its holders may read and write of the configuration.
+  Define what the holders of a role may read and write.
 configure rollback hashell.commands.configure.rollback
-  Make the configuration what it was at an earlier version; `history log` lists them, and -2 is the one before.
+  Go back to an earlier version of the configuration.
 configure rsc_defaults hashell.commands.configure.statements
-  Set defaults of meta attributes, or remove them (-NAME); without any, list them all with their values.
+  Set, remove or list the defaults of meta attributes.
 configure rsc_template hashell.commands.configure.statements
-  Define settings that several primitives share; a primitive takes them with @TEMPLATE.
+  Define settings that several primitives share.
 configure rsc_ticket hashell.commands.configure.statements
   Run a resource only while the cluster holds a ticket.
 configure rsctest hashell.commands.configure.agents
-  Try primitives on this machine, outside the cluster: monitor, start, monitor, stop, monitor.
+  Try primitives on this machine, outside the cluster.
 configure save hashell.commands.configure.files
-  Save the configuration, or a selection of it, to a file; - is standard output.
+  Save the configuration, or a selection, to a file.
 configure set hashell.commands.configure.objects
-  Change one value by its path: RESOURCE.NAME, RESOURCE.params.NAME, RESOURCE.OPERATION.[INTERVAL.]OPTION.
+  Change one value by its path.
 configure show hashell.commands.configure.show
-  Print the configuration, or a selection of it, in the configure language or (xml) as CIB XML.
+  Print the configuration, or a selection of it.
 configure tag hashell.commands.configure.statements
-  Define a tag: a common name for several objects, for constraints and `show tag:NAME`.
+  Give several objects a common name.
 configure undo hashell.commands.configure.draft
   Undo the last change of the draft.
 configure ungroup hashell.commands.configure.objects
-  Dissolve groups but keep their members. Refused while other objects refer to the group.
+  Dissolve groups but keep their members.
 configure unset hashell.commands.configure.objects
-  Remove one value by its path: the default applies again.
+  Remove one value by its path.
 configure update hashell.commands.configure.statements
-  Write a whole statement anew: it replaces the object with its id, or adds it if there is none.
+  Replace an object with a whole new statement.
 configure upgrade hashell.commands.configure.upgrade
-  Convert old spellings to current ones: ms, Master and Slave, renamed and moved options.
+  Convert old spellings to current ones.
 configure validate-all hashell.commands.configure.agents
-  Check the parameters of primitives with their agents, on this machine.
+  Check the parameters of primitives with their agents.
 configure verify hashell.commands.configure.commit
-  Check the whole configuration: references, options, timeouts, and the parameters of agents.
+  Check the configuration for mistakes.
 configure xml hashell.commands.configure.statements
   Add objects that are written as Pacemaker's XML.
 cluster add hashell.commands.cluster.nodes
-  Add a node to this machine's hashelld.toml, and print the steps that a running cluster still needs.
+  Add a node to the cluster.
 cluster backup hashell.commands.cluster.backup
-  Write the configuration, the votes, and every node's hashelld.toml, keys and secrets into one file.
+  Write a backup of the cluster into one file.
 cluster copy hashell.commands.cluster.run
-  Copy a file of this machine to the same place on other nodes (by default all), by ssh.
+  Copy a file to other nodes, by default to all.
 cluster crash-test hashell.commands.cluster.crash_test
-  Break something on purpose, and check that the cluster recovers as promised; exit code 1 if it does not.
+  Break something on purpose, and check the recovery.
 cluster diff hashell.commands.cluster.run
-  Compare a file of nodes (by default all) with the first one's.
+  Compare a file between nodes, by default all.
 cluster disable hashell.commands.cluster.daemon
-  Do not start the daemon at boot of nodes (by default of this one).
+  Do not start the daemon when nodes boot.
 cluster enable hashell.commands.cluster.daemon
-  Start the daemon at every boot of nodes (by default of this one); the service is created if it is missing.
+  Start the daemon at every boot of nodes.
 cluster export hashell.commands.cluster.exports
-  Write the files with which another cluster software runs the same cluster.
+  Write this cluster's files for other cluster software.
 cluster health hashell.commands.cluster.health
-  Check the cluster for problems and risks: lost nodes, missing fencing, possible ties; with advice for each.
+  Check the cluster for risks, and give advice.
 cluster import hashell.commands.cluster.imports
-  Convert a cluster of Heartbeat, corosync, cman with rgmanager, or keepalived, or move a running Pacemaker.
+  Convert a cluster that runs other software.
 cluster init hashell.commands.cluster.init
-  Create a cluster, on all nodes at once by ssh, or on this node alone with a token for the others.
+  Create a cluster.
 cluster join hashell.commands.cluster.init
-  Join a cluster: write hashelld.toml and the cluster key from the token that `cluster init` printed.
+  Join a cluster with a token.
 cluster links hashell.commands.cluster.status
   Show the links from this node to the others.
 cluster qdisk hashell.commands.cluster.qdisk
-  Create or show a quorum disk: a block device or file that all nodes can access, with a vote of its own.
+  Create or show a quorum disk.
 cluster quorum hashell.commands.cluster.quorum
-  Show the votes and whether there is a quorum, or change votes and modes.
+  Show the quorum, or change votes and modes.
 cluster readiness hashell.commands.cluster.readiness
-  Say whether the services would survive the loss of each node, link, fencing device, disk and arbiter.
+  Say which losses the services would survive.
 cluster reconfigure hashell.commands.cluster.reconfigure
-  Change timers, addresses or links in the hashelld.toml of all nodes, while their resources run on.
+  Change timers, addresses or links on all nodes.
 cluster remove hashell.commands.cluster.nodes
-  Remove a node from the cluster for good: from the configuration and from the voters.
+  Remove a node from the cluster for good.
 cluster replace hashell.commands.cluster.nodes
-  Set up a fresh machine in the place of a dead node, by ssh.
+  Set up a fresh machine in the place of a dead node.
 cluster restart hashell.commands.cluster.daemon
-  Restart the daemon on nodes (by default on this one). Their resources move away or stop first.
+  Restart the daemon on nodes, by default on this one.
 cluster restore hashell.commands.cluster.backup
-  Create a new cluster from a backup, in maintenance, after all nodes have lost their data or were stopped.
+  Create a new cluster from a backup.
 cluster rolling hashell.commands.cluster.rolling
-  Patch nodes (by default all) one by one: standby, a command by ssh, a reboot if asked, and online again.
+  Patch or reboot the nodes one by one.
 cluster run hashell.commands.cluster.run
-  Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them.
+  Run a command on nodes, by default on all.
 cluster sbd hashell.commands.cluster.sbd
-  Show SBD, which fences a node by a poison pill on shared disks, or set it up while the resources run on.
+  Show or set up SBD: fencing by shared disks.
 cluster start hashell.commands.cluster.daemon
-  Start the daemon on nodes (by default on this one) with systemd; the service is created if it is missing.
+  Start the daemon on nodes, by default on this one.
 cluster status hashell.commands.cluster.status
   Show nodes, DC and votes.
 cluster stop hashell.commands.cluster.daemon
-  Stop the daemon on nodes (by default on this one). Their resources move away or stop first.
+  Stop the daemon on nodes, by default on this one.
 cluster ticket hashell.commands.cluster.ticket
-  Show the tickets of the cluster, or grant and revoke one by hand.
+  Show tickets, or grant or revoke one by hand.
 cluster token hashell.commands.cluster.init
-  Print the token with which other nodes join this cluster. It contains the cluster key: keep it secret.
+  Print the token with which other nodes join.
 cluster wait_for_startup hashell.commands.cluster.daemon
-  Wait until this node's daemon answers and the cluster has quorum and a DC; exit code 4 at the time limit.
+  Wait until the cluster has quorum and a DC.
 cib commit hashell.commands.cib
-  Commit a shadow: it becomes the cluster's configuration in one step. The shadow is kept.
+  Make a shadow the cluster's configuration.
 cib delete hashell.commands.cib
-  Delete a shadow. If it is in use, the shell switches back to the cluster first.
+  Delete a shadow.
 cib diff hashell.commands.cib
-  Show how a shadow (by default the one in use) differs from the cluster's configuration.
+  Show how a shadow differs from the cluster.
 cib export hashell.commands.cib
-  Save a shadow (by default the configuration in use) as CIB XML, or to a .crm file in the configure language.
+  Save a shadow to a file.
 cib import hashell.commands.cib
-  Create a shadow from a file (CIB XML or the configure language), and work on it; it is named after the file.
+  Create a shadow from a file, and work on it.
 cib list hashell.commands.cib
-  List the shadows: which one is in use, when each was changed, and how it differs from the cluster.
+  List the shadows.
 cib new hashell.commands.cib
-  Copy the cluster's configuration into a shadow, and work on the shadow; --force replaces an existing one.
+  Copy the configuration into a shadow, and work on it.
 cib preview hashell.commands.cib
-  Show what the cluster would do if a shadow were committed, and why; nothing is changed.
+  Show what a commit of a shadow would do, and why.
 cib reset hashell.commands.cib
-  Discard the changes of a shadow: it is a copy of the cluster's configuration again.
+  Discard the changes of a shadow.
 cib use hashell.commands.cib
-  Switch to a shadow until this shell ends; without a name, switch back to the cluster.
+  Switch to a shadow, or back to the cluster.
 maintenance action hashell.commands.maintenance
-  Run an operation of an agent by hand, on this machine; operations other than checks need maintenance first.
+  Run an operation of an agent by hand, on this machine.
 maintenance off hashell.commands.maintenance
-  End the maintenance of the whole cluster, or of some resources.
+  End the maintenance of the cluster or of resources.
 maintenance on hashell.commands.maintenance
-  Put the whole cluster, or some resources, into maintenance: nothing is started, stopped or monitored.
+  Let the cluster leave all or some resources alone.
 history diff hashell.commands.history
-  Show one change in full, or all that was changed between two versions.
+  Show one change in full, or compare two versions.
 history events hashell.commands.history
-  Show what happened, newest last: commits, nodes, failures, outages, moves, and the last starts and stops.
+  Show what happened, newest last.
 history exclude hashell.commands.history
-  Hide entries that match a regular expression in this shell; `clear` ends it, no argument lists the filters.
+  Hide entries that match a regular expression.
 history failures hashell.commands.incidents
-  Show failed operations, the agent's own words, and what the cluster did about them.
+  Show failed operations.
 history fencings hashell.commands.incidents
-  Show which nodes were fenced: why, by which device, how long it took, and whether it worked.
+  Show which nodes were fenced, and why.
 history info hashell.commands.history
-  Show where the history comes from, how far back it goes, and which filters are active.
+  Show the source, extent and filters of the history.
 history latest hashell.commands.history
-  Wait until the cluster is idle, and show what it did last.
+  Show what the cluster did last, once it is idle.
 history limit hashell.commands.history
-  Limit the history to a period (since a time, or between two) in this shell; without times, show all again.
+  Limit the history to a period, in this shell.
 history log hashell.commands.history
-  Show who changed what and when, newest last; with ids, only changes of these objects.
+  Show who changed what and when, newest last.
 history node hashell.commands.history
-  Show what happened to nodes and on them: changes, operations, failures, losses, fencing.
+  Show what happened to nodes and on them.
 history outages hashell.commands.incidents
-  Show when and for how long resources did not work, and why.
+  Show when and how long resources were down, and why.
 history resource hashell.commands.history
-  Show what happened to resources and to what is inside them: changes, operations, failures, outages.
+  Show what happened to resources.
 history show hashell.commands.history
-  Print the configuration, or some objects, as of an earlier change; -2 is the second newest.
+  Print the configuration as of an earlier change.
 history splits hashell.commands.incidents
-  Show lost nodes, resources that ran on several nodes at the same time, and hosts with a wrong cluster key.
+  Show lost nodes, and resources that ran twice.
 history transition hashell.commands.history
-  Show the operations that followed a change (by default the newest that any followed), with their outcome.
+  Show the operations that followed a change.
 history transitions hashell.commands.history
-  List the changes that led to operations, with the number of operations; `history transition` shows them.
+  List the changes that led to operations.
 ra classes hashell.commands.ra
-  List the classes of agents that are installed, with their providers.
+  List the installed classes of agents, with providers.
 ra info hashell.commands.ra
-  Show the description of an agent, its parameters (* marks required ones) and the timeouts that it advises.
+  Describe an agent and its parameters.
 ra list hashell.commands.ra
   List the agents of a class, or of a class and provider.
 ra providers hashell.commands.ra
   List the providers of an OCF agent.
 ra validate hashell.commands.ra
-  Check parameters (NAME=VALUE …) with an agent, on this machine.
+  Check parameters with an agent, on this machine.
 script list hashell.commands.script
-  List the scripts of hashell, of this machine and your own.
+  List the recipes for services, addresses and fencing.
 script run hashell.commands.script
-  Run a script: its resources are added to the configuration in one commit.
+  Add a service, an address or fencing from a recipe.
 script show hashell.commands.script
-  Show the parameters of a script, its preconditions, and the statements that it creates.
+  Show the parameters of a recipe, and what it creates.
 script verify hashell.commands.script
-  Check the preconditions of a script, and print what it would add to the configuration; nothing is changed.
+  Check a recipe, and print what it would add.
 tools install hashell.commands.tools
-  Write programs with the names of other clusters' commands into a folder; by default all that `tools list` shows.
+  Install programs named like other clusters' commands.
 tools list hashell.commands.tools
-  List the programs that can be installed, and with a folder whether they are there.
+  List the programs that can be installed.
 tools remove hashell.commands.tools
-  Remove the programs that `tools install` wrote into a folder. Files of others stay.
+  Remove the installed programs from a folder.
 options editor hashell.commands.options
-  Choose the editor of `configure edit`.
+  Choose the editor for the configuration.
 options output hashell.commands.options
   Choose whether output is coloured.
 options pager hashell.commands.options
-  Choose the pager for long output; an empty name means none.
+  Choose the pager for long output.
 options reset hashell.commands.options
-  Delete saved preferences (by default all): the defaults apply again.
+  Delete saved preferences, by default all.
 options save hashell.commands.options
   Save the preferences of this shell for future shells.
 options set hashell.commands.options
-  Change a preference. At the prompt it applies until the shell ends, unless you `save` it.
+  Change a preference.
 options show hashell.commands.options
-  Show preferences with their values, and where each value comes from.
+  Show preferences, and where their values come from.
 options sort-elements hashell.commands.options
-  Choose whether `configure show` sorts objects by kind and id, or keeps their order.
+  Choose whether the configuration is shown sorted.
 options user hashell.commands.options
-  Choose the ssh user for other nodes (`cluster run`, `copy`, `diff`); an empty name means your own.
+  Choose the ssh user for other nodes.
 options wait hashell.commands.options
-  Choose whether every change waits until the cluster is idle, as with --wait.
+  Choose whether every change waits, as with --wait.
 * cd hashell.commands.everywhere
   Go to another level; without a level, one up.
 * help hashell.commands.everywhere
-  Explain a command or a level; without a topic, list the commands that are available here.
+  Explain a command, a level or a topic, or search.
 * ls hashell.commands.everywhere
   List the levels and commands that are available here.
 * quit hashell.commands.everywhere

@@ -85,7 +85,9 @@ def web(
     key: Key = "",
     server_name: ServerNames = (),
 ) -> Outcome:
-    """Show the cluster in a browser, until Ctrl-C: status, reasons, history, and buttons to act.
+    """Show the cluster in a browser, until Ctrl-C.
+
+    The pages have the status, reasons, history, and buttons to act.
 
     The command prints a link that signs you in once. The page has your own rights. Only this machine can open it; from
     another computer, use ssh as the command says. hashell-web(7) describes the service for several people.

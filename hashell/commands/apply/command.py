@@ -56,7 +56,9 @@ def apply(
     show_secrets: ShowSecrets = False,
     dry_run: DryRun = False,
 ) -> Outcome:
-    """Make the configuration what files say, in one commit; what an administrator did by hand stays.
+    """Make the configuration what files say.
+
+    This is one commit. What an administrator did by hand stays.
 
     Stops, bans, standby and maintenance stay as they are, unless the files name them. If nothing differs, nothing is
     committed. The answer has the difference, what becomes of each object, what was kept, and whether it costs an

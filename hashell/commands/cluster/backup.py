@@ -32,7 +32,9 @@ LookAtNodes = Annotated[bool, flag("change nothing: show what the file holds, an
     changes=True,
 )
 def cluster_backup(session: Session, file: NewFile) -> Outcome:
-    """Write the configuration, the votes, and every node's hashelld.toml, keys and secrets into one file.
+    """Write a backup of the cluster into one file.
+
+    It has the configuration, the votes, and every node's hashelld.toml, keys and secrets.
 
     It needs root, and reads the other nodes by ssh. If a node cannot be read, the backup is made without its files, and
     a warning says so. The file is not encrypted, and only its owner can read it. An existing file is replaced only with
@@ -83,7 +85,9 @@ def cluster_restore(
     unpack: Unpacked | None = None,
     dry_run: LookAtNodes = False,
 ) -> Outcome:
-    """Create a new cluster from a backup, in maintenance, after all nodes have lost their data or were stopped.
+    """Create a new cluster from a backup.
+
+    Use it after all nodes have lost their data or were stopped. The cluster begins in maintenance.
 
     Run it as root on one node. Every node needs hashell and the address that it had, and must answer ssh. Nothing is
     changed if the file is damaged, a node cannot be checked, or a daemon of the old cluster runs. The stores and files

@@ -56,7 +56,9 @@ def cluster_crash_test(
     for_: CutOff = CUT_OFF_MS,
     within: Limit = WITHIN_MS,
 ) -> Outcome:
-    """Break something on purpose, and check that the cluster recovers as promised; exit code 1 if it does not.
+    """Break something on purpose, and check the recovery.
+
+    The exit code is 1 if the cluster does not recover as promised.
 
     kill, split and resource affect this node (the one whose daemon answers), fence affects the node that you name. You
     see what will happen and what is expected, and are asked before it starts (--yes agrees). Each step is shown with

@@ -50,13 +50,18 @@ AllMachines = Annotated[bool, flag("on every node of the cluster")]
 
 @command("cluster", "start", changes=True, examples=("cluster start", "cluster start node2", "cluster start --all"))
 def cluster_start(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Start the daemon on nodes (by default on this one) with systemd; the service is created if it is missing."""
+    """Start the daemon on nodes, by default on this one.
+
+    It uses systemd, and creates the service if it is missing.
+    """
     return _unit(session, "start", nodes, is_all=all_)
 
 
 @command("cluster", "stop", stops=True, examples=("cluster stop", "cluster stop node2", "cluster stop --all"))
 def cluster_stop(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Stop the daemon on nodes (by default on this one). Their resources move away or stop first.
+    """Stop the daemon on nodes, by default on this one.
+
+    Their resources move away or stop first.
 
     Like start, restart, enable and disable, this acts on hashelld.service. In the demo it acts on the demo's daemons.
     It is refused if the shell talks to another daemon (--socket), or works on a file or a shadow.
@@ -71,7 +76,9 @@ def cluster_stop(session: Session, *nodes: Machine, all_: AllMachines = False) -
     examples=("cluster restart", "cluster restart node1 node2", "cluster restart --all"),
 )
 def cluster_restart(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Restart the daemon on nodes (by default on this one). Their resources move away or stop first.
+    """Restart the daemon on nodes, by default on this one.
+
+    Their resources move away or stop first.
 
     Of several nodes, each must have joined again (within 2min, or the time of --wait), and the cluster be idle, before
     the next one is restarted. The first failure ends the command. With --force it neither waits nor stops. To patch or
@@ -82,19 +89,28 @@ def cluster_restart(session: Session, *nodes: Machine, all_: AllMachines = False
 
 @command("cluster", "enable", changes=True, examples=("cluster enable", "cluster enable --all"))
 def cluster_enable(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Start the daemon at every boot of nodes (by default of this one); the service is created if it is missing."""
+    """Start the daemon at every boot of nodes.
+
+    The default is this node. The service is created if it is missing.
+    """
     return _unit(session, "enable", nodes, is_all=all_)
 
 
 @command("cluster", "disable", changes=True, examples=("cluster disable node2",))
 def cluster_disable(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Do not start the daemon at boot of nodes (by default of this one)."""
+    """Do not start the daemon when nodes boot.
+
+    The default is this node.
+    """
     return _unit(session, "disable", nodes, is_all=all_)
 
 
 @command("cluster", "wait_for_startup", aliases=("wait",), examples=("cluster wait_for_startup", "cluster wait 30s"))
 def cluster_wait_for_startup(session: Session, limit: TimeLimit = STARTUP_MS) -> Outcome:
-    """Wait until this node's daemon answers and the cluster has quorum and a DC; exit code 4 at the time limit."""
+    """Wait until the cluster has quorum and a DC.
+
+    It first waits until this node's daemon answers. The exit code is 4 at the time limit.
+    """
 
     def judge(status: StatusIs) -> Message | NotYet:
         if status.dc and status.quorum.has_quorum:

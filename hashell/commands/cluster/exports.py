@@ -60,7 +60,9 @@ def cluster_export(
     dir_: Folder | None = None,
     dry_run: PrintOnly = False,
 ) -> Outcome:
-    """Write the files with which another cluster software runs the same cluster.
+    """Write this cluster's files for other cluster software.
+
+    With them, that software runs the same cluster.
 
     They are made of hashelld.toml and the applied configuration. What has no counterpart there is named, with its line
     in hashelld.toml or its object. Nothing changes in the cluster. Existing files are replaced only with --force.

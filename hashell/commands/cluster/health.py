@@ -20,7 +20,9 @@ Local = Annotated[bool, flag("with --fencing: ask only from this node, without s
 
 @command("cluster", "health", examples=("cluster health", "cluster health --fencing"))
 def cluster_health(session: Session, *, fencing: Fencing = False, local: Local = False) -> Outcome:
-    """Check the cluster for problems and risks: lost nodes, missing fencing, possible ties; with advice for each.
+    """Check the cluster for risks, and give advice.
+
+    It finds problems and risks such as lost nodes, missing fencing and possible ties.
 
     What is critical or a warning here is the same in check. Notes tell what may hurt later, or is over. With SBD,
     it also looks at sbd and its disks on all nodes, as cluster sbd does; check leaves that out.

@@ -89,7 +89,9 @@ def cluster_import(
     partial: Partial = False,
     dry_run: PrintOnly = False,
 ) -> Outcome:
-    """Convert a cluster of Heartbeat, corosync, cman with rgmanager, or keepalived, or move a running Pacemaker.
+    """Convert a cluster that runs other software.
+
+    It converts Heartbeat, corosync, cman with rgmanager, or keepalived, or moves a running Pacemaker.
 
     Its files become hashelld.toml and statements of the configure language. Every statement is carried over, listed as
     without effect here, or named in a notice with its file and line. If a service, a check or fencing would be lost,

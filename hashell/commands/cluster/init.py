@@ -85,7 +85,9 @@ def cluster_init(
     watchdog: SbdWatchdog | None = None,
     watchdog_timeout: SbdTimeout | None = None,
 ) -> Outcome:
-    """Create a cluster, on all nodes at once by ssh, or on this node alone with a token for the others.
+    """Create a cluster.
+
+    It sets up all nodes at once by ssh, or this node alone with a token for the others.
 
     Without nodes, it asks on the terminal for what it needs. Then, or with --ssh, it checks the machines, installs
     hashell on the others, writes the files, starts the service everywhere, and waits until the cluster runs. You can
@@ -151,7 +153,10 @@ def _start(folder: FilePath, verb: str) -> str:
 
 @command("cluster", "token", examples=("cluster token",))
 def cluster_token(session: Session, *, dir_: Folder | None = None) -> Outcome:
-    """Print the token with which other nodes join this cluster. It contains the cluster key: keep it secret."""
+    """Print the token with which other nodes join.
+
+    It contains the cluster key: keep it secret.
+    """
     folder = machines_of(session).folder(dir_)
     toml = read_file(str(folder / config_files.CONFIG_NAME), TOML)
     key = read_file(str(folder / config_files.KEY_NAME), LINES)
@@ -183,7 +188,9 @@ def cluster_join(
     dir_: Folder | None = None,
     instance: Instance | None = None,
 ) -> Outcome:
-    """Join a cluster: write hashelld.toml and the cluster key from the token that `cluster init` printed.
+    """Join a cluster with a token.
+
+    It writes hashelld.toml and the cluster key from the token that `cluster init` printed.
 
     This node is the one with the name of this machine (uname -n), or the one given with --own. An arbiter on a machine
     that serves another cluster becomes an instance of its own, by default named after the cluster. It never replaces

@@ -84,7 +84,9 @@ def cluster_add(
     dir_: Folder | None = None,
     dry_run: PrintOnly = False,
 ) -> Outcome:
-    """Add a node to this machine's hashelld.toml, and print the steps that a running cluster still needs.
+    """Add a node to the cluster.
+
+    It adds the node to this machine's hashelld.toml, and prints the steps that a running cluster still needs.
 
     Run it on every node of the cluster; the daemons read the file when they start. With a third node, two_node is
     removed from the file: a running cluster leaves this mode by itself when the third node votes.
@@ -149,7 +151,9 @@ def _add_arbiter(session: Session, node: str, port: int | None, folder: str | No
 
 @command("cluster", "replace", destroys=True, examples=("cluster replace node2", "cluster replace node2 --dry-run"))
 def cluster_replace(session: Session, node: MemberRef) -> Outcome:
-    """Set up a fresh machine in the place of a dead node, by ssh.
+    """Set up a fresh machine in the place of a dead node.
+
+    It reaches the machine by ssh.
 
     Run it as root on a living node. The machine needs the address of the dead one. It gets hashell, the cluster key,
     this node's hashelld.toml and secrets, and SBD. The command starts it, waits until it has joined and votes, and says
@@ -166,7 +170,9 @@ def cluster_replace(session: Session, node: MemberRef) -> Outcome:
 
 @command("cluster", "remove", aliases=("delete",), destroys=True, examples=("cluster remove node3",))
 def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = False) -> Outcome:
-    """Remove a node from the cluster for good: from the configuration and from the voters.
+    """Remove a node from the cluster for good.
+
+    The node is removed from the configuration and from the voters.
 
     The node must have left (cluster stop NODE) or be powered off: fenced, or confirmed with node fence NODE --confirm;
     --force does not change that. The command is refused while other objects refer to the node; with --cascade they

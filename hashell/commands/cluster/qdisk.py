@@ -67,7 +67,9 @@ def cluster_qdisk(
     tko: Missed = TKO,
     cluster: Owner = "",
 ) -> Outcome:
-    """Create or show a quorum disk: a block device or file that all nodes can access, with a vote of its own.
+    """Create or show a quorum disk.
+
+    That is a block device or file that all nodes can access, with a vote of its own.
 
     Its vote decides when the votes of the nodes are tied. For a new cluster, create it on one node, and name it in
     hashelld.toml of every node. For a running one, `cluster quorum set disk PATH` does all that. If the device is not

@@ -210,7 +210,7 @@ Value = Annotated[str, Kind(name="value", help="a number of votes, or the value 
 def cluster_quorum(
     session: Session, action: QuorumAction | None = None, option: Subject | None = None, *values: Value
 ) -> Outcome:
-    """Show the votes and whether there is a quorum, or change votes and modes.
+    """Show the quorum, or change votes and modes.
 
     The votes are those of the nodes that this node hears, and its own. If they are enough, the nodes elect a DC: from
     then on there is a quorum.

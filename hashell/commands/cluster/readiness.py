@@ -40,7 +40,9 @@ Deep = Annotated[bool, flag("also validate the resources on all nodes and compar
 
 @command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1", "cluster readiness --deep"))
 def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> Outcome:
-    """Say whether the services would survive the loss of each node, link, fencing device, disk and arbiter.
+    """Say which losses the services would survive.
+
+    It considers the loss of each node, link, fencing device, disk and arbiter.
 
     For one loss at a time, it plans as the cluster would: with its votes, fencing devices, constraints and failure
     counts. It shows which services would come back where and about how soon, which would not and why, and what to do.

@@ -42,7 +42,9 @@ def cluster_reconfigure(
     back: Back = False,
     dry_run: OnlyShow = False,
 ) -> Outcome:
-    """Change timers, addresses or links in the hashelld.toml of all nodes, while their resources run on.
+    """Change timers, addresses or links on all nodes.
+
+    It changes their hashelld.toml while their resources run on.
 
     Run it as root on a node; it reaches the others by ssh. It checks the file with the hashelld of every node, puts the
     cluster into maintenance, restarts all daemons with the new file, and ends the maintenance when they have found

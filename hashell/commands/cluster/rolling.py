@@ -50,7 +50,9 @@ def cluster_rolling(
     abort: Abort = False,
     dry_run: DryRun = False,
 ) -> Outcome:
-    """Patch nodes (by default all) one by one: standby, a command by ssh, a reboot if asked, and online again.
+    """Patch or reboot the nodes one by one.
+
+    For each node (by default all): standby, a command by ssh, a reboot if asked, and online again.
 
     A node has its turn only if the cluster is healthy and idle, keeps its quorum, and has a place for every service
     without it. The next turn begins when all instances are back. Nodes with a promoted instance come late, and this

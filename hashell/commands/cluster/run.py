@@ -31,7 +31,9 @@ _DIFF: Final = Script.beside(__file__, "diff.sh")
 
 @command("cluster", "run", changes=True, examples=("cluster run 'uname -r'", "cluster run 'df -h /srv' node1 node2"))
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
-    """Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them.
+    """Run a command on nodes, by default on all.
+
+    It uses ssh. The exit code is 1 if the command fails on one of them.
 
     It runs as the user who logs in, without sudo.
     """
@@ -49,7 +51,9 @@ def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     examples=("cluster copy /etc/hashell/hashelld.toml node2", "cluster copy /etc/hosts"),
 )
 def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
-    """Copy a file of this machine to the same place on other nodes (by default all), by ssh.
+    """Copy a file to other nodes, by default to all.
+
+    The file of this machine goes to the same place there, by ssh.
 
     It gets the same mode and time, and keeps the owner that it has there. The file that it replaces is kept in
     /var/backups/hashell, unless that is larger than 16 MiB.
@@ -73,7 +77,10 @@ def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
 
 @command("cluster", "diff", examples=("cluster diff /etc/hosts", "cluster diff /etc/hashell/cluster.key --checksum"))
 def cluster_diff(session: Session, path: NodeFile, *nodes: Machine, checksum: Checksum = False) -> Outcome:
-    """Compare a file of nodes (by default all) with the first one's."""
+    """Compare a file between nodes, by default all.
+
+    Each node's file is compared with the first one's.
+    """
     machines = _logged_in(session, "cluster diff")
     names = nodes or machines.all_nodes()
     runner, script = machines.runner(), _DIFF.given(path=path, checksum=checksum)

@@ -51,7 +51,9 @@ def cluster_sbd(
     watchdog: SbdWatchdog | None = None,
     watchdog_timeout: SbdTimeout | None = None,
 ) -> Outcome:
-    """Show SBD, which fences a node by a poison pill on shared disks, or set it up while the resources run on.
+    """Show or set up SBD: fencing by shared disks.
+
+    SBD fences a node by a poison pill on the disks. The resources run on while it is set up.
 
     Run it as root on a node; it reaches the others by ssh. Without words, it shows sbd on each node, the disks with
     their timeouts and slots, and what is wrong. The exit code is then 1 if SBD would not fence safely.

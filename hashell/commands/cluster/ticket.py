@@ -37,7 +37,7 @@ Ticket = Annotated[str, Kind(name="ticket", help="a ticket's name", offer=ticket
     in_web=True,
 )
 def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticket | None = None) -> Outcome:
-    """Show the tickets of the cluster, or grant and revoke one by hand.
+    """Show tickets, or grant or revoke one by hand.
 
     A ticket says that this site may run certain resources. Before you grant it, make sure that no other site has it:
     otherwise both sites run them. A grant by hand lasts until it is revoked, or all nodes are off at once.

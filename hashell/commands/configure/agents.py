@@ -46,7 +46,10 @@ PrimitiveRef = Annotated[
     examples=("configure validate-all web",),
 )
 def configure_validate_all(session: Session, primitive: PrimitiveRef, *more: PrimitiveRef) -> Outcome:
-    """Check the parameters of primitives with their agents, on this machine."""
+    """Check the parameters of primitives with their agents.
+
+    The agents run on this machine.
+    """
     cib = session.cib()
     wrong = []
     for name in (primitive, *more):
@@ -63,7 +66,9 @@ def configure_validate_all(session: Session, primitive: PrimitiveRef, *more: Pri
 
 @command(CONFIGURE, "rsctest", examples=("configure rsctest web",), changes=True)
 def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: PrimitiveRef) -> Outcome:
-    """Try primitives on this machine, outside the cluster: monitor, start, monitor, stop, monitor.
+    """Try primitives on this machine, outside the cluster.
+
+    It runs monitor, start, monitor, stop and monitor.
 
     Primitives that are running, here or in the cluster, are not tested. Of a fencing device only the monitor is run.
     """

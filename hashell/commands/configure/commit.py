@@ -23,7 +23,10 @@ def configure_diff(session: Session, *, show_secrets: ShowSecrets = False) -> Ou
 
 @command(CONFIGURE, "verify", examples=("configure verify",))
 def configure_verify(session: Session) -> Outcome:
-    """Check the whole configuration: references, options, timeouts, and the parameters of agents."""
+    """Check the configuration for mistakes.
+
+    It checks all references, options, timeouts, and the parameters of agents.
+    """
     cib = session.cib()
     checked = check_all(session, cib)
     origin = Origin(format_cib(cib))
@@ -40,7 +43,10 @@ def configure_verify(session: Session) -> Outcome:
 
 @command(CONFIGURE, "preview", aliases=("simulate", "ptest"), examples=("configure preview",))
 def configure_preview(session: Session) -> Outcome:
-    """Show what the cluster would do if the draft were committed, and why; nothing is changed."""
+    """Show what a commit of the draft would do, and why.
+
+    Nothing is changed.
+    """
     from hashell.configuration.gate.dry_run import preview_draft
 
     return preview_draft(session)

@@ -28,7 +28,10 @@ def configure_redo(session: Session) -> Outcome:
 
 @command(CONFIGURE, "refresh", aliases=("discard",), examples=("discard", "refresh"), changes=True)
 def configure_refresh(session: Session) -> Outcome:
-    """Discard the draft, and start again from the cluster's configuration."""
+    """Discard the draft.
+
+    You start again from the cluster's configuration.
+    """
     if session.is_dirty:
         session.confirm("Discard the uncommitted changes?")
     session.discard()
@@ -46,7 +49,7 @@ Theirs = Annotated[bool, flag("take the committed version of objects that both s
     changes=True,
 )
 def configure_merge(session: Session, *, mine: Mine = False, theirs: Theirs = False) -> Outcome:
-    """Merge the draft with the changes that others have committed.
+    """Merge the draft with what others have committed.
 
     Objects that only one side changed are merged. Conflicts are listed: use --mine or --theirs, or edit the objects.
     """
@@ -64,7 +67,10 @@ def configure_merge(session: Session, *, mine: Mine = False, theirs: Theirs = Fa
 
 @command(CONFIGURE, "resume", examples=("resume",), changes=True)
 def configure_resume(session: Session) -> Outcome:
-    """Resume the draft that you left without a commit, in this shell or an earlier one."""
+    """Resume the draft that you left without a commit.
+
+    It may be from this shell or an earlier one.
+    """
     if session.is_dirty:
         raise Refused("The draft has changes: commit or discard them.")
     if session.level != CONFIGURE:

@@ -29,7 +29,10 @@ from hashelld.cib.lang.parse import parse_text
     CONFIGURE, "edit", examples=("configure edit", "configure edit web vip", "configure edit changed"), changes=True
 )
 def configure_edit(session: Session, *selection: Selector) -> Outcome:
-    """Edit the configuration, or a selection of it, as text (or `xml`) in $EDITOR. Errors are shown in the editor."""
+    """Edit the configuration in your editor.
+
+    $EDITOR gets all of it or a selection, as text or as `xml`. Errors are shown in the editor.
+    """
     from hashell.terminal.editor import edit_text
 
     if not session.is_interactive:
@@ -78,7 +81,10 @@ Program = Annotated[str, program("a command that reads the text and writes the c
     CONFIGURE, "filter", examples=("configure filter 'sed s/8080/8081/' web", "configure filter cat xml"), changes=True
 )
 def configure_filter(session: Session, program: Program, *selection: Selector) -> Outcome:
-    """Filter the configuration (or a selection, or `xml`) through a program, and put its output into the draft."""
+    """Filter the configuration through a program.
+
+    The program gets all of it or a selection, as text or as `xml`. Its output goes into the draft.
+    """
     try:
         words = shlex.split(program)
     except ValueError as error:

@@ -52,7 +52,9 @@ def configure_apply(
     show_secrets: ShowSecrets = False,
     dry_run: DryRun = False,
 ) -> Outcome:
-    """Apply files to the configuration, and report for each object whether it was changed.
+    """Apply files to the configuration.
+
+    It reports for each object whether it was changed.
 
     The command can be repeated: if nothing differs, nothing is committed. Objects that are not in the files are kept,
     unless --prune is given. What agents have written, such as promotion scores, stays as it is.
@@ -119,7 +121,9 @@ def _word(is_changed: bool) -> str:  # noqa: FBT001 - the one thing that it says
     changes=True,
 )
 def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
-    """Read a file (- is standard input) in the configure language or as CIB XML.
+    """Read a file into the configuration.
+
+    The file is in the configure language or CIB XML; - is standard input.
 
     replace: the file is the whole configuration. update: objects of the file are added, or replace those with the same
     id; properties and defaults are added to the existing ones. push: like update, and objects that are not in the file
@@ -146,7 +150,9 @@ _NOT_IN_XML = "XML has spaces in place of control characters; a file in the conf
     changes=True,
 )
 def configure_save(session: Session, path: OutputPath, *selection: Selector) -> Outcome:
-    """Save the configuration, or a selection of it, to a file; - is standard output.
+    """Save the configuration, or a selection, to a file.
+
+    The file - is standard output.
 
     It is saved as CIB XML if the file name ends in .xml or `xml` is given. Passwords are saved in clear text
     (obscure:PATTERN masks values with such a name); a new file is readable only by its owner.

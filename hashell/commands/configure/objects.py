@@ -56,14 +56,20 @@ Membership = Annotated[str, choice("add:put primitives into the group", "remove:
     in_web=True,
 )
 def configure_set(session: Session, path: ValuePath, value: ValueAtPath) -> Outcome:
-    """Change one value by its path: RESOURCE.NAME, RESOURCE.params.NAME, RESOURCE.OPERATION.[INTERVAL.]OPTION."""
+    """Change one value by its path.
+
+    A path is RESOURCE.NAME, RESOURCE.params.NAME or RESOURCE.OPERATION.[INTERVAL.]OPTION.
+    """
     edits = attempt(lambda: change.set_path(session.draft.cib, path, value))
     return change_draft(session, edits, f"{path} is {masked_value(path.rpartition('.')[2], value)}.")
 
 
 @command(CONFIGURE, "unset", examples=("configure unset web.port", "configure unset web.monitor.timeout"), in_web=True)
 def configure_unset(session: Session, path: ValuePath) -> Outcome:
-    """Remove one value by its path: the default applies again."""
+    """Remove one value by its path.
+
+    The default applies again.
+    """
     return change_draft(session, attempt(lambda: change.unset_path(session.draft.cib, path)), f"{path} is not set.")
 
 
@@ -78,7 +84,10 @@ def configure_unset(session: Session, path: ValuePath) -> Outcome:
     in_web=True,
 )
 def configure_modgroup(session: Session, group: GroupRef, action: Membership, member: Member, *more: Member) -> Outcome:
-    """Add primitives to a group (at its end, or `before MEMBER`, `after MEMBER`), or remove them from it."""
+    """Add primitives to a group, or remove them from it.
+
+    They are added at its end, or `before MEMBER`, or `after MEMBER`.
+    """
     cib = session.draft.cib
     words = (member, *more)
     if action == "remove":
@@ -95,7 +104,10 @@ def configure_modgroup(session: Session, group: GroupRef, action: Membership, me
 
 @command(CONFIGURE, "ungroup", examples=("configure ungroup apps",), in_web=True)
 def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascade: Cascade = False) -> Outcome:
-    """Dissolve groups but keep their members. Refused while other objects refer to the group."""
+    """Dissolve groups but keep their members.
+
+    This is refused while other objects refer to the group.
+    """
     edits = attempt(lambda: change.delete(session.draft.cib, (group, *more), cascade=cascade))
     return change_draft(session, edits, stated((group, *more), "is dissolved."))
 
@@ -109,7 +121,9 @@ def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascad
     in_web=True,
 )
 def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade: Cascade = False) -> Outcome:
-    """Delete objects. The cluster stops running resources first.
+    """Delete resources, constraints and other objects.
+
+    The cluster stops running resources first.
 
     Refused while other objects refer to them; with --cascade (or --force) these are changed or deleted, too.
     """
@@ -123,13 +137,19 @@ def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade
 
 @command(CONFIGURE, "rename", examples=("configure rename web www",), in_web=True)
 def configure_rename(session: Session, id_: ObjectRef, new: NewId) -> Outcome:
-    """Rename an object and all references to it. A running resource is restarted under the new name."""
+    """Rename an object and all references to it.
+
+    A running resource is restarted under the new name.
+    """
     return change_draft(session, attempt(lambda: change.rename(session.draft.cib, id_, new)), f"{id_} is now {new}.")
 
 
 @command(CONFIGURE, "erase", destroys=True, examples=("configure erase", "configure erase --nodes"), in_web=True)
 def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
-    """Delete the whole configuration but nodes and cluster properties; with --nodes also delete attributes of nodes."""
+    """Delete everything but nodes and cluster properties.
+
+    With --nodes it also deletes the attributes of nodes.
+    """
     cib = session.draft.cib
     kept = Cib(tuple(o for o in cib.objects if isinstance(o, Properties) or (isinstance(o, Node) and not nodes)))
     kept = with_members(session, cib, kept)

@@ -25,7 +25,9 @@ from hashelld.wire.client import CibIs, GetCib
     in_web=True,
 )
 def configure_rollback(session: Session, version: VersionRef) -> Outcome:
-    """Make the configuration what it was at an earlier version; `history log` lists them, and -2 is the one before.
+    """Go back to an earlier version of the configuration.
+
+    `history log` lists the versions, and -2 is the one before the current one.
 
     The nodes of the cluster stay. So does what agents have written, such as promotion scores: it tells which copy of
     the data is the newest. With --dry-run nothing is changed, and the differences and their effect are shown.
@@ -56,7 +58,9 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     in_web=True,
 )
 def configure_revert(session: Session, version: VersionRef) -> Outcome:
-    """Take back one commit; `history log` lists them, and -1 is the newest. Later changes of other objects stay.
+    """Take back one change from the history.
+
+    `history log` lists the commits, and -1 is the newest. Later changes of other objects stay.
 
     This is refused if the same objects were changed again since. For nodes and properties, only a change of the same
     value counts. With --dry-run nothing is changed, and the differences and their effect are shown.

@@ -44,7 +44,9 @@ PictureFile = Annotated[
 def configure_show(
     session: Session, *selection: Selector, show_secrets: ShowSecrets = False, ids: AllIds = False
 ) -> Outcome:
-    """Print the configuration, or a selection of it, in the configure language or (xml) as CIB XML.
+    """Print the configuration, or a selection of it.
+
+    It is printed in the configure language, or with `xml` as CIB XML.
 
     Select objects by id, by a pattern such as web*, with type:TYPE, tag:TAG (the objects of a tag), related:ID (the
     object with everything that it refers to or that refers to it), or changed. `and` between two selections keeps what
@@ -76,7 +78,9 @@ def configure_show(
     changes=True,
 )
 def configure_graph(session: Session, file: PictureFile | None = None) -> Outcome:
-    """Show colocations, orders and preferred nodes as a graph: as text, or as a picture in a file.
+    """Show the constraints as a graph.
+
+    The graph has colocations, orders and preferred nodes. It is text, or a picture in a file.
 
     The file's suffix chooses the format: .svg (needs graphviz), .dot or .txt.
     """
@@ -97,7 +101,9 @@ OptionName = Annotated[str, Kind(name="property", help="a cluster property's nam
 
 @command(CONFIGURE, "get-property", aliases=("get_property",), examples=("configure get-property stonith-enabled",))
 def configure_get_property(session: Session, *names: OptionName) -> Outcome:
-    """Print the values of cluster properties, or their defaults if they are not set.
+    """Print the values of cluster properties.
+
+    For a property that is not set, it prints the default.
 
     Without names, print all that are set.
     """

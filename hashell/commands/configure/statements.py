@@ -54,7 +54,9 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_primitive(session: Session, statement: Rest) -> Outcome:
-    """Define a resource that an agent starts, stops and monitors.
+    """Define a resource.
+
+    An agent starts, stops and monitors it.
 
     A parameter with the value secret:NAME is read from the file /etc/hashell/secrets/NAME on the node that runs the
     agent. The file has one line and mode 0600, and is the same on every node; `resource secret` creates it. In meta
@@ -73,7 +75,10 @@ def configure_primitive(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_rsc_template(session: Session, statement: Rest) -> Outcome:
-    """Define settings that several primitives share; a primitive takes them with @TEMPLATE."""
+    """Define settings that several primitives share.
+
+    A primitive takes them with @TEMPLATE.
+    """
     return _add(session, "rsc_template", statement)
 
 
@@ -84,7 +89,10 @@ def configure_rsc_template(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_group(session: Session, statement: Rest) -> Outcome:
-    """Put primitives into a group: on one node, started in order, stopped in reverse order."""
+    """Keep primitives on one node, and start them in order.
+
+    The members of a group stop in reverse order.
+    """
     return _add(session, "group", statement)
 
 
@@ -107,7 +115,10 @@ def configure_clone(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_ms(session: Session, statement: Rest) -> Outcome:
-    """Define a promotable clone: `clone` with meta promotable=true, in crmsh's older spelling."""
+    """Define a promotable clone, in crmsh's older spelling.
+
+    This is `clone` with meta promotable=true.
+    """
     return _add(session, "ms", statement)
 
 
@@ -118,7 +129,10 @@ def configure_ms(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_promotable(session: Session, statement: Rest) -> Outcome:
-    """Define a promotable clone: `clone` with meta promotable=true."""
+    """Define a clone whose instances can be promoted.
+
+    This is `clone` with meta promotable=true.
+    """
     return _add(session, "promotable", statement)
 
 
@@ -133,7 +147,10 @@ def configure_promotable(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_location(session: Session, statement: Rest) -> Outcome:
-    """Prefer or avoid a node for a resource, by a score; inf and -inf are mandatory."""
+    """Prefer or avoid a node for a resource.
+
+    A score says how much; inf and -inf are mandatory.
+    """
     return _add(session, "location", statement)
 
 
@@ -149,7 +166,10 @@ def configure_location(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_colocation(session: Session, statement: Rest) -> Outcome:
-    """Run the first resource on the same node as the second, or (negative score) on another one."""
+    """Keep resources on the same node, or apart.
+
+    The first resource runs on the same node as the second, or with a negative score on another one.
+    """
     return _add(session, "colocation", statement)
 
 
@@ -160,7 +180,10 @@ def configure_colocation(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_order(session: Session, statement: Rest) -> Outcome:
-    """Start one resource before another, and stop them in reverse order."""
+    """Start one resource before another.
+
+    They stop in reverse order.
+    """
     return _add(session, "order", statement)
 
 
@@ -174,13 +197,19 @@ def configure_order(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_bundle(session: Session, statement: Rest) -> Outcome:
-    """Run a primitive in containers: their image, network and storage are part of it."""
+    """Run a primitive in containers.
+
+    Their image, network and storage are part of the bundle.
+    """
     return _add(session, "bundle", statement)
 
 
 @command(CONFIGURE, "tag", examples=("configure tag shop: web db vip", "configure tag disks: fs1 fs2"), in_web=True)
 def configure_tag(session: Session, statement: Rest) -> Outcome:
-    """Define a tag: a common name for several objects, for constraints and `show tag:NAME`."""
+    """Give several objects a common name.
+
+    A tag can be used in constraints and in `show tag:NAME`.
+    """
     return _add(session, "tag", statement)
 
 
@@ -195,7 +224,10 @@ def configure_tag(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_fencing_topology(session: Session, statement: Rest) -> Outcome:
-    """Define which fencing devices are used for a node, level by level. Devices joined by commas must all succeed."""
+    """Define which devices fence a node, level by level.
+
+    Devices joined by commas must all succeed.
+    """
     return _add(session, "fencing_topology", statement)
 
 
@@ -223,7 +255,7 @@ def configure_rsc_ticket(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_alert(session: Session, statement: Rest) -> Outcome:
-    """Define a program that is called when something happens in the cluster."""
+    """Call a program when something happens in the cluster."""
     return _add(session, "alert", statement)
 
 
@@ -234,7 +266,10 @@ def configure_alert(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_role(session: Session, statement: Rest) -> Outcome:
-    """Define a role: what its holders may read and write of the configuration."""
+    """Define what the holders of a role may read and write.
+
+    The rights are about parts of the configuration.
+    """
     return _add(session, "role", statement)
 
 
@@ -284,7 +319,10 @@ def configure_xml(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_update(session: Session, statement: Rest) -> Outcome:
-    """Write a whole statement anew: it replaces the object with its id, or adds it if there is none."""
+    """Replace an object with a whole new statement.
+
+    If there is no object with its id, it is added.
+    """
     from hashell.commands.configure.add_statement import add
     from hashelld.cib.lang.lower import Mode
 
@@ -311,7 +349,10 @@ def configure_monitor(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_property(session: Session, statement: Rest = "") -> Outcome:
-    """Set cluster properties, or remove them with a hyphen before the name; without any, list them all."""
+    """Set, remove or list cluster properties.
+
+    A hyphen before a name removes the property. Without any name, it lists them all.
+    """
     return _add(session, PROPERTY, statement) if statement else _options(session, PROPERTY, CLUSTER_PROPERTIES)
 
 
@@ -322,13 +363,19 @@ def configure_property(session: Session, statement: Rest = "") -> Outcome:
     in_web=True,
 )
 def configure_rsc_defaults(session: Session, statement: Rest = "") -> Outcome:
-    """Set defaults of meta attributes, or remove them (-NAME); without any, list them all with their values."""
+    """Set, remove or list the defaults of meta attributes.
+
+    -NAME removes a default. Without any name, it lists them all with their values.
+    """
     return _add(session, RSC_DEFAULTS, statement) if statement else _options(session, RSC_DEFAULTS, META_ATTRIBUTES)
 
 
 @command(CONFIGURE, "op_defaults", examples=("configure op_defaults timeout=60s", "configure op_defaults"), in_web=True)
 def configure_op_defaults(session: Session, statement: Rest = "") -> Outcome:
-    """Set defaults of operations, or remove them (-NAME); without any, list them all with their values."""
+    """Set, remove or list the defaults of operations.
+
+    -NAME removes a default. Without any name, it lists them all with their values.
+    """
     return _add(session, OP_DEFAULTS, statement) if statement else _options(session, OP_DEFAULTS, OPERATION_ATTRIBUTES)
 
 

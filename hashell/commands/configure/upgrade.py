@@ -12,7 +12,10 @@ from hashelld.cib.upgrade import upgraded
 
 @command(CONFIGURE, "upgrade", examples=("configure upgrade",), in_web=True)
 def configure_upgrade(session: Session) -> Outcome:
-    """Convert old spellings to current ones: ms, Master and Slave, renamed and moved options."""
+    """Convert old spellings to current ones.
+
+    These are ms, Master and Slave, and options that were renamed or moved.
+    """
     before = session.draft.cib
     after = upgraded(before)
     old = {key_of(o): o for o in before.objects}

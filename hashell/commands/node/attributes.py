@@ -66,7 +66,10 @@ def node_utilization(
     name: CapacityName | None = None,
     value: CapacityValue | None = None,
 ) -> Outcome:
-    """Set, delete or show a capacity of a node, which resources with utilization share."""
+    """Set, delete or show a capacity of a node.
+
+    Resources with utilization share it.
+    """
     found = session.cib().node(node)
     sets = found.utilization if found else ()
     if action == "show":
@@ -94,7 +97,10 @@ def node_status_attr(
     name: TransientName | None = None,
     value: TransientValue | None = None,
 ) -> Outcome:
-    """Set, delete or show a transient attribute of a node. It lasts until the node reboots or leaves the cluster."""
+    """Set, delete or show a transient attribute of a node.
+
+    It lasts until the node reboots or leaves the cluster.
+    """
     transient = next((view.status.attributes for view in session.status().nodes if view.node == node), {})
     if action == "show":
         return _pairs(node, "transient attribute", transient, name)

@@ -16,7 +16,10 @@ from hashelld.model.resource import Primitive, value_of
 
 @command("node", "server", examples=("node server", "node server node2"))
 def node_server(session: Session, *nodes: NodeRef) -> Outcome:
-    """Print the addresses of nodes from this machine's hashelld.toml; for remote nodes, the server."""
+    """Print the addresses of nodes.
+
+    They come from this machine's hashelld.toml. For a remote node, it prints the server.
+    """
     known = {**config_files.addresses_in(machines_of(session).toml()), **_remote(session.applied().cib)}
     names: tuple[str, ...] = nodes or tuple(dict.fromkeys((*session.node_names(), *known)))
     rows = tuple((name, " ".join(known[name])) for name in names if name in known)
@@ -28,7 +31,10 @@ def node_server(session: Session, *nodes: NodeRef) -> Outcome:
 
 @command("node", "delete", destroys=True, examples=("node delete node3",))
 def node_delete(session: Session, node: NodeRef, *, cascade: Cascade = False) -> Outcome:
-    """Remove a node that has left or is powered off from the cluster for good: the same as `cluster remove`."""
+    """Remove a node from the cluster for good.
+
+    The node must have left or be powered off. This is the same as `cluster remove`.
+    """
     return cluster_remove(session, node, cascade=cascade)
 
 

@@ -30,7 +30,9 @@ Reboot = Annotated[bool, flag("restart the node, whatever stonith-action says")]
 def node_fence(
     session: Session, node: NodeRef, *, confirm: Confirm = False, off: Off = False, reboot: Reboot = False
 ) -> Outcome:
-    """Fence a node: it is powered off or restarted, even if it runs resources.
+    """Power a node off, or restart it, by force.
+
+    The node is fenced even if it runs resources.
 
     With --confirm no device is called: you confirm that the node is powered off. If it is not, its resources will run
     on two nodes at once. With --wait, the command ends when the node is off, or fails with the reason of the device.
@@ -71,7 +73,9 @@ def _check_choice(session: Session, node: str, operation: str) -> None:
     "node", "fence-history", aliases=("fence_history",), examples=("node fence-history", "node fence-history node2")
 )
 def node_fence_history(session: Session, *nodes: NodeRef) -> Outcome:
-    """Show the latest fencing operations: target, node that ran the device, device, result and duration.
+    """Show the latest fencing operations.
+
+    Each has its target, the node that ran the device, the device, the result and the duration.
 
     The newest comes last. The column `level` says whether the node itself was powered off (node) or only its access to
     shared storage was cut (resource). The list begins with the current DC; `history` shows older confirmations that a
@@ -98,5 +102,8 @@ def node_fence_history(session: Session, *nodes: NodeRef) -> Outcome:
 
 @command("node", "clearstate", destroys=True, examples=("node clearstate node2",), in_web=True)
 def node_clearstate(session: Session, node: NodeRef) -> Outcome:
-    """Confirm that a lost node is powered off, so that its resources start elsewhere (`node fence NODE --confirm`)."""
+    """Confirm that a lost node is powered off.
+
+    Its resources then start elsewhere. This is the same as `node fence NODE --confirm`.
+    """
     return node_fence(session, node, confirm=True)

@@ -42,7 +42,9 @@ DeviceRef = Annotated[str, Kind(name="device", help="a fencing device", offer=_d
     examples=("node power node3 status", "node power node3 off ipmi3", "node power node3 monitor"),
 )
 def node_power(session: Session, node: NodeRef, action: Action, *devices: DeviceRef) -> Outcome:
-    """Call fencing devices for a node by hand, from this machine: one device, or all that are for this node.
+    """Call the fencing devices of a node by hand.
+
+    It calls them from this machine: one device, or all that are for this node.
 
     This is for tests and repairs: the cluster does not count the node as off because of it. To have a node fenced, use
     `node fence`. The exit code is 1 if a device fails.

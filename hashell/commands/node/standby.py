@@ -48,7 +48,9 @@ Failback = Annotated[bool, flag("then move back the resources that are at home t
     in_web=True,
 )
 def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
-    """Put nodes into standby: their resources move to other nodes, or stop.
+    """Move all resources off nodes, and keep them off.
+
+    The nodes are then in standby. Resources that cannot move to another node stop.
 
     Without names, the node whose daemon answers. `node online` (or off) ends the standby; with `for 30min` it ends by
     itself, with `for reboot` when the node's daemon stops. With --dry-run nothing is changed, and you see what the
@@ -65,7 +67,9 @@ def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wai
 def node_online(
     session: Session, *nodes: NodeRef, all_: AllNodes = False, failback: Failback = False, wait: Wait = False
 ) -> Outcome:
-    """End the standby of nodes: they can run resources again.
+    """End the standby of nodes.
+
+    They can run resources again.
 
     Without names, the node whose daemon answers. Resources with stickiness stay where they are, unless you add
     --failback: then those that are at home on these nodes move back, as with `failback --node`.
@@ -130,7 +134,9 @@ def _online_with_failback(session: Session, asked: LifetimeRequest) -> Outcome:
     in_web=True,
 )
 def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
-    """Put nodes into maintenance: nothing is started, stopped or monitored there.
+    """Put nodes into maintenance.
+
+    Nothing is started, stopped or monitored there.
 
     Without names, the node whose daemon answers. `node ready` (or off) ends it; with `for 30min` it ends by itself.
     """

@@ -62,7 +62,9 @@ def resource_failback(
     between: Between = False,
     wait: WaitLonger = False,
 ) -> Outcome:
-    """Move resources back to their home nodes, as `failback` does; or say whether the cluster does that by itself.
+    """Move resources home, or set their failback policy.
+
+    It moves them back to their home nodes as `failback` does, or sets whether the cluster does that by itself.
 
     With auto after a resource, the cluster moves it back as soon as its home is ready: its stickiness becomes 0. With
     manual, it gets a stickiness that outweighs its preferences. Both also hold for what must run with it.

@@ -113,7 +113,9 @@ def _meant(session: Session, first: str | None, node: NodeId | None) -> tuple[Re
 def resource_cleanup(
     session: Session, resource: ResourceOrNode | None = None, node: NodeRef | None = None, *, wait: Wait = False
 ) -> Outcome:
-    """Clear the failures of resources, and probe where they run.
+    """Clear the failures of resources.
+
+    The cluster then probes where they run.
 
     Without names, clear all failures on all nodes, and probe the resources that had some. With only a node, do
     that on this node.
@@ -167,7 +169,9 @@ def resource_refresh(
 def resource_failcount(
     session: Session, resource: ResourceRef, action: CountVerb, node: NodeRef | None = None, *words: CountWord
 ) -> Outcome:
-    """Show, set or clear the fail counts of a resource on each node.
+    """Show, set or clear the fail counts of a resource.
+
+    Each node has its own count.
 
     set NODE COUNT [OPERATION [INTERVAL]]: set the count of an operation, by default of the recurring monitor. The
     count is compared with migration-threshold.

@@ -69,7 +69,9 @@ class _Moved(msgspec.Struct, frozen=True):
 def resource_move(
     session: Session, resource: ResourceRef, *node: NodeFor, keep: Keep = False, wait: Wait = False
 ) -> Outcome:
-    """Move a resource to a node, or (without a node) away from where it runs.
+    """Move a resource to another node.
+
+    Without a node, the resource moves away from where it runs.
 
     The command waits until the resource runs there, and then deletes the constraint that moved it, unless the resource
     would go back. With --keep or without a node, the constraint stays until `resource clear`; with `for 2h`, until the
@@ -109,7 +111,10 @@ def resource_move(
     in_web=True,
 )
 def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: Wait = False) -> Outcome:
-    """Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`)."""
+    """Keep a resource away from a node.
+
+    The default is the node where it runs. The ban lasts until `resource clear`, or for a time (`for 30min`).
+    """
     resource_of(session.applied().cib, resource)
     return _ban(session, _Moved(resource), _read_destination(session, node), wait=wait)
 
@@ -118,7 +123,7 @@ def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: 
 def resource_clear(
     session: Session, resource: ResourceRef, node: NodeRef | None = None, *, wait: Wait = False
 ) -> Outcome:
-    """Delete the constraints that `move` and `ban` created.
+    """Delete the constraints that move and ban created.
 
     A clone and the resources in it share their constraints, so any of their names clears all.
     """

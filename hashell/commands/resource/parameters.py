@@ -84,7 +84,10 @@ def resource_param(
     name: ParameterName | None = None,
     value: ParameterValue | None = None,
 ) -> Outcome:
-    """Set, delete or show a parameter of a resource. The resource restarts when a parameter changes."""
+    """Set, delete or show a parameter of a resource.
+
+    The resource restarts when a parameter changes.
+    """
     return _tuned(session, resource, PARAM, action, name, value)
 
 
@@ -101,7 +104,10 @@ def resource_utilization(
     name: NeedName | None = None,
     value: NeedValue | None = None,
 ) -> Outcome:
-    """Set, delete or show how much of a node's capacities a primitive needs."""
+    """Set, delete or show the capacity a primitive needs.
+
+    `node utilization` sets how much a node has.
+    """
     return _tuned(session, primitive, UTILIZATION, action, name, value)
 
 

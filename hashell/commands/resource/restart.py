@@ -36,7 +36,9 @@ _BAN_MARGIN_MS: Final = 60_000
     in_web=True,
 )
 def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
-    """Stop a resource, wait until it is stopped, and start it again.
+    """Stop a resource, and start it again.
+
+    The start waits until the resource is stopped.
 
     The target-role is restored afterwards, even if something fails. A resource that is not managed is refused. If its
     node is fenced meanwhile, as after a failed stop, the command says so, and the exit code is 1.

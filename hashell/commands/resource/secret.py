@@ -49,7 +49,9 @@ Verb = Annotated[
 def resource_secret(
     session: Session, primitive: PrimitiveRef, action: Verb, name: ParameterName | None = None
 ) -> Outcome:
-    """Keep a password or other secret in a file instead of the configuration, where it becomes secret:RESOURCE-NAME.
+    """Keep a password in a file, not in the configuration.
+
+    This works for any secret. In the configuration it becomes secret:RESOURCE-NAME.
 
     stash writes the file on this machine, copies it to the other nodes by ssh, and then changes the parameter. The
     resource restarts, and its agent gets the same value as before. The secret of a fencing device also goes to the

@@ -54,7 +54,9 @@ def resource_locate(session: Session, *resources: ResourceRef) -> Outcome:
 
 @command("resource", "why", examples=("resource why web", "resource why web node2"))
 def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
-    """Explain why a resource runs where it does, or why not on a node, with all scores.
+    """Explain why a resource runs where it does.
+
+    With a node, it explains why the resource does not run there. It shows all scores.
 
     It also shows what the agents logged in their latest operations on each node, and the reasons that they gave.
     """
@@ -69,7 +71,10 @@ def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None =
 
 @command("resource", "constraints", examples=("resource constraints web",))
 def resource_constraints(session: Session, resource: ResourceRef) -> Outcome:
-    """List the constraints that concern a resource, also through its groups and clones."""
+    """List the constraints that concern a resource.
+
+    Those of its groups and clones are included.
+    """
     cib = session.cib()
     resource_of(cib, resource)
     names = {resource, *containers_of(cib, resource)}
@@ -110,7 +115,10 @@ def resource_operations(session: Session, resource: ResourceRef, node: NodeRef |
 
 @command("resource", "scores", examples=("resource scores", "resource scores web"))
 def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
-    """Show each node's score for each resource; `resource why` explains how a score is made up."""
+    """Show each node's score for each resource.
+
+    `resource why` explains how a score is made up.
+    """
     from hashelld.io.plans.effort import bounded
     from hashelld.policy.explain import explain
 

@@ -25,7 +25,10 @@ TARGET_ROLE = "target-role"
 
 @command("resource", "start", examples=("resource start web", "resource start web --wait"), in_web=True)
 def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
-    """Start resources by setting their target-role. Members that were stopped one by one start, too."""
+    """Start resources.
+
+    This sets their target-role. Members that were stopped one by one start, too.
+    """
     cib = session.applied().cib
     session.touched |= {resource, *more}
     edits: dict[str, Edit] = {}
@@ -49,7 +52,10 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
 
 @command("resource", "stop", stops=True, examples=("resource stop web", "resource stop web --wait"), in_web=True)
 def resource_stop(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
-    """Stop resources, and keep them stopped until `resource start`."""
+    """Stop resources, and keep them stopped.
+
+    `resource start` starts them again.
+    """
     session.meant_to_stop = frozenset((resource, *more))
     return _set_role(session, (resource, *more), "Stopped", "is to stop", wait=wait)
 
@@ -75,13 +81,16 @@ def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = Fal
 
 @command("resource", "manage", examples=("resource manage web",), in_web=True)
 def resource_manage(session: Session, resource: ResourceRef, *more: ResourceRef) -> Outcome:
-    """Let the cluster manage resources again: it starts, stops and monitors them."""
+    """Let the cluster manage resources again.
+
+    The cluster starts, stops and monitors them.
+    """
     return _set_meta(session, (resource, *more), "is-managed", None, "is managed again")
 
 
 @command("resource", "unmanage", examples=("resource unmanage web",), in_web=True)
 def resource_unmanage(session: Session, resource: ResourceRef, *more: ResourceRef) -> Outcome:
-    """Do not manage resources: the cluster neither starts nor stops them."""
+    """Keep the cluster from starting or stopping resources."""
     return _set_meta(session, (resource, *more), "is-managed", "false", "is not managed")
 
 
@@ -89,7 +98,10 @@ def resource_unmanage(session: Session, resource: ResourceRef, *more: ResourceRe
     "resource", "maintenance", examples=("resource maintenance web on", "resource maintenance web off"), in_web=True
 )
 def resource_maintenance(session: Session, resource: ResourceRef, state: OnOff | None = None) -> Outcome:
-    """Put a resource into maintenance (it is not started, stopped or monitored), or end it with off."""
+    """Begin or end the maintenance of a resource.
+
+    In maintenance it is not started, stopped or monitored. `off` ends that.
+    """
     is_on = state is not False
     told = "is in maintenance" if is_on else "is out of maintenance"
     return _set_meta(session, (resource,), "maintenance", "true" if is_on else None, told)

@@ -41,7 +41,9 @@ Interval = Annotated[str, word("only the operation with this interval, such as 1
 def resource_trace(
     session: Session, primitive: PrimitiveRef, operation: Traced | None = None, interval: Interval | None = None
 ) -> Outcome:
-    """Trace a shell agent: it logs every step of an operation (by default of start, monitor and stop).
+    """Let a shell agent log every step of an operation.
+
+    By default it traces start, monitor and stop.
 
     OCF agents write their traces to /var/lib/heartbeat/trace_ra. `resource untrace` ends the tracing.
     """
@@ -62,7 +64,10 @@ def resource_trace(
 def resource_untrace(
     session: Session, primitive: PrimitiveRef, operation: Traced | None = None, interval: Interval | None = None
 ) -> Outcome:
-    """End the tracing of an agent. Operations that were added only for the trace are deleted."""
+    """End the tracing of an agent.
+
+    Operations that were added only for the trace are deleted.
+    """
     found = _primitive(session, primitive)
     kept = []
     for one in found.operations:

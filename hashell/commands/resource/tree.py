@@ -23,7 +23,7 @@ NAMED_MAX = 4
 
 @command("resource", "tree", examples=("resource tree", "resource tree web"))
 def resource_tree(session: Session, resource: ResourceRef | None = None) -> Outcome:
-    """Show what a resource needs and what needs it, as a tree.
+    """Show what a resource needs and what needs it.
 
     The tree follows colocations, orders, tickets and the members of groups, and says where each resource runs. Without
     a name, it shows all resources: below each stands what needs it.
