@@ -15,13 +15,13 @@ from hashelld.cib.resources import containers_of, is_device, members_of
 
 
 _ID: Final = (Hint("ID", "a name for the new constraint"),)
-_ACTIONS: Final = words("start", "stop", "promote", "demote")
-_KINDS: Final = words(
+ACTIONS: Final = words("start", "stop", "promote", "demote")
+KINDS: Final = words(
     "Mandatory::: the second needs the first",
     "Optional::: only if both start or stop in the same transition",
     "Serialize::: never at the same time, in any order",
 )
-_DISCOVERY: Final = pair(
+DISCOVERY: Final = pair(
     "resource-discovery",
     "on which nodes it is probed",
     words("always:: on every node", "never:: not on this node", "exclusive:: only on the nodes that are named so"),
@@ -30,7 +30,7 @@ _BRACKETS: Final = {"(": ")", "[": "]"}
 _OPENING: Final = words("(:: resources that do not depend on each other", "[:: resources of which one is enough")
 _SEQUENTIAL: Final = pair("sequential", "each member depends on the one before", values.BOOLEANS)
 _REQUIRE_ALL: Final = pair("require-all", "all members are needed, not only one", values.BOOLEANS)
-_SYMMETRICAL: Final = pair("symmetrical", "stop in the reverse order", values.BOOLEANS)
+SYMMETRICAL: Final = pair("symmetrical", "stop in the reverse order", values.BOOLEANS)
 _LOSS_POLICY: Final = pair(
     "loss-policy",
     "what happens when the ticket is lost",
@@ -55,7 +55,7 @@ def location(scope: Scope, typed: tuple[str, ...]) -> Offers:
         return values.nodes(scope)
     if any(word.endswith(":") for word in rest):
         return (END,)
-    return unused((*SCORES, RULE, ROLE, _DISCOVERY), rest)
+    return unused((*SCORES, RULE, ROLE, DISCOVERY), rest)
 
 
 def colocation(scope: Scope, typed: tuple[str, ...]) -> Offers:
@@ -78,8 +78,8 @@ def order(scope: Scope, typed: tuple[str, ...]) -> Offers:
     if not typed:
         return _ID
     given = typed[2:] if typed[1:] and typed[1].endswith(":") else typed[1:]
-    related = _related(scope, given, ("first", "then"), _ACTIONS, (_SYMMETRICAL,))
-    return (*(_KINDS if len(typed) == 1 else ()), *related)
+    related = _related(scope, given, ("first", "then"), ACTIONS, (SYMMETRICAL,))
+    return (*(KINDS if len(typed) == 1 else ()), *related)
 
 
 def ticket(scope: Scope, typed: tuple[str, ...]) -> Offers:

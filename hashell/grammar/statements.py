@@ -81,7 +81,7 @@ def _templates(scope: Scope) -> Iterator[Candidate]:
     yield from (Candidate(f"@{one.id}", f"template of {one.agent}") for one in found if isinstance(one, Template))
 
 
-def _free(scope: Scope, typed: tuple[str, ...], *kinds: type[Primitive | Group]) -> list[Candidate]:
+def free_resources(scope: Scope, typed: tuple[str, ...], *kinds: type[Primitive | Group]) -> list[Candidate]:
     """Resources of these kinds that are not part of another one; fencing devices come last."""
     cib = scope.cib()
     found = [
@@ -100,7 +100,7 @@ def _container(scope: Scope, typed: tuple[str, ...], *, is_clone: bool) -> Offer
         return _set(scope, since, values.meta_attributes(scope, is_clone=is_clone), (_PARAMS,) if since else ())
     if section:
         return _set(scope, since, (_INHERITED,), (_META,) if since else ())
-    free = _free(scope, typed, Primitive, Group) if is_clone else _free(scope, typed, Primitive)
+    free = free_resources(scope, typed, Primitive, Group) if is_clone else free_resources(scope, typed, Primitive)
     if not since:
         return free or (Hint("RESOURCE", "a primitive that is in no group or clone yet; define one first"),)
     members = () if is_clone or "=" in since[-1] else free
@@ -165,7 +165,7 @@ def _bundle(scope: Scope, typed: tuple[str, ...]) -> Offers:
         case "storage":
             return (_FOLDERS,)
         case "primitive":
-            return (*following, END) if since else _free(scope, typed, Primitive)
+            return (*following, END) if since else free_resources(scope, typed, Primitive)
         case "meta":
             return _set(scope, since, values.meta_attributes(scope), following)
         case _:

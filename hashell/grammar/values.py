@@ -56,9 +56,9 @@ _USUAL: Final = {
     "cidr_netmask": words("24", "16", "32", "64"),
     "fstype": words("ext4", "xfs", "btrfs", "nfs", "gfs2", "ocfs2"),
 }
-_OF_CLONES: Final = re.compile(r"clone-|promot|notify|globally-|ordered|interleave")
-_FIRST_OF_DEVICES: Final = ("ip", "username", "password", "pcmk_host_list", "pcmk_host_map")
-_SET_BY_CLUSTER: Final = frozenset({"action", "option", "plug", "port", "nodename"})
+OF_CLONES: Final = re.compile(r"clone-|promot|notify|globally-|ordered|interleave")
+FIRST_OF_DEVICES: Final = ("ip", "username", "password", "pcmk_host_list", "pcmk_host_map")
+SET_BY_CLUSTER: Final = frozenset({"action", "option", "plug", "port", "nodename"})
 """Parameters of fencing agents that the cluster sets for every call."""
 _NODE_LISTS: Final = re.compile(r"(pcmk_host_list|hostlist|node_?list|nodes)\Z")
 _NODES: Final = re.compile(r"(node|nodename|node_name|hostname)\Z")
@@ -105,15 +105,15 @@ def parameters(scope: Scope, agent: str) -> list[Candidate]:
     own = () if metadata is None else metadata.parameters
     found = [*(_parameter(scope, one, is_device=is_device) for one in own), *(_of_devices(scope) if is_device else ())]
     needed = [one.name for one in own if one.required and not one.default]
-    first = [*_FIRST_OF_DEVICES, *(name for name in needed if name not in _SET_BY_CLUSTER)] if is_device else needed
+    first = [*FIRST_OF_DEVICES, *(name for name in needed if name not in SET_BY_CLUSTER)] if is_device else needed
     ranks = {f"{name}=": first.index(name) - len(first) for name in first}
-    ranks |= {f"{name}=": 1 for name in _SET_BY_CLUSTER if is_device}
+    ranks |= {f"{name}=": 1 for name in SET_BY_CLUSTER if is_device}
     return sorted(found, key=lambda one: ranks.get(one.text, 0))
 
 
 def _parameter(scope: Scope, parameter: Parameter, *, is_device: bool) -> Stem:
     mark = f"default {parameter.default}" if parameter.default else "required" if parameter.required else ""
-    if is_device and parameter.name in _SET_BY_CLUSTER:
+    if is_device and parameter.name in SET_BY_CLUSTER:
         mark = "the cluster sets it"
     about = ": ".join(part for part in (mark, parameter.shortdesc) if part)
     rest = partial(_parameter_values, scope, parameter)
@@ -213,7 +213,7 @@ def options(scope: Scope, table: Iterable[Option]) -> list[Candidate]:
 
 def meta_attributes(scope: Scope, *, is_clone: bool = False) -> list[Candidate]:
     """The meta attributes; for a clone, its own come first."""
-    return options(scope, sorted(META_ATTRIBUTES, key=lambda one: not (is_clone and _OF_CLONES.match(one.name))))
+    return options(scope, sorted(META_ATTRIBUTES, key=lambda one: not (is_clone and OF_CLONES.match(one.name))))
 
 
 def _option_values(scope: Scope, option: Option) -> list[Candidate]:

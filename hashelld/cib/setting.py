@@ -29,7 +29,7 @@ Edits = tuple[Edit, ...]
 def set_meta(cib: Cib, resource: str, name: str, value: str) -> Edits:
     """Set a meta attribute of a resource."""
     found = resource_of(cib, resource)
-    return put(found, msgspec.structs.replace(found, meta=_with(found.meta, name, value)))
+    return put(found, msgspec.structs.replace(found, meta=with_plain_value(found.meta, name, value)))
 
 
 def unset_meta(cib: Cib, resource: str, name: str) -> Edits:
@@ -42,7 +42,7 @@ def unset_meta(cib: Cib, resource: str, name: str) -> Edits:
 def set_param(cib: Cib, resource: str, name: str, value: str) -> Edits:
     """Set a parameter of a resource."""
     found = resource_of(cib, resource)
-    return put(found, msgspec.structs.replace(found, params=_with(found.params, name, value)))
+    return put(found, msgspec.structs.replace(found, params=with_plain_value(found.params, name, value)))
 
 
 def unset_param(cib: Cib, resource: str, name: str) -> Edits:
@@ -56,8 +56,8 @@ def set_node_attribute(cib: Cib, node: str, name: str, value: str, *, utilizatio
     """Set a permanent node attribute (`standby`, `maintenance` or any other) or, with `utilization`, a capacity."""
     found = node_of(cib, node)
     if utilization:
-        return put(found, msgspec.structs.replace(found, utilization=_with(found.utilization, name, value)))
-    return put(found, msgspec.structs.replace(found, attributes=_with(found.attributes, name, value)))
+        return put(found, msgspec.structs.replace(found, utilization=with_plain_value(found.utilization, name, value)))
+    return put(found, msgspec.structs.replace(found, attributes=with_plain_value(found.attributes, name, value)))
 
 
 def unset_node_attribute(cib: Cib, node: str, name: str, *, utilization: bool = False) -> Edits:
@@ -129,7 +129,7 @@ def _set_in(holder: Object | None, name: str, value: str, kind: str) -> Edits:
         raise EditRefused(
             f"the id '{holder.id}' is needed for a set of properties, but another object has it: rename that object"
         )
-    if _is_conditional(holder.set):
+    if is_conditional(holder.set):
         raise EditRefused(f"'{holder.id}' has rules, so its values do not always apply: edit it, or give it another id")
     return put(holder, with_property(holder, name, value))
 
@@ -138,16 +138,16 @@ def _properties_with(cib: Cib, name: str, kind: str) -> list[Properties]:
     """The sets that contain a value and always apply; if there is none, the first other set that contains it."""
     sets = (o for o in cib.objects if isinstance(o, Properties) and o.kind == kind)
     having = [each for each in sets if any(pair.name in names_in(each, name) for pair in each.set.pairs)]
-    return [each for each in having if not _is_conditional(each.set)] or having[:1]
+    return [each for each in having if not is_conditional(each.set)] or having[:1]
 
 
-def _is_conditional(attribute_set: AttributeSet) -> bool:
+def is_conditional(attribute_set: AttributeSet) -> bool:
     return bool(attribute_set.rules) or attribute_set.id_ref is not None
 
 
-def _with(sets: tuple[AttributeSet, ...], name: str, value: str) -> tuple[AttributeSet, ...]:
+def with_plain_value(sets: tuple[AttributeSet, ...], name: str, value: str) -> tuple[AttributeSet, ...]:
     """The sets with a value that applies unless a set with rules overrides it."""
-    plain = [one for one in sets if not _is_conditional(one)]
+    plain = [one for one in sets if not is_conditional(one)]
     if not plain:
         return (*sets, AttributeSet((NvPair(name, value),)))
     target = next((one for one in plain if any(p.name == name for p in one.pairs)), plain[0])
