@@ -10,6 +10,7 @@ from hashelld.cib.resources import effective_agent
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.administration import Alert
 from hashelld.model.floating import ADDRESS
+from hashelld.model.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, Primitive
 
 
@@ -28,6 +29,14 @@ def stand_in_for(agent: Agent) -> str:
     if agent.standard == "ocf" and (is_own or f"{agent.provider}:{agent.type}" in HARMLESS):
         return ""
     return f"the demo leaves this machine alone: it runs a stand-in for {agent}, which does nothing"
+
+
+def pretended_metadata(agent: Agent) -> Metadata | None:
+    """The demo's nodes have every unit and fence_ipmilan, even if the machine has not: recipes need them."""
+    if str(agent) == "stonith:fence_ipmilan":
+        names = ("ip", "username", "password", "lanplus")
+        return Metadata(agent=agent.type, parameters=tuple(Parameter(name=name) for name in names))
+    return Metadata(agent=agent.type) if agent.standard == "systemd" else None
 
 
 def stand_ins(cib: Cib, demo: str) -> Iterator[tuple[str, str]]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from functools import partial
 from typing import Annotated
@@ -11,40 +10,36 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.cluster.machines import machines_of
+from hashell.cluster.recipes.catalog import find_recipe, origins, summary_of
 from hashell.cluster.recipes.cluster_checks import Cluster
-from hashell.cluster.recipes.recipe import Recipe, Wanted, filled, read_recipe
+from hashell.cluster.recipes.recipe import Wanted, filled
 from hashell.cluster.recipes.survey import Point, survey
-from hashell.configuration.checks import Origin, check_change, refuse, resolver
+from hashell.cluster.recipes.without_login import check_without_login
+from hashell.configuration.checks import TYPED, Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.configuration.older_agents import address_agent
-from hashell.errors import Incomplete, NoSuch, Refused
-from hashell.files import read_file
+from hashell.errors import Incomplete
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.grammar.words import join
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.session.intent import Foreseen
 from hashell.session.session import Session
-from hashell.settings import settings_path
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
+from hashelld.model.secrecy.texts import masked_command
 from hashelld.model.wording import stated
 from hashelld.takeover.coverage import Coverage
 
 
 LEVEL = "script"
-OWN = "hashell"
-SUFFIX = ".crm"
-BUILT_IN = f"{__file__.rsplit('/', 2)[0]}/cluster/recipes/built_in"
-FOLDER = "/etc/hashell/scripts"
-"""Recipes of this machine; those of the user are in `scripts`, beside the file of preferences."""
 
 
 def _scripts(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return [] if before else [Candidate(name, _summary(name, origin)) for name, origin in _all().items()]
+    return [] if before else [Candidate(name, summary_of(name, origin)) for name, origin in origins().items()]
 
 
 def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -59,7 +54,7 @@ def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
         yield from by_name(scope, wanted.name, wanted.default or "")
         yield Hint("VALUE", wanted.help)
 
-    found = (Stem(f"{one.name}=", one.help, rest=partial(values, one)) for one in _find(before[0]).parameters)
+    found = (Stem(f"{one.name}=", one.help, rest=partial(values, one)) for one in find_recipe(before[0]).parameters)
     return unused(found, before[1:])
 
 
@@ -75,7 +70,7 @@ def script_list(session: Session) -> Outcome:
 
     These are the scripts of hashell, of this machine and your own.
     """
-    rows = tuple((name, _summary(name, origin), origin) for name, origin in sorted(_all().items()))
+    rows = tuple((name, summary_of(name, origin), origin) for name, origin in sorted(origins().items()))
     return Table(columns=("script", "what it creates", "from"), rows=rows)
 
 
@@ -85,7 +80,7 @@ def script_show(session: Session, script: ScriptName) -> Outcome:
 
     It prints the script's preconditions and statements, too.
     """
-    recipe = _find(script)
+    recipe = find_recipe(script)
     width = max((len(one.name) for one in recipe.parameters), default=0)
     lines = [recipe.summary, "", "Parameters (* required, [] default):"]
     for one in recipe.parameters:
@@ -111,7 +106,7 @@ def script_verify(session: Session, script: ScriptName, *values: Value) -> Outco
     return Listing(text=told + made.text, language="crm")
 
 
-@command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",), changes=True)
+@command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",), in_web=True)
 def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait = False) -> Outcome:
     """Add a service, an address or fencing from a recipe.
 
@@ -150,21 +145,25 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     """Fill in a script and check it; errors and, unless forced, unmet preconditions are `Refused`."""
     if not all("=" in word for word in words):
         raise Incomplete(f"script run {name}", "each parameter with its value", "NAME=VALUE …")
-    recipe, cib, status = _find(name), session.applied().cib, session.status()
+    is_in_web = session.options.is_in_web
+    recipe, cib, status = find_recipe(name, is_in_web=is_in_web), session.applied().cib, session.status()
     nodes = Coverage(cib, status).nodes
     given = dict(word.partition("=")[::2] for word in words)
     values = recipe.values(given, nodes, address_agent(session), session.client.software)
     text = recipe.statements(values)
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))
-    origin = Origin(text, tuple(statements), name)
+    origin = TYPED if is_in_web else Origin(text, tuple(statements), name)
     refuse((*found, *more), origin)
     cluster = Cluster(before=cib, after=apply(cib, edits), status=status, nodes=nodes)
     checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
     if recipe.preconditions and not checked.errors:
-        surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).runner().read)
-        points = surveyed.points
-        for one in surveyed.diagnostics():
+        if is_in_web:
+            points, told = check_without_login(recipe, values, cluster, masked_command(join([name, *words])))
+        else:
+            surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).runner().read)
+            points, told = surveyed.points, list(surveyed.diagnostics())
+        for one in told:
             (checked.warnings if one.is_warning else checked.objections).append(one)
     return _Made(
         text=text,
@@ -173,41 +172,3 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
         points=points,
         next_steps=tuple(filled(step, values) for step in recipe.next_steps),
     )
-
-
-def _find(name: str) -> Recipe:
-    known = _all()
-    if name not in known:
-        raise NoSuch(f"There is no script '{name}'. {did_you_mean(name, known) or 'script list shows them.'}")
-    return _read(name, known[name])
-
-
-def _read(name: str, origin: str) -> Recipe:
-    return read_recipe(name, read_file(f"{BUILT_IN if origin == OWN else origin}/{name}{SUFFIX}"))
-
-
-def _summary(name: str, origin: str) -> str:
-    """What a script creates, or why it cannot be used: one bad file does not hide the other scripts."""
-    try:
-        return _read(name, origin).summary
-    except Refused as refused:
-        return f"error: {refused}"
-
-
-def _all() -> dict[str, str]:
-    """Every script by name, with where it comes from; your own go before the others."""
-    found: dict[str, str] = {}
-    for folder in (BUILT_IN, FOLDER, _own_folder()):
-        try:
-            names = sorted(os.listdir(folder)) if folder else []  # noqa: PTH208 - pathlib would cost start-up time
-        except OSError:
-            continue
-        for name in names:
-            if name.endswith(SUFFIX):
-                found[name.removesuffix(SUFFIX)] = OWN if folder == BUILT_IN else folder
-    return found
-
-
-def _own_folder() -> str:
-    path = settings_path(os.environ)
-    return "" if path is None else f"{path.rpartition('/')[0]}/scripts"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import cache
 
+from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -32,12 +33,21 @@ def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str
     def metadata_of(agent: Agent) -> Metadata | None:
         if agent not in asked:
             return None  # No primitive of this agent has changed, so its diagnostics are not reported.
-        return session.agents.metadata(agent) or _without_metadata(agent, types_of)
+        return session.agents.metadata(agent) or _pretended(session, agent) or _without_metadata(agent, types_of)
 
     def installed() -> Iterator[str]:
         yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
 
     return [d for d in verify_agents(cib, metadata_of, installed()) if d.object in concerned or d.object in clones]
+
+
+def _pretended(session: Session, agent: Agent) -> Metadata | None:
+    """The metadata of an agent that a demo runs without its being installed."""
+    if not demo_of(session.client.socket):
+        return None
+    from hashell.client.demo_agents import pretended_metadata
+
+    return pretended_metadata(agent)
 
 
 def _without_metadata(agent: Agent, types_of: Callable[[str], frozenset[str]]) -> Metadata | None:

@@ -21,6 +21,8 @@ class Options(msgspec.Struct, kw_only=True):
     """Change nothing, and tell what would happen."""
     is_script: bool = False
     """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
+    is_in_web: bool = False
+    """The user is at the web page or the HTTP API: the files and logins of this account are not theirs."""
     stages_failure: bool = False
     """The command breaks a node of the demo on purpose. That is no change to be warned of."""
     tells_effects: bool = True

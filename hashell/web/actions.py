@@ -1,7 +1,7 @@
 """What a user of the page or of the HTTP API does: lines of the shell's language, foretold and run.
 
 Only commands that are registered with `in_web` are possible: they change the cluster, and touch no file and start no
-program of the machine on which this process runs.
+program of the machine on which this process runs. The only files that they read are the installed recipes.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from hashell.configuration.checks import check_preview
 from hashell.configuration.gate import dry_run
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
+from hashell.grammar.registry import LEVELS
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
@@ -32,6 +33,7 @@ from hashell.web.user_session import session_for
 from hashell.web.values import Question, Result
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
+from hashelld.cib.lang.parse import KEYWORDS
 from hashelld.model.ids import Version
 from hashelld.policy import whatif
 from hashelld.wire import client as wire
@@ -39,6 +41,12 @@ from hashelld.wire import client as wire
 
 _CONTINUED: Final = re.compile(r"\s*\\[ \t]*\n\s*|\n[ \t]+")
 """A statement goes on after a backslash, and on an indented line."""
+_NODE_STATEMENT: Final = re.compile(r"node\s+(\S+:\s+)?\S+\s+(attributes|utilization)\s.*=")
+_RECIPE: Final = "script run"
+
+
+class ShellOnly(Refused):
+    """The command exists, but not for users of the page."""
 
 
 class Ran(msgspec.Struct, frozen=True, kw_only=True):
@@ -54,10 +62,17 @@ class Ran(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def lines_in(text: str) -> tuple[str, ...]:
-    """The commands in a text, one a line. Comments are left out."""
+    """The commands in a text, one a line. Comments are left out, and a bare statement gets its `configure`."""
     joined = _CONTINUED.sub(" ", text.replace("\r\n", "\n"))
     lines = (line.strip() for line in joined.split("\n"))
-    return tuple(line for line in lines if line and not line.startswith("#"))
+    return tuple(_as_command(line) for line in lines if line and not line.startswith("#"))
+
+
+def _as_command(line: str) -> str:
+    """`node` and `resource` are also levels: a mistyped command of theirs must not define an object."""
+    word = line.split()[0]
+    is_statement = _NODE_STATEMENT.match(line) or (word in KEYWORDS and word not in LEVELS)
+    return f"configure {line}" if is_statement else line
 
 
 def foretell(client: Client, lines: Sequence[str], agents: AgentSource | None = None) -> Question:
@@ -65,7 +80,7 @@ def foretell(client: Client, lines: Sequence[str], agents: AgentSource | None = 
     try:
         return preview(client, lines, agents)
     except HashellError as error:
-        return Question(command=told(lines), refusal=str(error))
+        return Question(command=told(lines), refusal=str(error), is_for_shell=isinstance(error, ShellOnly))
 
 
 def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = None) -> Question:
@@ -79,11 +94,13 @@ def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = N
 
     session = session_for(ReadOnlyClient(client), agents, agree)
     if len(lines) != 1:
-        original, cib = _collected(client, lines, agents)
-        return _of_commit(session, command, original.version, cib)
+        original, cib, warnings = _collected(client, lines, agents)
+        return _of_commit(session, command, original.version, cib, warnings)
     call = _admit(session, lines[0])
     # A failback makes several commits, so the first one does not show what it does.
-    is_rehearsed = "failback" in (call.command.name, *call.options) and "dry_run" not in call.options
+    # The commit of a recipe does not show which preconditions were not checked.
+    has_own_preview = call.command.path == _RECIPE or "failback" in (call.command.name, *call.options)
+    is_rehearsed = has_own_preview and "dry_run" not in call.options
     session.options.dry_run = is_rehearsed
     try:
         outcome = run_line(session, lines[0]).outcome
@@ -146,7 +163,7 @@ def _admit(session: Session, line: str) -> Call:
     if not isinstance(call, Call):
         raise Usage(f"'{line.strip()}' is not a command")
     if not call.command.in_web:
-        raise Refused(f"{call.command.path} is possible only in the shell, on a node.")
+        raise ShellOnly(f"{call.command.path} is possible only in the shell, on a node.")
     return call
 
 
@@ -157,30 +174,36 @@ def _run_one(session: Session, line: str) -> Outcome | None:
 
 def _run_all(session: Session, lines: Sequence[str], agents: AgentSource | None) -> Outcome:
     """Run several lines in memory, and commit the result at once."""
-    original, cib = _collected(session.client, lines, agents)
+    original, cib, of_recipes = _collected(session.client, lines, agents)
     edits = difference(original.cib, cib)
     session.begin(told(lines))
     if not edits:
         return Message(text="Nothing to change.", data={"changed": False})
     warnings = check_preview(session, original.cib, cib).settle(is_forced=session.options.force)
     settled = session.commit(edits, base=original.version)
-    warnings = (*warnings, settled.warning) if settled.warning else warnings
+    warnings = tuple(dict.fromkeys(filter(None, (*of_recipes, *warnings, settled.warning))))
     return Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
 
 
-def _collected(client: Client, lines: Sequence[str], agents: AgentSource | None) -> tuple[wire.CibIs, Cib]:
-    """The configuration before and after several lines. An error names its line."""
+def _collected(
+    client: Client, lines: Sequence[str], agents: AgentSource | None
+) -> tuple[wire.CibIs, Cib, tuple[str, ...]]:
+    """The configuration before and after several lines, and the warnings of recipes. An error names its line."""
     if not lines:
         raise Usage("There is no command.")
     notepad = CollectingClient(client, session_for(client).applied())
+    warnings: list[str] = []
     for number, line in enumerate(lines, 1):
         session = session_for(notepad, agents)
         try:
-            _run_one(session, line)
+            call = _admit(session, line)
+            outcome = run_line(session, line).outcome
         except (Refused, Usage) as error:
             kind = Usage if isinstance(error, Usage) else Refused
             raise kind(f"command {number}, {line.strip()}: {error}") from error
-    return notepad.original, notepad.cib
+        if call.command.path == _RECIPE and isinstance(outcome, Message):
+            warnings += outcome.warnings
+    return notepad.original, notepad.cib, tuple(warnings)
 
 
 def _foretold(session: Session, command: str, change: wire.Request, warnings: tuple[str, ...]) -> Question:
@@ -207,7 +230,8 @@ def _of_commit(
 ) -> Question:
     found = check_preview(session, session.applied().cib, after).settle(is_forced=session.options.force)
     planned = dry_run.preview(session, Intent(edits=difference(session.applied().cib, after)))
-    return Question(command=command, changes=planned, warnings=(*warnings, *found), version=str(version))
+    warnings = tuple(dict.fromkeys((*warnings, *found)))
+    return Question(command=command, changes=planned, warnings=warnings, version=str(version))
 
 
 def _text(outcome: Outcome | None) -> str:

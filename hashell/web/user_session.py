@@ -19,7 +19,7 @@ WAIT_MS: Final = 60_000
 
 def session_for(client: Client, agents: AgentSource | None = None, ask: Callable[[str], bool] | None = None) -> Session:
     """A session for somebody elsewhere: secrets are masked, and it has neither files nor programs."""
-    options = Options(shows_secrets=False, wait_ms=WAIT_MS, is_script=True, tells_effects=ask is None)
+    options = Options(shows_secrets=False, wait_ms=WAIT_MS, is_script=True, is_in_web=True, tells_effects=ask is None)
     return Session(client, options, ask_user=ask, agents=agents, programs=NoPrograms())
 
 

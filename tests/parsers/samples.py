@@ -7,7 +7,7 @@ from pathlib import Path
 
 import msgspec
 
-from hashell.commands.script import BUILT_IN
+from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.grammar.registry import all_commands
 from hashelld.agents import shims
 from tests.shell.compat.pacemaker.forms import FORMS

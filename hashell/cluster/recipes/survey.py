@@ -62,6 +62,13 @@ class Survey(msgspec.Struct, frozen=True):
 
     def diagnostics(self) -> Iterator[Diagnostic]:
         """What is unmet or was not checked. The same finding on several nodes, or of several points, is told once."""
+        yield from self.of_points()
+        for (why, _), on in _by_nodes(dict.fromkeys(self.unseen.items())):
+            hint = "script show lists what each node needs; script verify on a node checks that node"
+            yield Diagnostic(Severity.WARNING, "not-checked", f"nothing was checked {on}: {why}", hint=hint)
+
+    def of_points(self) -> Iterator[Diagnostic]:
+        """The same without the nodes on which nothing could be checked."""
         unmet: dict[tuple[str, str], tuple[bool, str]] = {}
         unchecked: dict[tuple[str, str], list[str]] = {}
         for point in self.points:
@@ -76,9 +83,6 @@ class Survey(msgspec.Struct, frozen=True):
         for (why, texts), on in _by_nodes({key: tuple(texts) for key, texts in unchecked.items()}):
             hint = "\n  ".join(f"check that {text}" for text in texts)
             yield Diagnostic(Severity.WARNING, "not-checked", f"{on}: {why}" if on else why, hint=hint)
-        for (why, _), on in _by_nodes(dict.fromkeys(self.unseen.items())):
-            hint = "script show lists what each node needs; script verify on a node checks that node"
-            yield Diagnostic(Severity.WARNING, "not-checked", f"nothing was checked {on}: {why}", hint=hint)
 
 
 def survey(preconditions: Sequence[Precondition], values: Mapping[str, str], cluster: Cluster, look: Look) -> Survey:

@@ -24,7 +24,7 @@ def question(asked: Question, viewer: Viewer) -> str:
         close = tag("form", tag("button", "Close", autofocus=True), method="dialog")
         is_drawn = "\n" in asked.refusal  # Lines with a mark below the word that is wrong.
         why = tag("pre" if is_drawn else "p", asked.refusal, class_="error", tabindex=0 if is_drawn else None)
-        return str(joined(title, why, command, close))
+        return str(joined(title, why, command if asked.is_for_shell else None, close))
     warnings = [tag("p", text, class_="warning") for text in asked.warnings]
     plan = plan_of(asked.changes) if asked.changes is not None else None
     return str(joined(title, warnings, plan, command, _agree(asked, viewer, verb)))

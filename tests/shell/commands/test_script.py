@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from hashell.cluster.recipes import catalog
 from hashell.cluster.recipes.recipe import read_recipe
-from hashell.commands import script
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
 from hashell.outcomes import Listing, Message, Table
@@ -19,7 +19,7 @@ from hashelld.model.resource import Primitive, value_of
 from tests.shell.memory import Shell
 
 
-BUILT_IN = {path.stem: path.read_text() for path in sorted(Path(script.BUILT_IN).glob("*.crm"))}
+BUILT_IN = {path.stem: path.read_text() for path in sorted(Path(catalog.BUILT_IN).glob("*.crm"))}
 OWN = """\
 #: A server of ours
 #: id: its name

@@ -8,7 +8,8 @@ from hashell.grammar.registry import Command, all_commands
 from hashell.outcomes import Planned
 from hashell.web import actions
 from hashell.web.actions import Ran
-from hashell.web.values import Question
+from hashell.web.pages.dialogs import question
+from hashell.web.values import Question, Viewer
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import value_of
@@ -215,3 +216,25 @@ def test_dry_run_changes_nothing() -> None:
     assert not done.result.is_done
     assert isinstance(done.outcome, Planned)
     assert not changes(client)
+
+
+def test_the_field_takes_statements_as_the_page_shows_them() -> None:
+    client = MemoryClient()
+    text = "primitive x ocf:test:Dummy \\\n\tmeta priority=1\nlocation l x 5: node2\nnode node1 \\\n\tattributes rack=7"
+    assert run(client, *actions.lines_in(text)).result.is_done
+    assert all(word in format_cib(client.cib) for word in ("primitive x", "location l", "rack=7"))
+
+
+@pytest.mark.parametrize(
+    "line", ["node standby node1", "node stanby", "node utilization n1 set a 1", "resource stop a"]
+)
+def test_a_command_is_not_taken_for_a_statement(line: str) -> None:
+    assert actions.lines_in(line) == (line,)
+
+
+@pytest.mark.parametrize(
+    ("line", "is_offered"), [("primitiv x Dummy", False), ("resource stop none", False), ("configure edit", True)]
+)
+def test_a_refusal_offers_the_shell_only_if_it_has_the_command(line: str, *, is_offered: bool) -> None:
+    shown = question(foretell(MemoryClient(), line), Viewer(user="adam", cluster="test"))
+    assert (f"hashell {line}" in shown) == is_offered

@@ -10,9 +10,9 @@ from textwrap import indent
 
 import pytest
 
+from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.cluster.recipes.drbd import SHIMS
 from hashell.cluster.recipes.recipe import read_recipe
-from hashell.commands.script import BUILT_IN
 from hashelld.model.history import Role
 from hashelld.policy.plan import plan
 from tests.build import cluster
