@@ -101,7 +101,9 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
     if wanted.command.path != PCS:  # It knows which of its own commands is meant.
         session.options.choose_secrecy(wanted.command.path)
     try:
-        return Ran(shown(session, _through_gate(session, wanted)), session.options.json, "exit_code" in wanted.options)
+        with session.marking.command(wanted.command.path):
+            outcome = _through_gate(session, wanted)
+        return Ran(shown(session, outcome), session.options.json, "exit_code" in wanted.options)
     finally:
         session.options, session.gate = before, outer
 

@@ -52,7 +52,9 @@ _CHANGING: Final = ("clusvcadm", "hb_standby", "hb_takeover")
 def answered(name: str, words: tuple[str, ...], session: Session) -> Answer:
     """The answer to a command line."""
     try:
-        return run_tool(*_PLACES[name], session, words)
+        session.marking.begin()
+        with session.marking.command():
+            return run_tool(*_PLACES[name], session, words)
     except BadOptions as refusal:
         return Answer(err=f"{name}: {refusal}\n{refusal.usage}", code=ERROR)
     except Unreachable as silence:

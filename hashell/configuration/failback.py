@@ -143,7 +143,7 @@ def _together(away: Away) -> tuple[str, ...]:
 
 def _go(session: Session, way: Way) -> Version:
     """Move, and return the version without the constraints."""
-    with _ended_later_by_signals():
+    with ended_later_by_signals():
         try:
             settle(session, session.commit(tuple(Put(one) for one in way.constraints)).version)
         except TimedOut as late:
@@ -188,7 +188,7 @@ def _release(session: Session, way: Way | None = None) -> Version:
 
 
 @contextmanager
-def _ended_later_by_signals() -> Iterator[None]:
+def ended_later_by_signals() -> Iterator[None]:
     """SIGTERM and the loss of the terminal interrupt the block as Ctrl-C does, and end the program after it."""
     is_main = threading.current_thread() is threading.main_thread()
     fatal = [number for number in _SIGNALS if is_main and signal.getsignal(number) is signal.SIG_DFL]

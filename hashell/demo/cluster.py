@@ -46,6 +46,7 @@ class Watcher:
         self._node = node
         self.session = Session(ZmqClient(node.socket))
         self.session.command_line = "hashell demo"
+        self.session.marking.is_automatic = True
         if progress is not None:
             self.session.progress = progress
 

@@ -203,6 +203,8 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "Older ones are forgotten.", Unit.BYTES),
         Limit("hashelld.core.clients.history.HISTORY_BYTES_MAX", "Entries that a command gets, with their changes",
               "Older ones are left out.", Unit.BYTES),
+        Limit("hashelld.core.clients.earlier_nodes.COMMANDS_MAX", "Commands whose placement `undo` can restore",
+              "It restores only the configuration."),
         Limit("hashelld.wire.log.COMMAND_LENGTH_MAX", "The command line of an entry", "It is cut.", Unit.CHARACTERS),
         Limit("hashelld.core.log.COMMIT_IDS_MAX", "Commits whose outcome a shell can ask for",
               "The oldest is forgotten."),

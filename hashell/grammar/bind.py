@@ -28,7 +28,7 @@ WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
 DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
-_NEWER: Final = frozenset({"apply", "failback", "discard", "tree"})
+_NEWER: Final = frozenset({"apply", "failback", "discard", "tree", "undo"})
 """These commands do not take away the abbreviations of older ones: `resource fail` stays `resource failcount`."""
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
 

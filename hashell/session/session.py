@@ -16,6 +16,7 @@ from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Usage
 from hashell.session import retry
 from hashell.session.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited, refuse_stars
 from hashell.session.intent import Event, Intent, intent_of, is_change
+from hashell.session.marking import Marking
 from hashell.session.names import refuse_new_options, refuse_option
 from hashell.session.options import Options, Window
 from hashell.views.redaction.free_text import heard
@@ -70,6 +71,7 @@ class Session:
         "is_in_procedure",
         "lasting_options",
         "level",
+        "marking",
         "meant_to_stop",
         "needs_file",
         "on_leave",
@@ -107,8 +109,8 @@ class Session:
         self._make_progress = make_progress
         self._progress: Progress | None = None
         self._planner: Planner | None = None
-        self.level = ""
-        self.command_line = ""
+        self.level = self.command_line = ""
+        self.marking = Marking()
         self.committed: Version | None = None
         """The last version that the current command committed."""
         self.before: wire.StatusIs | None = None
@@ -142,6 +144,7 @@ class Session:
     def begin(self, command_line: str, status: wire.StatusIs | None = None) -> None:
         """Start a new command, and drop the data that the last one cached. With a `status`, that one counts."""
         self.command_line = command_line
+        self.marking.begin()
         self._progress = self._planner = None
         self.committed, self.before, self.touched = None, None, frozenset()
         self.meant_to_stop, self.has_waited = frozenset(), False
@@ -171,6 +174,8 @@ class Session:
             from hashell.refusals import error_of
 
             raise error_of(answer, request, self._seen)
+        if is_change(request) and not isinstance(request, wire.MakeCommit):
+            self.marking.record(self.client, self.command_line)
         return answer
 
     def _heard(self, answer: wire.Answer, applied: Callable[[], wire.CibIs]) -> wire.Answer:
@@ -391,6 +396,8 @@ class Session:
         """
         intent = Intent(deeds=deeds, edits=edits, requests=requests, events=events, question=question, is_whole=True)
         self._admit(msgspec.structs.replace(intent, stops=stops, warnings=warnings))
+        if not (edits or requests):  # Now, because the command may stop the daemon.
+            self.marking.record(self.client, self.command_line)
 
     @contextmanager
     def in_procedure(self) -> Iterator[None]:
@@ -508,7 +515,7 @@ class Session:
         if self.options.wait and self.client.has_cluster:
             self.before = self.before or self.status()
         request = wire.MakeCommit(
-            id=os.urandom(16).hex(),
+            id=f"{os.urandom(16).hex()}{self.marking.mark}",
             base=since,
             edits=edits,
             command=masked_command(self.command_line),
@@ -526,6 +533,7 @@ class Session:
         if not isinstance(answer, wire.Committed):
             raise Refused(f"hashelld answered {type(answer).__name__} to a commit: is it another version?")
         self.committed = answer.version
+        self.marking.on_committed()
         return Settled(answer.version, answer.warning, edits)
 
     def _check_size(self, request: wire.MakeCommit) -> None:

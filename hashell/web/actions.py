@@ -25,6 +25,7 @@ from hashell.planning import preview as planning
 from hashell.run import run_line
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
+from hashell.session.marking import keeps_commands
 from hashell.session.session import Session
 from hashell.status.entries import read_version
 from hashell.views.render import show
@@ -97,9 +98,9 @@ def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = N
         original, cib, warnings = _collected(client, lines, agents)
         return _of_commit(session, command, original.version, cib, warnings)
     call = _admit(session, lines[0])
-    # A failback makes several commits, so the first one does not show what it does.
+    # A failback or an undo makes several commits, so the first one does not show what it does.
     # The commit of a recipe does not show which preconditions were not checked.
-    has_own_preview = call.command.path == _RECIPE or "failback" in (call.command.name, *call.options)
+    has_own_preview = call.command.path in (_RECIPE, "undo") or "failback" in (call.command.name, *call.options)
     is_rehearsed = has_own_preview and "dry_run" not in call.options
     session.options.dry_run = is_rehearsed
     try:
@@ -135,12 +136,19 @@ def run(
     try:
         if seen and read_version(seen) is None:
             raise Usage(f"'{seen}' is not a version, such as 3.node1:17")
+        if (
+            key
+            and len(lines) == 1
+            and (call := _admit(session, lines[0])).command.path == "undo"
+            and not call.arguments
+        ):
+            raise Usage("With a key, undo needs a version: repeated, it would take back one more command.")
         outcome = _run_one(session, lines[0]) if len(lines) == 1 else _run_all(session, lines, agents)
     except HashellError as error:
         code = "" if messenger.refused is None else messenger.refused.code
         failed = Result(command=command, is_done=False, text=str(error))
         return Ran(result=failed, error=error, code=code, version=_newest(messenger))
-    undo = f"configure revert {messenger.committed[0]}" if len(messenger.committed) == 1 and client.has_cluster else ""
+    undo = _undo_line(messenger, lines, is_asked=confirmed is not None)
     is_done = not isinstance(outcome, Planned)
     text = _text(outcome) if is_done else "Nothing was changed: --dry-run only tells what would happen."
     done = Result(command=command, is_done=is_done, text=text, undo=undo)
@@ -150,6 +158,15 @@ def run(
 def told(lines: Sequence[str]) -> str:
     """Several lines in one, as the log has them."""
     return "; ".join(line.strip() for line in lines)
+
+
+def _undo_line(messenger: ChangingClient, lines: Sequence[str], *, is_asked: bool) -> str:
+    """The line that takes back all that was committed; empty if there is none, as after a restart."""
+    if not messenger.committed or not messenger.has_cluster or "restart" in lines[0].split()[1:2]:
+        return ""
+    if keeps_commands(messenger.client):
+        return f"undo {messenger.committed[0]}{'' if is_asked else ' --yes'}"
+    return f"configure revert {messenger.committed[0]}" if len(messenger.committed) == 1 else ""
 
 
 def _newest(messenger: ChangingClient) -> str:

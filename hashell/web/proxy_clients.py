@@ -16,6 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, apply
 from hashelld.model.ids import NO_EPOCH, Version
 from hashelld.wire import client as wire
+from hashelld.wire.marks import read_mark
 
 
 class Stopped(Exception):
@@ -105,6 +106,8 @@ class ReadOnlyClient(ProxyClient):
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         """The answer to a question; a change raises `Stopped`."""
+        if isinstance(request, wire.RecordCommand):
+            return wire.Done()
         if is_change(request):
             raise Stopped(request)
         return self.client.ask(request, timeout_ms)
@@ -144,7 +147,9 @@ class ChangingClient(ProxyClient):
     def _commit(self, request: wire.MakeCommit, timeout_ms: int) -> wire.Answer:
         meant = request
         if self._key:
-            name = sha256(f"{self._key}:{len(self.committed)}".encode()).hexdigest()[: len(request.id)]
+            name = sha256(f"{self._key}:{len(self.committed)}".encode()).hexdigest()[:32]
+            if (mark := read_mark(request.id)) is not None:
+                name += str(msgspec.structs.replace(mark, step=sha256(self._key.encode()).hexdigest()[:12]))
             meant = msgspec.structs.replace(meant, id=name)
         if self._seen is not None and not self.committed:
             meant = msgspec.structs.replace(meant, base=self._seen)

@@ -20,7 +20,9 @@ WAIT_MS: Final = 60_000
 def session_for(client: Client, agents: AgentSource | None = None, ask: Callable[[str], bool] | None = None) -> Session:
     """A session for somebody elsewhere: secrets are masked, and it has neither files nor programs."""
     options = Options(shows_secrets=False, wait_ms=WAIT_MS, is_script=True, is_in_web=True, tells_effects=ask is None)
-    return Session(client, options, ask_user=ask, agents=agents, programs=NoPrograms())
+    session = Session(client, options, ask_user=ask, agents=agents, programs=NoPrograms())
+    session.marking.login, session.marking.is_automatic = "", False  # Whoever has started the server is not its user.
+    return session
 
 
 class NoPrograms:

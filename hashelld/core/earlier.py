@@ -15,6 +15,7 @@ import msgspec
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.wire.log import Barrier, Checkpoint, Commit, Earlier, Entry, Founding, TicketChange
+from hashelld.wire.marks import is_command_record
 
 
 BYTES_MAX: Final = 2 << 20
@@ -44,7 +45,7 @@ def extended(base: Checkpoint | None, dropped: Iterable[Entry], room: int) -> Ea
     first, size = len(entries), 0
     while first > 0 and room > 0 and (size := size + len(msgspec.msgpack.encode(entries[first - 1]))) <= BYTES_MAX:
         first -= 1
-        room -= not is_of_agent(entries[first])
+        room -= not (is_of_agent(entries[first]) or is_command_record(entries[first].change))
     if first == len(entries):
         return None
     cib, edits = known.cib, list[Edit]()

@@ -13,6 +13,7 @@ from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
 from hashelld.wire.drops import Dropped
 from hashelld.wire.features import missing_text
 from hashelld.wire.log import Author
+from hashelld.wire.marks import Mark
 from hashelld.wire.said import Said
 from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.setup import Setup
@@ -35,6 +36,8 @@ class GetCib(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-cib"):
 
     serial: int | None = None
     """An earlier version. If it is not known any more, the answer is the applied one."""
+    with_nodes: bool = False
+    """Also what ran where at the end of that earlier version."""
 
 
 class GetStatus(msgspec.Struct, frozen=True, tag="get-status"):
@@ -64,6 +67,18 @@ class GetHistory(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-histo
     with_incidents: bool = False
     with_agents: bool = False
     """Also the commits of agents. They do not count for `limit`."""
+    with_commands: bool = False
+    """Also the marks of entries, the entries of `RecordCommand`, and `HistoryIs.user`."""
+
+
+class RecordCommand(msgspec.Struct, frozen=True, tag="record-command"):
+    """Write a command that is no commit into the log, so that `undo` does not pass over it. Answer: `Done`.
+
+    Send it only if `HistoryIs.user` is set: an older daemon cannot decode it.
+    """
+
+    command: str
+    mark: str
 
 
 class Cleanup(msgspec.Struct, frozen=True, tag="cleanup"):
@@ -201,6 +216,7 @@ Request = (
     | AskCommit
     | GetHistory
     | GetLog
+    | RecordCommand
     | Cleanup
     | FenceNode
     | Isolate
@@ -224,6 +240,8 @@ class CibIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="cib"):
     cib: Cib
     by_agents: dict[str, bool] = {}
     """Whether an agent has written a value last (`cib.agents_values`), as far as that is known."""
+    nodes: tuple[NodeView, ...] = ()
+    """For `GetCib.with_nodes`; none if the daemon does not remember them, or access rights hide something."""
 
 
 class LinkStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -435,6 +453,7 @@ class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """What a commit has changed, or another entry as a sentence. Empty from an older daemon, or if `text` says it."""
     agent: str = ""
     """The resource whose agent has made the commit."""
+    mark: Mark | None = None
 
 
 class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):
@@ -442,6 +461,10 @@ class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):
 
     entries: tuple[HistoryEntry, ...]
     incidents: tuple[Incident, ...] | None = None
+    user: str = ""
+    """For `GetHistory.with_commands`: who has asked. Empty while a daemon that is heard cannot record commands."""
+    groups: tuple[str, ...] | None = None
+    """The groups of that user, if access rights limit what the user may change."""
 
 
 class LogIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="log"):
@@ -460,7 +483,7 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
     released: tuple[ResourceId, ...] = ()
     """The resources whose shutdown locks a `Cleanup` has ended. Their node is offline, so nothing was probed."""
     version: Version | None = None
-    """The entry of the log that has changed a ticket. The answering node's status shows the change."""
+    """The entry that has recorded a command, or changed a ticket: the answering node's status shows that change."""
 
 
 class Refused(msgspec.Struct, frozen=True, omit_defaults=True, tag="refused"):

@@ -31,6 +31,8 @@ WATCHDOG_PROMISE: Final = "watchdog-promise"
 """It starts nothing before its watchdog is armed, and knows `ExpectMigration`."""
 SELF_CHECK: Final = "self-check"
 """It knows `CheckTold` and `CheckHeard`."""
+COMMAND_RECORDS: Final = "command-records"
+"""It takes a forwarded `RecordCommand`."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -40,7 +42,16 @@ OF_ALL_NODES: Final = {
 }
 """The features that are refused until every node has them, with their names in messages."""
 FEATURES: Final = frozenset(
-    {ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES, SELF_CHECK, WATCHDOG_PROMISE, *OF_ALL_NODES}
+    {
+        ADDRESS_AND_PROCESS,
+        ATTRIBUTES,
+        CHOSEN_FENCING,
+        COMMAND_RECORDS,
+        DIFFERENCES,
+        SELF_CHECK,
+        WATCHDOG_PROMISE,
+        *OF_ALL_NODES,
+    }
 )
 """Those of this release."""
 FLAGGED: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING})

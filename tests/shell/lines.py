@@ -18,6 +18,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "check": ("check --ignore node",),
     "acknowledge": ("acknowledge outage web",),
     "apply": ("configure save {tmp}/a.crm", "apply {tmp}/a.crm"),
+    "undo": (*CHANGED, "undo -1 --yes"),
     "metrics": ("metrics",),
     "verify": ("verify",),
     "version": ("version",),

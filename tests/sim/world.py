@@ -17,7 +17,7 @@ from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, GetCib, MakeCommit, Request
 from hashelld.wire.features import DIFFERENCES, FEATURES
-from hashelld.wire.log import Electorate
+from hashelld.wire.log import Author, Electorate
 from hashelld.wire.peer import Envelope
 from tests.sim.checks.checkers import Checkers
 from tests.sim.checks.pictures import Pictures
@@ -324,7 +324,7 @@ class SimWorld:
 
     # -- shells
 
-    def ask(self, name: str, request: Request) -> Asked:
+    def ask(self, name: str, request: Request, author: Author | None = None) -> Asked:
         """A shell on this machine sends a request; the answer arrives while time passes."""
         node = NodeId(name)
         asked = Asked(node, request, self.timeline.now)
@@ -334,7 +334,7 @@ class SimWorld:
         if daemon is not None:
             self._ticket += 1
             self._asked[node, self._ticket] = asked
-            daemon.ask(self._ticket, request)
+            daemon.ask(self._ticket, request, author)
         return asked
 
     def answered(self, host: Host, ticket: int, answer: Answer) -> None:

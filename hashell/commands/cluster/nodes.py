@@ -117,6 +117,8 @@ def cluster_add(
     member = config_files.Member(name, links)
     after = before if member in config_files.members_in(before) else config_files.with_member(before, member)
     edit_config(session, path, after)  # A dry run writes no file, but tells if it could not.
+    if not dry_run and after != before:
+        session.marking.record(session.client, session.command_line)
     steps = table_of(
         ("on every other node", f"hashell cluster add {node}"),
         *RESTARTS,

@@ -74,12 +74,15 @@ def _answered(session: Session, line: str, rows: Mapping[str, Row]) -> Answer:
         session.enter(level)
         return Answer()
     path, arguments = _command_of(session, line, words)
+    if path == "undo":  # crmsh has no such command, and with -F a stray line would change the cluster unasked.
+        raise Refused("undo is not offered: use hashell undo.")
     row = rows.get(path)
     if row is None:
         return _shown(run_line(session, line))  # As typed: quotes and rules stay as they are.
     session.begin(line.strip())
     try:
-        return _carried_out(session, row, path, taken(row, path, arguments))
+        with session.marking.command():
+            return _carried_out(session, row, path, taken(row, path, arguments))
     except HashellError:
         session.is_finished = path in _TO_SHADOW
         raise

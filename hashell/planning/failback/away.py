@@ -6,7 +6,7 @@ resource ran before a fail-over or a standby. The promoted role of a clone has a
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 import msgspec
@@ -113,6 +113,33 @@ def away_from_home(view: ClusterView, past: Past, at_home: Mapping[str, Resting]
     return tuple(found)
 
 
+def with_obstacles(view: ClusterView, wanted: Sequence[Away]) -> list[Away]:
+    """For homes that the caller has chosen: what forbids each of them. Scores are left to `way_home`."""
+    possible = Homes(view, Failovers(view, Past()))
+    possible.place(is_all_ready=False)
+    found = ((one, _prohibition(possible, one) or ("", "")) for one in wanted)
+    return [msgspec.structs.replace(one, obstacle=why, advice=advice) for one, (why, advice) in found]
+
+
+def _prohibition(possible: Homes, away: Away) -> Obstacle | None:
+    """A temporary constraint would overrule an agent that refuses a promotion, also through a colocation."""
+    situation = possible.situation
+    if away.home not in situation.node_by_id:
+        return f"{away.home} is not in the cluster", "node show"
+    top = situation.by_id[away.resource]
+    here, home = (situation.nodes[situation.node_by_id[name]] for name in (away.node, away.home))
+    needed = [*([top] if away.is_role else ()), *all_primaries(top)]
+    refused = (_forbidden_promotion(possible, one, home) for one in needed if one.is_promotable)
+    found = (
+        _of_node(home, is_pacemaker=bool(situation.view.feature_set)),
+        _of_copies(situation, top, home, is_role=away.is_role),
+        _of_unmanaged(situation, top, here),
+        _of_resource(situation, top, home),
+        *((why, f"resource move {top.id} {home.id}, once the agent allows it") for why in refused if why),
+    )
+    return next(filter(None, found), None)
+
+
 def temporary_constraints(cib: Cib) -> tuple[Location, ...]:
     """The constraints of a failback that is under way, or whose shell was killed."""
     locations = (one for one in cib.constraints if isinstance(one, Location))
@@ -162,10 +189,8 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     """What keeps a resource from going home now; empty if nothing does."""
     situation = possible.situation
     node = situation.nodes[home]
-    needed = {one.id for one in (*([top] if is_role else ()), *all_primaries(top))}
-    for copy in stale_copies(situation.cib, situation.view.nodes):
-        if copy.node == node.id and copy.clone in needed:
-            return copy.text, f"on {node.id}: drbdadm status"
+    if stale := _of_copies(situation, top, node, is_role=is_role):
+        return stale
     if home in planned_nodes(top, is_role=is_role) and not (is_role and _forbidden_promotion(possible, top, node)):
         if stranded := [one.id for one in dependents_of(top) if _is_stranded(one)]:
             return f"{listed(stranded)} would then run nowhere", f"resource why {stranded[0]} {node.id}"
@@ -201,6 +226,14 @@ def all_primaries(top: Item) -> list[Item]:
     for known in found:
         found += [one for one in primaries_of(known) if one not in found]
     return found[1:]
+
+
+def _of_copies(situation: Situation, top: Item, node: Node, *, is_role: bool) -> Obstacle | None:
+    needed = {one.id for one in (*([top] if is_role else ()), *all_primaries(top))}
+    for copy in stale_copies(situation.cib, situation.view.nodes):
+        if copy.node == node.id and copy.clone in needed:
+            return copy.text, f"on {node.id}: drbdadm status"
+    return None
 
 
 def _of_node(node: Node, *, is_pacemaker: bool) -> Obstacle | None:

@@ -111,7 +111,7 @@ def _way(view: ClusterView, going: list[Away], staying: list[Away], *, is_firm: 
         staying=tuple(staying),
         constraints=_constraints(view, going, until_ms, is_firm=is_firm),
         until_ms=until_ms,
-        planned=_explained(planned, going, view),
+        planned=explained(planned, going, view),
     )
 
 
@@ -195,7 +195,7 @@ def _longest_ms(transition: Transition) -> int:
     return max(ends, default=0)
 
 
-def _explained(planned: Planned, going: list[Away], view: ClusterView) -> Planned:
+def explained(planned: Planned, going: list[Away], view: ClusterView) -> Planned:
     """The plan with the homes as reasons, instead of the scores of constraints that nobody has written."""
     situation = observed(view)
     reasons = {

@@ -39,6 +39,7 @@ _LABELS: Final = {
     "acknowledge double": "Acknowledge that {} ran twice",
     "maintenance on": "Maintain the cluster",
     "maintenance off": "End maintenance of the cluster",
+    "undo": "Take back version {}",
     "configure revert": "Take back version {}",
     "configure rollback": "Return to version {}",
     "cluster quorum force-start": "Force start without quorum",

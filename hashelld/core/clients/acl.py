@@ -37,8 +37,10 @@ from hashelld.wire.client import (
     GetHistory,
     GetLog,
     GetStatus,
+    HistoryIs,
     Isolate,
     MakeCommit,
+    RecordCommand,
     Refused,
     Request,
     SetAttribute,
@@ -75,6 +77,7 @@ PERMISSIONS: Final[dict[type, Permission]] = {
     RevokeToken: Permission.READ,
     UseToken: Permission.NONE,
     MakeCommit: Permission.WRITE,
+    RecordCommand: Permission.OPERATE,
     Cleanup: Permission.OPERATE,
     Acknowledge: Permission.OPERATE,
     FenceNode: Permission.OPERATE,
@@ -141,6 +144,8 @@ class AclCheck:
             return Refused("permission", text, ("root gives roles: configure acl_target USER ROLE",))
         if permission is Permission.UNLIMITED:
             return Refused("permission", "access rights restrict you, and only unrestricted users may do this")
+        if isinstance(request, RecordCommand) and rights.writes:
+            return None
         return _operation_refusal(cib, rights, request) if permission is Permission.OPERATE else None
 
     def shown(self, author: Author, answer: Answer) -> Answer:
@@ -148,6 +153,8 @@ class AclCheck:
         rights = rights_for(self._state.log.cib, author)
         if isinstance(answer, StatusIs) and not rights.writes:
             answer = msgspec.structs.replace(answer, may_change=False)
+        if isinstance(answer, HistoryIs) and answer.user and not rights.is_unlimited:
+            answer = msgspec.structs.replace(answer, groups=author.groups)
         if rights.reads_all:
             self._viewers.pop((author.user, author.groups), None)
             return answer

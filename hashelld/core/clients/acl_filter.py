@@ -48,9 +48,9 @@ class AclFilter:
                 return msgspec.structs.replace(answer, theirs=visible(answer.theirs, self.rights), by=by)
             case StatusIs():
                 return self._status(answer)
-            case HistoryIs(entries=entries, incidents=incidents):
+            case HistoryIs(entries=entries, incidents=incidents, user=user):
                 told = incidents if self._reads_status or incidents is None else ()
-                return HistoryIs(tuple(self._history(_newest(entries))), told)
+                return HistoryIs(tuple(self._history(_newest(entries), user)), told, user)
             case _:
                 return answer
 
@@ -94,12 +94,15 @@ class AclFilter:
         hidden = msgspec.structs.replace(view, has_quorum=False, dc=None)
         return msgspec.structs.replace(view if is_open else hidden, tickets=tickets, has_watchdog=None)
 
-    def _history(self, entries: Iterable[HistoryEntry]) -> Iterable[HistoryEntry]:
+    def _history(self, entries: Iterable[HistoryEntry], user: str) -> Iterable[HistoryEntry]:
         for entry in entries:
             if entry.edits:
                 seen = self._commit(entry)
                 if seen is not None:
                     yield self._without_hidden_agent(seen)
+            elif entry.mark is not None:  # The line of another user may name what is hidden.
+                if entry.author is not None and entry.author.user == user:
+                    yield entry
             elif self._reads_status if entry.author or entry.kind == "ticket" else reads_cluster(self.rights):
                 yield entry
 

@@ -7,9 +7,11 @@ from typing import Final
 from zlib import crc32
 
 import msgspec
+from msgspec.structs import replace
 
 from hashelld.cib.digest import digest
 from hashelld.core.clients.acl import AclCheck
+from hashelld.core.clients.earlier_nodes import EarlierNodes
 from hashelld.core.clients.history import history
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_EPOCH, Millis, NodeId, Version
@@ -34,12 +36,14 @@ from hashelld.wire.client import (
     HistoryIs,
     Isolate,
     MakeCommit,
+    RecordCommand,
     Refused,
     Request,
     SetAttribute,
     SetTicket,
     Subscribe,
 )
+from hashelld.wire.features import COMMAND_RECORDS
 from hashelld.wire.log import Author
 from hashelld.wire.peer import Forward, Forwarded
 
@@ -85,6 +89,7 @@ class Clients:
     def __init__(self, state: NodeState) -> None:
         self.refused = 0
         """How many requests were refused by access rights."""
+        self.earlier_nodes = EarlierNodes()
         self._state = state
         self._acl_check = AclCheck(state)
         self._authors: dict[bytes, Author] = {}
@@ -134,11 +139,11 @@ class Clients:
     def answer_locally(self, client: bytes, ticket: int, request: Request) -> Answer | None:
         """The answer to what any node can read from its own log; None for everything else."""
         match request:
-            case GetCib(serial=serial):
-                return self._configuration(serial)
-            case GetHistory(limit=limit, with_incidents=with_incidents, with_agents=with_agents):
-                incidents = self._state.incidents.shown() if with_incidents else None
-                return HistoryIs(history(self._state, min(limit, SHOWN_MAX), with_agents=with_agents), incidents)
+            case GetCib(serial=serial, with_nodes=with_nodes):
+                found = self._configuration(serial)
+                return replace(found, nodes=self.earlier_nodes.at(found.version.serial)) if with_nodes else found
+            case GetHistory():
+                return self._history(self._authors.get(client), request)
             case AskCommit(id=commit_id):
                 applied = self._state.log.applied
                 if applied is not None and commit_id in applied.commits:
@@ -153,6 +158,7 @@ class Clients:
                 | AgentAsk()
                 | Isolate()
                 | Acknowledge()
+                | RecordCommand()
                 | MakeToken()
                 | UseToken()
                 | ListTokens()
@@ -161,6 +167,15 @@ class Clients:
                 return None
             case MakeCommit() | Cleanup() | FenceNode() | SetAttribute() | SetTicket() | ChangeQuorum() | ForceStart():
                 return None
+
+    def _history(self, author: Author | None, request: GetHistory) -> HistoryIs:
+        state, peers = self._state, self._state.membership
+        entries = history(
+            state, min(request.limit, SHOWN_MAX), with_agents=request.with_agents, with_commands=request.with_commands
+        )
+        tells_user = request.with_commands and not any(map(peers.is_heard, peers.lacking(COMMAND_RECORDS)))
+        user = author.user if author is not None and tells_user else ""
+        return HistoryIs(entries, state.incidents.shown() if request.with_incidents else None, user)
 
     def _configuration(self, serial: int | None) -> CibIs:
         """The applied configuration, or an earlier one if this node's log still has it."""

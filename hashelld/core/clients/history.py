@@ -33,16 +33,21 @@ from hashelld.wire.log import (
     Return,
     TicketChange,
 )
+from hashelld.wire.marks import is_command_record, mark_of
 
 
 HISTORY_BYTES_MAX: Final = 32 << 20
 """Older entries are left out of an answer, so that it can be sent."""
 
 
-def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple[HistoryEntry, ...]:
+def history(
+    state: NodeState, limit: int, *, with_agents: bool = False, with_commands: bool = False
+) -> tuple[HistoryEntry, ...]:
     """The newest acknowledged entries that people care about, newest last. Agents' commits do not count for `limit`."""
     log = state.log
-    found = list(filter(is_told, log.past()))
+    found = [one for one in log.past() if is_told(one) and (with_commands or not is_command_record(one.change))]
+    if with_commands:  # The DC answers before a quorum has the record, and `undo` may be the very next request.
+        found += (one for one in log.entries_after(log.acknowledged.serial) if is_command_record(one.change))
     counted = [at for at, entry in enumerate(found) if not is_of_agent(entry)][-limit:]
     is_cut = len(counted) == limit or not with_agents
     shown = found[counted[0] if counted else len(found) :] if is_cut else found
@@ -54,7 +59,8 @@ def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple
         words = summaries.of(entry.change.edits) if isinstance(entry.change, Commit) else _words(entry.change)
         if with_agents or not is_of_agent(entry):
             agent = entry.change.agent if isinstance(entry.change, Commit) else ""
-            told.append(replace(_history_entry(entry), words=words, agent=agent))
+            mark = mark_of(entry.change) if with_commands else None
+            told.append(replace(_history_entry(entry), words=words, agent=agent, mark=mark))
     return tuple(told[len(told) - fitting(reversed(told), HISTORY_BYTES_MAX) :])
 
 

@@ -51,6 +51,7 @@ from hashelld.wire.log import (
     Return,
     TicketChange,
 )
+from hashelld.wire.marks import is_command_record
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
 
 
@@ -365,8 +366,8 @@ class ClusterNodes:
             self.fence_requests.pop(change.node, None)
             self._end_leave(change.node)
         self.rejoins.on_acknowledged(change)
-        if isinstance(change, TicketChange):
-            return  # `TicketOffice` knows whether it matters.
+        if isinstance(change, TicketChange) or is_command_record(change):
+            return  # `TicketOffice` knows whether a ticket matters; a record never does.
         # Votes do not decide what runs where, unless they add a node. Entries about access, other than a confirmed cut,
         # are steps of a fencing or an unfencing, and must not abort the transition that waits for it.
         is_moot = isinstance(change, PathChange) and change.state is not PathState.CUT

@@ -17,12 +17,14 @@ from typing import Final
 
 from hashelld.cib.view import NodeView
 from hashelld.core.clients.connections import Clients
+from hashelld.core.clients.earlier_nodes import begins_command
 from hashelld.core.consensus.arbiter import Arbiter
 from hashelld.core.consensus.election import Election
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.handover import Offers, Wait
 from hashelld.core.dc.pictures.told import Told
+from hashelld.core.dc.summary import last_summary
 from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Millis, NodeId
@@ -208,12 +210,18 @@ class DcRole:
                     tail = state.log.applied
                     if tail is not None and node not in tail.previous_electorate.votes:
                         state.readmitted(node)
+            if begins_command(entry) and self._is_picture_before(entry):
+                self._clients.earlier_nodes.keep(entry, self.picture)
             if self.dc is not None:
                 self.dc.on_acknowledged(now, entry)
         if entries:
             state.absences.follow_log()
             state.watchdog_promises.follow_log(None if self.dc is None else self.dc.nodes.replication.epoch)
             state.compact()
+
+    def _is_picture_before(self, entry: Entry) -> bool:
+        """Does the picture show the cluster just before this entry? Not on a node that is catching up."""
+        return self.told_by == entry.version.epoch.node and last_summary(self.summary).version < entry.version
 
     def _is_at_rest(self, now: Millis) -> bool:
         """Is there a DC that has no reason to hand over, as far as this node knows?"""

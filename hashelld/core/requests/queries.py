@@ -32,6 +32,7 @@ from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import AgentAsk, AgentTold
 from hashelld.wire.log import TicketChange
+from hashelld.wire.marks import is_command_record
 
 
 if TYPE_CHECKING:
@@ -181,7 +182,9 @@ class Queries:
     def _last_change(self) -> LastChange:
         log = self._machines.state.log
         entries = (entry for entry in reversed(log.past()) if not isinstance(entry.change, TicketChange))
-        return last_change((entry.at_ms, author_of(entry.change)) for entry in entries)
+        return last_change(
+            (entry.at_ms, author_of(entry.change)) for entry in entries if not is_command_record(entry.change)
+        )
 
 
 def _program(ask: AgentAsk) -> str:

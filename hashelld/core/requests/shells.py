@@ -24,7 +24,7 @@ from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.sizes import oversize
 from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
-from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId
 from hashelld.model.wording import counted
 from hashelld.takeover.upgrades import may_need_features, too_early
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
@@ -49,13 +49,16 @@ from hashelld.wire.client import (
     Isolate,
     LogIs,
     MakeCommit,
+    RecordCommand,
     Refused,
     Request,
     SetAttribute,
     SetTicket,
     Subscribe,
 )
+from hashelld.wire.features import COMMAND_RECORDS
 from hashelld.wire.log import BY_TOOL, Author, Operation
+from hashelld.wire.marks import read_mark
 from hashelld.wire.work import MEND_PLANNING
 
 
@@ -163,6 +166,10 @@ class Requests:
                 return self._too_early(request)
             case SetTicket():
                 return self._ticket_refusal(request)
+            case RecordCommand() if self._machines.role.heard in self._machines.state.membership.lacking(
+                COMMAND_RECORDS
+            ):
+                return Refused("invalid", "the DC runs an older hashelld, which does not record commands")
             case _:
                 return None
 
@@ -294,6 +301,8 @@ class Requests:
                 answer = dc.commits.on_commit(now, author, request, origin)
             case Cleanup():
                 answer = self._clean_up(now, dc, author, request)
+            case RecordCommand():
+                answer = self._record_command(now, dc, author, request)
             case FenceNode():
                 answer = self._fence(now, dc, author, request)
             case SetTicket():
@@ -333,6 +342,15 @@ class Requests:
         if dc.nodes.replication.has_barrier:
             wall_ms = now + self._machines.state.wall_offset_ms
             dc.nodes.replication.order(Operation(author.signature(), text), wall_ms)
+
+    def _record_command(self, now: Millis, dc: Dc, author: Author, request: RecordCommand) -> Answer:
+        if len(request.mark) > ID_LENGTH_MAX or read_mark(request.mark) is None:
+            return Refused("invalid", "the mark of the command cannot be read")
+        if not dc.nodes.replication.has_barrier:
+            return _NO_QUORUM
+        signed = author.signature(request.command)
+        record = Operation(replace(signed, command=request.mark), signed.command)
+        return Done(version=dc.nodes.replication.order(record, now + self._machines.state.wall_offset_ms))
 
     def _clean_up(self, now: Millis, dc: Dc, author: Author, request: Cleanup) -> Answer:
         state = self._machines.state

@@ -17,6 +17,7 @@ from hashelld.wire.client import (
     Cleanup,
     GetLog,
     MakeCommit,
+    RecordCommand,
     Request,
     SetAttribute,
     SetTicket,
@@ -76,7 +77,7 @@ class SimClient:
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """A change takes time; the daemon answers everything else at once."""
-        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog | Acknowledge | SetTicket):
+        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog | Acknowledge | SetTicket | RecordCommand):
             return self._world.answer(self._node, request, timeout_ms)
         answer = self._world.ask(self._node, request).answer
         if answer is None:

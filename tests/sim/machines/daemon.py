@@ -322,9 +322,9 @@ class Daemon:
         """The reaper reports an agent that ended."""
         self.take(ended)
 
-    def ask(self, ticket: int, request: Request) -> None:
+    def ask(self, ticket: int, request: Request, author: Author | None = None) -> None:
         """A shell on this machine sends a request. A slow machine takes it at once, too: checks do not wait."""
-        self._take_now(ClientAsked(CLIENT, ticket, Author(user="sim", uid=0, node=self._host.name), request))
+        self._take_now(ClientAsked(CLIENT, ticket, author or Author(user="sim", uid=0, node=self._host.name), request))
 
     def _judge_disk(self, token: int) -> None:
         if self.is_gone or self.has_store_failed:
