@@ -83,10 +83,10 @@ class Entry:
         """It has no effect here, for this reason. With `whole`, neither has anything in it."""
         self._mark(Fate.NO_EFFECT, reason, whole=whole)
 
-    def notice(self, text: str, *, whole: bool = False) -> None:
+    def notice(self, text: str, *, whole: bool = False, warns: bool = True) -> None:
         """Tell the user about it. With `whole`, the notice stands for everything in it, too."""
         self._mark(Fate.NOTICE, text, whole=whole)
-        self._account.notice(self.where, self._with_word(text))
+        self._account.notice(self.where, self._with_word(text), warns=warns)
 
     def lose(self, text: str) -> None:
         """A service, a check or fencing is lost with it and all that is in it. `text` says what, and what to do."""

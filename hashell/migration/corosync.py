@@ -62,7 +62,7 @@ def read_corosync(text: str, name: str, given: Mapping[str, tuple[str, ...]], ac
         if is_open
         else "the old key (authkey) is not used"
     )
-    account.notice(totem.where, f"{before}: a new cluster key is made")
+    account.notice(totem.where, f"{before}: a new cluster key is made", warns=False)
     return found
 
 
@@ -132,8 +132,8 @@ def _token(totem: Section, membership: Membership, nodes: int, account: Account)
     text = (
         f"token_coefficient: for {nodes} nodes, corosync waited {more_ms} ms longer than token; deadtime does not grow"
     )
-    account.notice(totem.at("token_coefficient"), text)
-    totem.notice("token_coefficient", text)
+    account.notice(totem.at("token_coefficient"), text, warns=False)
+    totem.notice("token_coefficient", text, warns=False)
 
 
 def _links(totem: Section, membership: Membership, account: Account) -> None:
@@ -142,15 +142,15 @@ def _links(totem: Section, membership: Membership, account: Account) -> None:
     if ports:
         keep_port(membership, int(ports[0].take("mcastport")), "mcastport", ports[0].at("mcastport"), account)
     for interface in ports[1:]:
-        interface.notice("mcastport", f"all links use the port of the first one, {membership.port}")
+        interface.notice("mcastport", f"all links use the port of the first one, {membership.port}", warns=False)
     for interface in interfaces[1:] if not any(len(peer.addresses) > 1 for peer in membership.peers) else ():
         text = "interface: each node has only one address; for this link, add NAME=ADDRESS,ADDRESS"
         account.notice(interface.where, text)
     for interface in interfaces[1:]:
         interface.ignore("the addresses of further links come from the nodelist or the command line", "member")
     for section in (totem, *interfaces):
-        section.notice("link_mode", _ALL_LINKS)
-        section.notice("knet_link_priority", _ALL_LINKS)
+        section.notice("link_mode", _ALL_LINKS, warns=False)
+        section.notice("knet_link_priority", _ALL_LINKS, warns=False)
         section.ignore(UNICAST, *_TRANSPORT)
         section.ignore(TUNING, *TOTEM_TUNING, *(key for key in section.values if key.startswith(("knet_", "rrp_"))))
 

@@ -59,7 +59,9 @@ def _ids(nodes: Mapping[str, Section], account: Account) -> dict[int, str]:
     for name, node in nodes.items():
         number = node.number("nodeid")
         if number is not None and ids.setdefault(number, name) != name:
-            account.notice(node.at("nodeid"), f"nodeid: {ids[number]} has the same id as {name}; only the names count")
+            account.notice(
+                node.at("nodeid"), f"nodeid: {ids[number]} has the same id as {name}; only the names count", warns=False
+            )
     return ids
 
 
@@ -85,7 +87,9 @@ def _beside_two_node(quorum: Section) -> None:
     else:
         quorum.notice("wait_for_all", "0 is not taken over: a pair that starts waits until both nodes have met")
     if quorum.is_on("last_man_standing"):
-        quorum.notice("last_man_standing", "last_man_standing has no meaning beside two_node, which is kept")
+        quorum.notice(
+            "last_man_standing", "last_man_standing has no meaning beside two_node, which is kept", warns=False
+        )
     quorum.ignore(_OFF, "last_man_standing")
 
 
@@ -119,7 +123,9 @@ def _device(quorum: Section, membership: Membership, given: Mapping[str, tuple[s
         quorum.notice("device", "only a quorum device of the model net, with a host, can become an arbiter")
         return
     if membership.auto_tie_breaker or quorum.is_on("last_man_standing"):
-        quorum.notice("device", "the quorum device is left out: corosync, too, ignores it beside these modes")
+        quorum.notice(
+            "device", "the quorum device is left out: corosync, too, ignores it beside these modes", warns=False
+        )
         return
     device.take("model")
     name = next((node for node, addresses in given.items() if host in addresses), "")
@@ -133,7 +139,7 @@ def _device(quorum: Section, membership: Membership, given: Mapping[str, tuple[s
     for key in ("tie_breaker", "keep_active_partition_tie_breaker"):
         net.notice(key, "the arbiter prefers no node: it gives its vote to one side, and stays with it")
     if device.get("votes") != "1":
-        device.notice("votes", "an arbiter has one vote")
+        device.notice("votes", "an arbiter has one vote", warns=False)
     device.ignore("an arbiter does the same", "votes")
     for section in (device, net):
         section.ignore("the arbiter is a node: it has the cluster's port, key and timers", *_CONNECTION)
@@ -150,7 +156,7 @@ def _heuristics(device: Section, membership: Membership) -> None:
         if address := pinged_by(heuristics.get(key)):
             membership.pings = (*membership.pings, address)
             membership.pings_required = len(membership.pings)  # Every heuristic had to succeed.
-            heuristics.notice(key, f"{key} {PINGS}")
+            heuristics.notice(key, f"{key} {PINGS}", warns=False)
         else:
             heuristics.notice(key, "of the heuristics, only a ping of one address is carried over")
     if membership.pings:

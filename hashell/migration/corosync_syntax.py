@@ -55,10 +55,10 @@ class Section(msgspec.Struct):
             for entry in self._entries(key):
                 entry.ignore(reason, whole=True)
 
-    def notice(self, key: str, text: str) -> None:
+    def notice(self, key: str, text: str, *, warns: bool = True) -> None:
         """Tell the user about a value or an inner section, if it exists."""
         for entry in self._entries(key):
-            entry.notice(text, whole=True)
+            entry.notice(text, warns=warns, whole=True)
 
     def _entries(self, key: str) -> list[Entry]:
         value = [self.values[key].entry] if key in self.values else []

@@ -8,6 +8,7 @@ import msgspec
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in
 from hashell.migration.account import Account, Line
+from hashell.migration.notices import Remark
 from hashell.migration.result_checks import DOES_NOT_RUN, check_result
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError
@@ -25,6 +26,8 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     configuration: str = ""
     """Statements of the configure language. Empty if the resources are in a CIB that was not read."""
     notices: tuple[str, ...] = ()
+    remarks: tuple[Remark, ...] = ()
+    """Those of the notices that need no decision."""
     errors: tuple[str, ...] = ()
     losses: tuple[str, ...] = ()
     """What the old cluster protected and the result does not. It is written only if the user accepts these."""
@@ -36,6 +39,12 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     """In a trial: some of the notices are errors in the real run."""
     is_elsewhere: bool = False
     """In a trial: this machine is none of the nodes."""
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """The notices that need a decision."""
+        others = set(map(str, self.remarks))
+        return tuple(one for one in self.notices if one not in others)
 
 
 def imported(toml: str, configuration: str, account: Account) -> Imported:
@@ -51,6 +60,7 @@ def imported(toml: str, configuration: str, account: Account) -> Imported:
         toml=toml,
         configuration=configuration,
         notices=notices,
+        remarks=account.remarks,
         losses=account.losses,
         stopped=stopped,
         lines=lines,

@@ -83,13 +83,13 @@ def keep_token(
         sooner = f"sooner than the {membership.deadtime_ms + more_ms} ms that corosync waited"
         whose = sooner if token_ms else f"the default of token, and {sooner}"
     text = f"token: a node counts as lost after {membership.deadtime_ms} ms (deadtime), {whose}"
-    account.notice(where, f"{text}; on a good network, hashelld's own 600 ms are enough")
+    account.notice(where, f"{text}; on a good network, hashelld's own 600 ms are enough", warns=False)
 
 
 def keep_port(membership: Membership, port: int, word: str, where: str, account: Account) -> None:
     """Keep the port, since firewalls are open there."""
     membership.port = port
-    account.notice(where, f"{word}: port {port} is kept; open it for TCP, too")
+    account.notice(where, f"{word}: port {port} is kept; open it for TCP, too", warns=False)
 
 
 def pinged_by(command: str) -> str:
@@ -128,7 +128,7 @@ def _pair(membership: Membership, *, is_meant: bool, where: str, account: Accoun
     weaker, stronger = sorted(membership.peers, key=lambda peer: peer.votes)
     if weaker.votes != stronger.votes and not is_meant:
         text = f"votes: {stronger.name} has the majority, as before; without it, {weaker.name} has no quorum"
-        account.notice(where, text)
+        account.notice(where, text, warns=False)
         return
     membership.two_node = True
     if weaker.votes != stronger.votes:

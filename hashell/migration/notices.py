@@ -2,6 +2,18 @@
 
 from __future__ import annotations
 
+import msgspec
+
+
+class Remark(msgspec.Struct, frozen=True):
+    """A notice that needs no decision."""
+
+    where: str
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.where}: {self.text}"
+
 
 class Messages:
     """Collects errors and notices, each with its file and, if known, its line."""
@@ -10,15 +22,18 @@ class Messages:
 
     def __init__(self) -> None:
         self._errors: list[str] = []
-        self._notices: dict[str, None] = {}
+        self._notices: dict[str, Remark | None] = {}
 
     def error(self, where: str, text: str) -> None:
         """Add an error that heartbeat or hashelld would report. `where` is `FILE` or `FILE:LINE`."""
         self._errors.append(f"{where}: {text}")
 
-    def notice(self, where: str, text: str) -> None:
-        """Add a notice about something that hashelld does differently or not at all. Repetitions are dropped."""
-        self._notices[f"{where}: {text}"] = None
+    def notice(self, where: str, text: str, *, warns: bool = True) -> None:
+        """Add a notice about something that hashelld does differently or not at all. Repetitions are dropped.
+
+        It `warns` unless it leaves the user nothing to decide.
+        """
+        self._notices[f"{where}: {text}"] = None if warns else Remark(where, text)
 
     @property
     def errors(self) -> tuple[str, ...]:
@@ -29,6 +44,11 @@ class Messages:
     def notices(self) -> tuple[str, ...]:
         """All notices, in the order in which they were found."""
         return tuple(self._notices)
+
+    @property
+    def remarks(self) -> tuple[Remark, ...]:
+        """Those of the notices that are no warnings."""
+        return tuple(filter(None, self._notices.values()))
 
 
 class Gaps(Messages):

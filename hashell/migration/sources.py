@@ -92,7 +92,7 @@ def convert(kind: str, order: Order, lookup: Callable[[str], str] = reachable_ad
     place = Path(order.path)
     path = str(place / _FILES.get(kind, HA_CF)) if place.is_dir() else order.path
     account = Account(is_trial=order.is_trial)
-    account.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}")
+    account.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}", warns=False)
     if kind == HEARTBEAT:
         return _heartbeat(order, lookup, account)
     found = _READERS[kind](path, order, account)

@@ -65,10 +65,10 @@ class Tag(msgspec.Struct, frozen=True, eq=False):
         for key in self.attributes.keys() & keys:
             self.attributes[key].entry.ignore(reason)
 
-    def notice(self, key: str, text: str) -> None:
+    def notice(self, key: str, text: str, *, warns: bool = True) -> None:
         """Tell the user about an attribute, if it has a value."""
         if self.get(key):
-            self.attributes[key].entry.notice(text)
+            self.attributes[key].entry.notice(text, warns=warns)
 
     def all(self, *path: str) -> list[Tag]:
         """All elements at this path."""

@@ -27,7 +27,7 @@ from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_
 from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
-from hashell.views.layout import one_line
+from hashell.views.layout import one_line, pad, width_of, wrap
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.address import is_address
@@ -155,7 +155,7 @@ def _why_refused(session: Session, made: Imported, out: FilePath, *, is_partial:
 def _shown(made: Imported, kind: str, why_refused: str) -> Listing:
     """The account as comments, what matters most first, and then the files."""
     stops = (f"Without --dry-run, this ends with an error: {why_refused}",) if why_refused else ()
-    comments = (*map(one_line, (*_losses(made), *stops, *made.notices)), *without_effect(made.lines))
+    comments = (*map(one_line, (*_losses(made), *stops, *made.warnings)), *_remarks(made), *without_effect(made.lines))
     text = "".join(f"# {comment}\n" for comment in comments) + f"# {config_files.CONFIG_NAME}\n{made.toml}"
     text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
     return Listing(text=text, language="text", data=_account(made), exit_code=int(bool(why_refused)))
@@ -163,6 +163,19 @@ def _shown(made: Imported, kind: str, why_refused: str) -> Listing:
 
 def _losses(made: Imported) -> tuple[str, ...]:
     return tuple(f"LOST: {loss}" for loss in made.losses)
+
+
+def _remarks(made: Imported, width: int | None = None) -> Iterator[str]:
+    """The notices that need no decision, as a table by file. Without a `width`, each is one line."""
+    if not made.remarks:
+        return
+    yield "For your information:"
+    by_file = sorted(made.remarks, key=lambda one: one.where.partition(":")[0])
+    rows = [(f"  {one_line(one.where)}  ", one_line(one.text)) for one in by_file]
+    left = max(width_of(where) for where, _text in rows)
+    for where, text in rows:
+        first, *more = [text] if width is None else wrap(text, max(width - left, width // 2))
+        yield from (pad(where, left) + first, *(" " * left + part for part in more))
 
 
 def _account(made: Imported) -> dict[str, object]:
@@ -186,8 +199,11 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     if made.stopped:
         text += "\n\nDo not take step 1 before you have solved this:" + "".join(f"\n  {one}" for one in made.stopped)
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
-    warnings = (*_losses(made), *made.notices)
-    return Message(text=text, data=data | _account(made), warnings=warnings, notes=without_effect(made.lines))
+    if session.options.json:  # Programs find every notice among the warnings.
+        made = msgspec.structs.replace(made, remarks=())
+    warnings = (*_losses(made), *made.warnings)
+    notes = (*_remarks(made, session.options.width if session.is_interactive else None), *without_effect(made.lines))
+    return Message(text=text, data=data | _account(made), warnings=warnings, notes=notes)
 
 
 def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:

@@ -130,7 +130,7 @@ def _nfs_export(tag: Tag, _around: Surroundings) -> list[Wanted]:
 def _nfs_client(tag: Tag, around: Surroundings) -> list[Wanted]:
     directory = _inherited((tag, *around.above), "path", "mountpoint")
     if not directory:
-        tag.entry.notice("it has no path and no file system above it, and so exported nothing", whole=True)
+        tag.entry.notice("it has no path and no file system above it, and so exported nothing", whole=True, warns=False)
         return []
     if len(directory.split()) > 1:
         tag.entry.lose(f"exportfs takes '{directory}' for several directories: use a path without spaces")
@@ -164,11 +164,13 @@ def _nfs_server(tag: Tag, around: Surroundings) -> list[Wanted]:
 def _script(tag: Tag, _around: Surroundings) -> list[Wanted]:
     file, name = PurePath(tag.take("file")), tag.take("name")
     if not file.name:
-        tag.entry.notice("it names no file, and so ran nothing", whole=True)
+        tag.entry.notice("it names no file, and so ran nothing", whole=True, warns=False)
         return []
     script = file.name
     if str(file.parent) in _INIT_FOLDERS:
-        tag.entry.notice(f"script {file} becomes lsb:{script}; where a systemd unit exists, use systemd:{script}")
+        tag.entry.notice(
+            f"script {file} becomes lsb:{script}; where a systemd unit exists, use systemd:{script}", warns=False
+        )
     else:
         # Its own name might be that of another script in /etc/init.d, which would then run in its place.
         script = "cluster" + re.sub(r"[^\w.]+", "-", str(file.with_name(file.stem)), flags=re.ASCII)
@@ -268,7 +270,7 @@ def _vm(tag: Tag, around: Surroundings) -> list[Wanted]:
     elif tag.take("migrate") in ("", "live", "pause"):
         meta["allow-migrate"] = "true"
     if tag.get("migrate") == "pause":
-        tag.notice("migrate", "the machine migrates live, without a pause")
+        tag.notice("migrate", "the machine migrates live, without a pause", warns=False)
     checks = {"monitor_scripts": tag.take("status_program")}
     if uses_xm:
         params = {"xmfile": _vm_file(tag, "/etc/xen", name, around), "name": name}

@@ -73,5 +73,5 @@ def _priority(member: Tag, *, is_ordered: bool) -> int:
         return 1
     priority = member.take_number("priority")
     if priority is not None and priority > _PRIORITY_HIGHEST:
-        member.notice("priority", f"the lowest priority is {_PRIORITY_HIGHEST}, which is taken")
+        member.notice("priority", f"the lowest priority is {_PRIORITY_HIGHEST}, which is taken", warns=False)
     return min(1 if priority is None else priority, _PRIORITY_HIGHEST)

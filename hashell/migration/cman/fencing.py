@@ -195,7 +195,8 @@ def _with_unfencing(
             same = (key for key in one.attributes if params.get(today.get(key, key)) == one.get(key))
             one.ignore("a device unfences with the parameters with which it fences", "nodename", *_ACTIONS, *same)
             one.entry.notice(
-                "it becomes provides=unfencing: the cluster gives a node its access before it runs anything"
+                "it becomes provides=unfencing: the cluster gives a node its access before it runs anything",
+                warns=False,
             )
             found.add(one.take("name"))
     return frozenset(found)
@@ -228,7 +229,11 @@ def _properties(top: Tag, account: Account, *, has_fencing: bool) -> Object:
     for daemon in top.all("fence_daemon"):
         daemon.ignore("a node is fenced after deadtime, and at the start after initdead", "post_join_delay")
         if daemon.get("post_fail_delay") != "0":
-            daemon.notice("post_fail_delay", "a lost node is fenced at once; to wait, give the devices pcmk_delay_base")
+            daemon.notice(
+                "post_fail_delay",
+                "a lost node is fenced at once; to wait, give the devices pcmk_delay_base",
+                warns=False,
+            )
         daemon.ignore("a node is fenced after deadtime, and at the start after initdead", "post_fail_delay")
         daemon.ignore("it is switched off" if has_fencing else "there is no fencing", "clean_start")
         if has_fencing and daemon.take_switch("clean_start"):

@@ -39,7 +39,7 @@ def read_disk(disk: Tag, membership: Membership, *, is_pair: bool) -> None:
     interval_s, tko = disk.take_number("interval"), disk.take_number("tko")
     if tko is not None and not TKO_MIN <= tko <= TKO_HIGHEST:
         tko = min(max(tko, TKO_MIN), TKO_HIGHEST)
-        disk.notice("tko", f"it becomes {tko}: hashelld needs {TKO_MIN} to {TKO_HIGHEST}")
+        disk.notice("tko", f"it becomes {tko}: hashelld needs {TKO_MIN} to {TKO_HIGHEST}", warns=False)
     timers = (f" --interval {interval_s}s" if interval_s else "") + (f" --tko {tko}" if tko else "")
     command = f"hashell cluster qdisk create {path or 'DEVICE'} --cluster {membership.cluster}{timers}"
     disk.entry.notice(f"when the old cluster has stopped, make the quorum disk anew: {command}")
@@ -58,7 +58,7 @@ def _heuristics(disk: Tag, membership: Membership) -> None:
         if not address:
             one.entry.notice("of the heuristics, only a ping of one address is carried over", whole=True)
             continue
-        one.entry.notice(f"heuristic {address} {PINGS}")
+        one.entry.notice(f"heuristic {address} {PINGS}", warns=False)
         one.take("program")
         scores[address] = int(one.get("score")) if is_number(one.get("score")) else 1
         if membership.ping_interval_ms is None and (interval_s := one.take_number("interval")):
@@ -72,7 +72,9 @@ def _heuristics(disk: Tag, membership: Membership) -> None:
     membership.pings_required = next(enough, len(scores))
     if len(scores) > 1:
         weights = f"for a score of {needed} out of {' + '.join(map(str, scores.values()))}"
-        disk.entry.notice(f"{membership.pings_required} of the {len(scores)} ping nodes must answer, {weights}")
+        disk.entry.notice(
+            f"{membership.pings_required} of the {len(scores)} ping nodes must answer, {weights}", warns=False
+        )
     for tag, key in ((disk, "min_score"), *((one, "score") for one in disk.all("heuristic"))):
         if len(scores) > 1:
             tag.take_number(key)

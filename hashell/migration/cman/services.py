@@ -94,7 +94,9 @@ class _Writer:
             )
             self._place(service, copies, domains, meta)
         elif not lost:
-            service.tag.entry.notice(f"{service.tag.name} {service.name} has no resource, and is left out", whole=True)
+            service.tag.entry.notice(
+                f"{service.tag.name} {service.name} has no resource, and is left out", whole=True, warns=False
+            )
         for tag in lost:
             stays = f"; the rest of {service.name} stays stopped" if service in self._ids else ""
             text = f"no agent is known that does the same{stays}. Add an agent or a systemd unit for it by hand"
@@ -135,7 +137,9 @@ class _Writer:
             self._locate(clone, {node: score for node, score in domain.scores.items() if score == NEVER})
         rest = [part for part in parts if part not in clones]
         if not rest:
-            service.tag.entry.notice(f"{service.name} has only resources that become clones on all nodes", whole=True)
+            service.tag.entry.notice(
+                f"{service.name} has only resources that become clones on all nodes", whole=True, warns=False
+            )
             for key in ("autostart", "recovery", "max_restarts"):
                 service.tag.notice(key, "it does not apply to clones: they are started, and restarted after a failure")
             return next(reversed(needed))
@@ -251,7 +255,7 @@ class _Writer:
             scores = {node: NEVER for node in scores if node not in allowed}
             for copy in copies:
                 text = f"{copy.tag.name} {copy.name} becomes the instance of {clone} on {domains[copy].only_node}"
-                copy.tag.entry.notice(text, whole=copy is not service)
+                copy.tag.entry.notice(text, whole=copy is not service, warns=False)
         self._locate(self._ids[service], scores)
 
     def _exclusive(self, service: Service) -> None:
@@ -261,7 +265,7 @@ class _Writer:
         if not others or not service.tag.take_switch("exclusive"):
             return
         text = f"{name} and the other services never share a node; if too few nodes are left, one of them stops"
-        service.tag.notice("exclusive", text)
+        service.tag.notice("exclusive", text, warns=False)
         for other in others:
             self._colocate(name, other, score=NEVER)
 
@@ -326,7 +330,9 @@ def _recovery(service: Tag) -> Meta:
         service.take("recovery")
     elif recovery in ("disable", "restart-disable"):
         service.notice(
-            "recovery", f"after a failure, {service.get('name')} stays stopped (on-fail=stop), not restarted"
+            "recovery",
+            f"after a failure, {service.get('name')} stays stopped (on-fail=stop), not restarted",
+            warns=False,
         )
     if recovery == "restart":
         return _restarts(service, "max_restarts", "restart_expire_time")

@@ -34,7 +34,7 @@ def check_authkeys(text: str | None, mode: int, account: Account) -> None:
         account.error(AUTHKEYS, f"Auth Key [{active}] not found in keyfile; add its line, or change the auth line")
     weak = sorted({method for method in methods.values() if method != "sha1"})
     reason = f" ({' and '.join(weak)} would be insecure)" if weak else ""
-    account.notice(AUTHKEYS, f"the keys are not imported{reason}: a new random cluster key is created")
+    account.notice(AUTHKEYS, f"the keys are not imported{reason}: a new random cluster key is created", warns=False)
 
 
 def _parse(text: str, account: Account) -> tuple[int | None, dict[int, str]]:

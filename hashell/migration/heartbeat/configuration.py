@@ -48,7 +48,9 @@ def configuration_of(
     stickiness = "0" if ha.returns_home else _STAYS_SCORE if ha.follows_pings else "INFINITY"
     objects.append(_setting(RSC_DEFAULTS, "resource-stickiness", stickiness))
     if lines:
-        account.notice(HARESOURCES, "every resource gets timeouts and a monitor every 10s; heartbeat had neither")
+        account.notice(
+            HARESOURCES, "every resource gets timeouts and a monitor every 10s; heartbeat had neither", warns=False
+        )
     else:
         account.notice(HARESOURCES, "it has no resource, so the new cluster runs nothing")
     return format_cib(Cib(tuple(objects)))
@@ -113,7 +115,7 @@ def _fencing(ha: HaCf, names: Names, account: Account) -> list[Object]:
             others = [node for node in ha.nodes if chosen[node] != line]
             objects += _device(line, others, names, account)
         else:
-            line.entry.notice("not imported, because a later stonith_host line replaces this one")
+            line.entry.notice("not imported, because a later stonith_host line replaces this one", warns=False)
     for node in (node for node, line in chosen.items() if line is None and ha.fencing):
         account.notice(HA_CF, f"no stonith_host line applies to {node}, so this node cannot fence others")
     return objects

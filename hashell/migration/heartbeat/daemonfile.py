@@ -24,7 +24,9 @@ def addresses_of(ha: HaCf, known: Mapping[str, str], account: Account) -> dict[s
     unknown = [node for node in ha.nodes if node not in found]
     if len(unknown) == 1 and len(left) == 1 and ha.peers:
         found[unknown[0]] = left[0]
-        ha.peers[left[0]].notice(f"{unknown[0]} gets the address {left[0]}, the only remaining ucast address")
+        ha.peers[left[0]].notice(
+            f"{unknown[0]} gets the address {left[0]}, the only remaining ucast address", warns=False
+        )
         unknown = []
     for node in unknown:
         found[node] = node
@@ -72,7 +74,9 @@ def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], account: A
                 f"no node has the address {address}; to keep this link, add NAME=ADDRESS,ADDRESS for each node"
             )
     if len(ha.nodes) == 2:
-        account.notice(HA_CF, "two_node is set: as before, either node goes on alone when the other one is lost")
+        account.notice(
+            HA_CF, "two_node is set: as before, either node goes on alone when the other one is lost", warns=False
+        )
     elif len(ha.nodes) > 2 and not ha.is_crm:
         account.notice(HA_CF, f"quorum: resources run only where more than half of the {len(ha.nodes)} nodes are")
 
@@ -88,7 +92,7 @@ def _pings(ha: HaCf, members: Mapping[str, tuple[str, ...]], account: Account) -
     """The table [quorum.ping]. Cluster nodes are left out, as a node would otherwise ping itself."""
     own = {address for links in members.values() for address in links}
     for address in sorted(own.intersection({*ha.pings, *(a for group in ha.ping_groups.values() for a in group)})):
-        account.notice(HA_CF, f"{address} is a cluster node, so it is not used as a ping node")
+        account.notice(HA_CF, f"{address} is a cluster node, so it is not used as a ping node", warns=False)
     single = [address for address in ha.pings if address not in own]
     groups = {name: [a for a in addresses if a not in own] for name, addresses in ha.ping_groups.items()}
     groups = {name: addresses for name, addresses in groups.items() if addresses}

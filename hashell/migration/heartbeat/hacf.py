@@ -105,9 +105,9 @@ class _Reading:
             self.entries[last[1]].carry()
         return last
 
-    def notice(self, where: str, text: str) -> None:
+    def notice(self, where: str, text: str, *, warns: bool = True) -> None:
         """Tell the user about the statement at this place."""
-        self.entries[where].notice(text)
+        self.entries[where].notice(text, warns=warns)
 
     def ignore(self, reason: str, *names: str) -> None:
         for statement in self.named(*names):
@@ -193,13 +193,15 @@ def _time(reading: _Reading, name: str) -> int | None:
 def _port(reading: _Reading) -> int | None:
     last = reading.last("udpport")
     if last is None:
-        reading.account.notice(HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP")
+        reading.account.notice(
+            HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP", warns=False
+        )
         return None
     value, where = last
     if not (is_number(value) and 0 < int(value) <= PORT_HIGHEST):
         reading.account.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_HIGHEST}")
         return None
-    reading.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)")
+    reading.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)", warns=False)
     return int(value)
 
 
@@ -223,7 +225,7 @@ def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool
     for value, where in reading.values("node"):
         name = value.lower()
         if name in nodes:
-            reading.notice(where, f"node {name} is listed twice")
+            reading.notice(where, f"node {name} is listed twice", warns=False)
         elif not is_node_name(name):
             account.error(where, f"'{value}' is not a valid node name; use letters, digits, '-', '_' and '.'")
         reading.entries[where].carry()
@@ -274,10 +276,12 @@ def _log_file(reading: _Reading) -> str:
     path, where = last
     reading.take("use_logd")
     if logd is not None and parse_boolean(logd[0]):
-        reading.notice(where, "logfile: not imported, because use_logd is on; see [log] in hashelld.toml(5)")
+        reading.notice(
+            where, "logfile: not imported, because use_logd is on; see [log] in hashelld.toml(5)", warns=False
+        )
         return ""
     if not path.startswith("/"):
-        reading.notice(where, f"logfile: not imported, because '{path}' is not an absolute path")
+        reading.notice(where, f"logfile: not imported, because '{path}' is not an absolute path", warns=False)
         return ""
     reading.take("logfile")
     return path
@@ -301,6 +305,7 @@ def _returns_home(reading: _Reading) -> bool:
         account.notice(
             where,
             "auto_failback: Deprecated 'legacy' auto_failback option selected. Resources return home, as with on",
+            warns=False,
         )
         return True
     boolean = parse_boolean(value)
@@ -327,7 +332,10 @@ def _programs(reading: _Reading, *, is_crm: bool) -> bool:
         entry, program = reading.entries[statement.where], PurePath("".join(statement.values[1:2])).name
         if program == "ipfail" and not is_crm and reading.named("ping", "ping_group"):
             follows_pings = True
-            entry.notice("ipfail becomes checks on each node: resources move to the one that reaches more ping nodes")
+            entry.notice(
+                "ipfail becomes checks on each node: resources move to the one that reaches more ping nodes",
+                warns=False,
+            )
         elif program == "ipfail":
             entry.ignore("ipfail did nothing without ping nodes, or with crm")
         elif program in OWN_DAEMONS:
@@ -370,6 +378,7 @@ def _pings(reading: _Reading, *, follows_pings: bool) -> tuple[tuple[str, ...], 
             statement.where,
             f"{statement.name} becomes [quorum.ping]: a node that reaches none of these addresses does not take over"
             f" from a lost peer. Ping nodes have no vote{stays}",
+            warns=False,
         )
     grouped = {address for addresses in groups.values() for address in addresses}
     return tuple(address for address in dict.fromkeys(single) if address not in grouped), groups
@@ -378,7 +387,7 @@ def _pings(reading: _Reading, *, follows_pings: bool) -> tuple[tuple[str, ...], 
 def _deadping(reading: _Reading) -> int | None:
     for statement in reading.named("deadping"):
         text = "deadping becomes the timeout in [quorum.ping]: how long a node that lost its peer waits for an answer"
-        reading.notice(statement.where, text)
+        reading.notice(statement.where, text, warns=False)
     last = reading.last("deadping")
     return parse_time(last[0]) if last is not None else None
 

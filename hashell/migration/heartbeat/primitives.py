@@ -56,7 +56,7 @@ def primitive_of(
         if len(arguments) != 1:
             messages.error(entry.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
             return None
-        entry.notice(f"{script} becomes {ADDRESS}, which does the same but does not need ifconfig")
+        entry.notice(f"{script} becomes {ADDRESS}, which does the same but does not need ifconfig", warns=False)
         return _address(arguments[0], entry, names, messages, has_alias=script == "IPaddr")
     if script == "OCF":
         return _ocf(arguments, entry, instances, names, messages)
@@ -65,10 +65,12 @@ def primitive_of(
     if not arguments:
         entry.notice(
             f"{script} becomes lsb:{script}; if the script is in resource.d, change it to heartbeat:{script}",
+            warns=False,
         )
         return resource(names.new(script), Agent("lsb", "", script))
     entry.notice(
         f"{script} becomes heartbeat:{script}, a script in resource.d, with the arguments as parameters 1, 2…",
+        warns=False,
     )
     numbered = tuple((str(at), value) for at, value in enumerate(arguments, start=1))
     return resource(names.new(script), Agent("heartbeat", "", script), numbered)
@@ -105,7 +107,7 @@ def _label(interface: str, entry: Entry, names: Names) -> str:
     label = str(names.new_alias(interface))
     if len(f"{interface}:{label}") <= _KERNEL_LABEL_LENGTH:
         return label
-    entry.notice(f"{interface} is too long for an alias: ifconfig will not show the address")
+    entry.notice(f"{interface} is too long for an alias: ifconfig will not show the address", warns=False)
     return ""
 
 
@@ -152,7 +154,7 @@ def _twin(script: str, arguments: list[str], entry: Entry, names: Names, message
         messages.error(entry.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
         return None
     params = tuple((name, value) for name, value in zip(known, arguments, strict=False) if value)
-    entry.notice(f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls")
+    entry.notice(f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls", warns=False)
     return resource(names.new(script), _ocf_agent(script), params, _timeout(script))
 
 

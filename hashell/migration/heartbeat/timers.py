@@ -37,7 +37,9 @@ def timers_of(given: Mapping[str, int | None], messages: Messages) -> Timers:
     if deadtime is None:
         deadtime = DEADTIME_DEFAULT_MS
         messages.notice(
-            HA_CF, "deadtime is not set, so heartbeat's default of 30s is used; hashelld's own default is 600ms"
+            HA_CF,
+            "deadtime is not set, so heartbeat's default of 30s is used; hashelld's own default is 600ms",
+            warns=False,
         )
     initdead = _or_default(given["initdead"], _default_initdead(deadtime))
     deadping = given["deadping"]
@@ -49,7 +51,9 @@ def timers_of(given: Mapping[str, int | None], messages: Messages) -> Timers:
     warntime = _or_default(given["warntime"], deadtime // 2)
     usual = {"keepalive": keepalive, "warntime": warntime, "initdead": initdead}
     if missing := [f"{name} {format_duration(span)}" for name, span in usual.items() if given[name] is None]:
-        messages.notice(HA_CF, f"{listed(missing)}: heartbeat's defaults are used for what the file does not set")
+        messages.notice(
+            HA_CF, f"{listed(missing)}: heartbeat's defaults are used for what the file does not set", warns=False
+        )
     keepalive, warntime = _fitted(keepalive, warntime, deadtime, messages)
     return Timers(keepalive_ms=keepalive, warntime_ms=warntime, deadtime_ms=deadtime, initdead_ms=initdead)
 
@@ -94,5 +98,6 @@ def _fitted(keepalive: int, warntime: int, deadtime: int, messages: Messages) ->
     messages.notice(
         HA_CF,
         f"{before} become {after}: hashelld needs 2 * keepalive < warntime < deadtime, and keepalive of at least 10ms",
+        warns=False,
     )
     return fitted

@@ -81,7 +81,9 @@ def _from_cib(ha: HaCf, text: str | None, account: Account) -> str:
     for line in ha.fencing:
         line.entry.notice("it is left out: with crm, the fencing devices are resources in the CIB")
     if text is not None:
-        account.notice(HARESOURCES, "is not read, as ha.cf has crm or pacemaker: the resources are in cib.xml")
+        account.notice(
+            HARESOURCES, "is not read, as ha.cf has crm or pacemaker: the resources are in cib.xml", warns=False
+        )
         return configuration_in(text, account)
     account.notice(
         HARESOURCES,

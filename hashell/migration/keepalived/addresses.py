@@ -77,7 +77,7 @@ def address_of(line: Statement, interface: str, below: Mapping[str, str]) -> Mem
     label = params["iflabel"]
     params["iflabel"] = label.partition(":")[2] or label
     if label not in {"", f"{params['nic']}:{params['iflabel']}"}:
-        line.entry.notice(f"label {label} becomes {params['nic']}:{params['iflabel']}")
+        line.entry.notice(f"label {label} becomes {params['nic']}:{params['iflabel']}", warns=False)
     params["nodad"] = "true" if address.version == 6 else ""  # As keepalived sets it.
     link = "" if _NO_TRACK in line.words or params["nic"] == interface else params["nic"]
     return Member(agent=ADDRESS, name=f"ip-{address}", params=params, entry=line.entry, link=link)
@@ -92,7 +92,9 @@ def _option(entry: Entry, value: str, params: dict[str, str]) -> None:
         params[entry.word] = "true"
         entry.carry()
     elif entry.word == _NO_TRACK:
-        entry.notice("its interface is not watched, but the cluster still restores an address that is removed")
+        entry.notice(
+            "its interface is not watched, but the cluster still restores an address that is removed", warns=False
+        )
     elif (entry.word, value) == ("scope", "global"):
         entry.ignore("this is the default")
     elif entry.word[:1].isdigit() or ":" in entry.word:

@@ -83,7 +83,7 @@ class Checks:
         for kind in Kind:
             for line in block.items(kind.value):
                 if (kind, line.key) in found:
-                    line.entry.notice("it is tracked twice; as in keepalived, the first line counts")
+                    line.entry.notice("it is tracked twice; as in keepalived, the first line counts", warns=False)
                 elif (track := self._track(kind, line, block)) is not None:
                     found[track.key] = track
         return list(found.values())
@@ -103,7 +103,9 @@ class Checks:
         """Name the definitions that nothing tracks."""
         for block in self._top.all(*_DEFINITIONS):
             if block.entry.fate is Fate.UNREAD:
-                block.entry.notice(f"{block.key} {block.value}: no instance tracks it, so it is left out", whole=True)
+                block.entry.notice(
+                    f"{block.key} {block.value}: no instance tracks it, so it is left out", whole=True, warns=False
+                )
 
     def _track(self, kind: Kind, line: Statement, user: Statement) -> Track | None:
         if kind is Kind.INTERFACE:

@@ -111,7 +111,9 @@ class _Configuration:
             self._ids[track.key] = made, self._names.new(f"{made}-clone")
         self._checks.setdefault(track.key, {})[node] = track.check
         if not track.is_implied:
-            track.entry.notice(f"{kind.value} {name}: {self._ids[track.key][1]} watches it; {_effect(track, moved)}")
+            track.entry.notice(
+                f"{kind.value} {name}: {self._ids[track.key][1]} watches it; {_effect(track, moved)}", warns=False
+            )
 
     def _attribute(self, track: Track) -> str:
         return f"check-{self._ids[track.key][0]}"

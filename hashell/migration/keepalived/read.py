@@ -46,7 +46,9 @@ def read_keepalived(
         account_for_the_rest(top)
         tell_of_meddling(top)
     if len(nodes) > 1:
-        account.notice(source, f"unlike VRRP, the cluster has a quorum: {_quorum(len(nodes))} (hashelld-quorum(7))")
+        account.notice(
+            source, f"unlike VRRP, the cluster has a quorum: {_quorum(len(nodes))} (hashelld-quorum(7))", warns=False
+        )
     return found, format_cib(Cib((*made, objects.without_fencing(source, account))))
 
 
@@ -97,7 +99,8 @@ def _use(line: Statement, address: str, node: str, addresses: dict[str, tuple[st
         line.entry.ignore(_KNOWN)
     elif address:
         line.entry.notice(
-            f"the cluster reaches {node} at {', '.join(addresses[node])}; for more: {node}=ADDRESS,{address}"
+            f"the cluster reaches {node} at {', '.join(addresses[node])}; for more: {node}=ADDRESS,{address}",
+            warns=False,
         )
 
 

@@ -70,7 +70,7 @@ def _once(members: tuple[Member, ...]) -> tuple[Member, ...]:
     found: list[Member] = []
     for member in members:
         if any(other.params == member.params for other in found):
-            member.entry.notice("it stands twice, and becomes one resource")
+            member.entry.notice("it stands twice, and becomes one resource", warns=False)
         else:
             found.append(member)
     return tuple(found)
@@ -135,7 +135,7 @@ def _priority(block: Statement) -> tuple[int, Entry | None]:
     if master is not None and block.all("nopreempt", "preempt_delay"):
         master.carry()
     if master is not None and not block.all("priority"):
-        master.notice(f"MASTER without a priority has {OWNER}, that of the address's owner")
+        master.notice(f"MASTER without a priority has {OWNER}, that of the address's owner", warns=False)
         return OWNER, master
     return block.number("priority", 1, OWNER) or PRIORITY, master
 
@@ -144,7 +144,8 @@ def _delay_ms(block: Statement, *, is_master: bool) -> int | None:
     if is_master:
         for ignored in block.all("nopreempt", "preempt_delay"):
             ignored.entry.notice(
-                f"keepalived ignores it with state MASTER or priority {OWNER}: this node takes over at once"
+                f"keepalived ignores it with state MASTER or priority {OWNER}: this node takes over at once",
+                warns=False,
             )
     line = block.one("nopreempt", "preempt")
     if line is not None:
@@ -156,7 +157,7 @@ def _delay_ms(block: Statement, *, is_master: bool) -> int | None:
         return block.span_ms("preempt_delay") or 0
     line.entry.carry()
     for delay in block.all("preempt_delay"):
-        delay.entry.notice("keepalived ignores it with nopreempt")
+        delay.entry.notice("keepalived ignores it with nopreempt", warns=False)
     return None
 
 
@@ -176,11 +177,13 @@ def _unweighted(tracks: tuple[Track, ...], why: str, *, kept: tuple[Kind, ...], 
         if not track.weight or kind in kept:
             found.append(track)
         elif (kind is Kind.FILE and track.weight == 1) or (kind is Kind.INTERFACE and not is_owner):
-            track.entry.notice(f"{kind.value} {name}: it counts without its weight, as in keepalived {why}")
+            track.entry.notice(
+                f"{kind.value} {name}: it counts without its weight, as in keepalived {why}", warns=False
+            )
             found.append(msgspec.structs.replace(track, weight=0))
         else:
             text = f"{kind.value} {name}: its weight can never move anything, and the check is left out"
-            track.entry.notice(f"{text}: keepalived ignores it {why}")
+            track.entry.notice(f"{text}: keepalived ignores it {why}", warns=False)
     return tuple(found)
 
 
@@ -188,7 +191,9 @@ def _group(block: Statement, instances: dict[str, Router], checks: Checks, user:
     """One router of all instances of a sync group, which are taken out of `instances`."""
     parts = list(_parts(block, instances))
     if not parts:
-        block.entry.notice(f"vrrp_sync_group {block.value}: it has no instance, so it is left out", whole=True)
+        block.entry.notice(
+            f"vrrp_sync_group {block.value}: it has no instance, so it is left out", whole=True, warns=False
+        )
         return None
     if not block.has("sync_group_tracking_weight", "global_tracking"):
         why = "in a sync group without sync_group_tracking_weight"

@@ -73,7 +73,9 @@ class Statement(msgspec.Struct):
             return None
         chosen = found.pop(0 if first else -1)
         for other in found:
-            other.entry.notice(f"keepalived uses the line at {chosen.entry.where} instead, and so does the import")
+            other.entry.notice(
+                f"keepalived uses the line at {chosen.entry.where} instead, and so does the import", warns=False
+            )
         return chosen
 
     def take(self, count: int = 2) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import tomllib
 from pathlib import Path
+from typing import cast
 
 import msgspec
 
@@ -44,4 +45,9 @@ def convert(folder: Path, kind: str, text: str, *words: str, own: str = "n1") ->
     cib, found = read_cib(written)
     assert not errors(found)
     assert not errors(verify(cib))
-    return Made(tomllib.loads(toml), cib, "\n".join(said.warnings), written)
+    return Made(
+        tomllib.loads(toml),
+        cib,
+        "\n".join(dict.fromkeys((*said.warnings, *cast("tuple[str, ...]", said.data["notices"])))),
+        written,
+    )

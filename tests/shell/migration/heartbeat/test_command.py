@@ -97,3 +97,16 @@ def test_a_logfile_that_is_not_imported_is_named(lines):
     found = small(lines)
     assert "log" not in tomllib.loads(found.toml)
     assert any("logfile: not imported, because" in notice for notice in found.notices)
+
+
+def test_only_what_needs_a_decision_is_a_warning(old):
+    said, _ = written(old, f"{NODES} --own node1")
+    assert ["UNSAFE" in one for one in said.warnings] == [True]
+    rows = [": ".join(line.split(maxsplit=1)) for line in said.notes]
+    assert len(said.data["notices"]) > 5
+    assert set(said.data["notices"]) <= {*said.warnings, *rows}
+
+
+def test_programs_find_every_notice_among_the_warnings(old):
+    said, _ = written(old, f"{NODES} --own node1 --json")
+    assert said.warnings == said.data["notices"]
