@@ -7,11 +7,15 @@ from collections.abc import Iterable, Iterator
 from itertools import pairwise, product
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_object
+from hashelld.cib.resources import is_device, members_of
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
-from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Tag, Template
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Tag, Template, value_of
 from hashelld.model.secrecy.values import masked
 
 
@@ -32,6 +36,27 @@ def configuration_graph(cib: Cib) -> Drawing:
     return _Graph(cib).drawing()
 
 
+def without_devices(drawing: Drawing, cib: Cib) -> Drawing:
+    """The shapes and lines without fencing devices, their constraints, and the nodes that only these lead to.
+
+    A device in a group with other resources stays.
+    """
+    gone: set[str] = set()
+    outer: tuple[Frame | Spot, ...] = (*drawing.frames, *drawing.spots)
+    for names in ((one.id, *members_of(cib, one.id)) for one in outer):
+        primitives = [one for one in map(cib.find, names) if isinstance(one, Primitive)]
+        if primitives and all(is_device(cib, one) for one in primitives):
+            gone.update(names)
+    lines = tuple(line for line in drawing.lines if gone.isdisjoint((line.tail, line.head)))
+    gone |= {line.head for line in drawing.lines if cib.find(line.head) is None} - {line.head for line in lines}
+    return replace(
+        drawing,
+        frames=tuple(one for one in drawing.frames if one.id not in gone),
+        spots=tuple(one for one in drawing.spots if one.id not in gone),
+        lines=lines,
+    )
+
+
 class _Graph:
     def __init__(self, cib: Cib) -> None:
         self._cib = cib
@@ -47,7 +72,7 @@ class _Graph:
         lines += [
             Line(tail=first, head=then, style=_ORDER, kind="order")
             for found in self._resources.values()
-            if isinstance(found, Group)
+            if isinstance(found, Group) and parse_boolean(value_of(found.meta, "ordered") or "") is not False
             for first, then in pairwise(found.members)
         ]
         outer = [found for name, found in self._resources.items() if name not in self._inner]
@@ -101,7 +126,8 @@ class _Graph:
             yield Line(tail=tail, head=place, label=_score(location.score), style=style, kind=kind)
         for number, rule in enumerate(location.rules):
             place = self._place(f"rule {location.id} {number}", _rules(location)[number])
-            yield Line(tail=tail, head=place, label=_score(rule.score), style=_LIKES, kind="prefers")
+            kind, style = ("avoids", _DISLIKES) if (rule.score or "").startswith("-") else ("prefers", _LIKES)
+            yield Line(tail=tail, head=place, label=rule.score_attribute or _score(rule.score), style=style, kind=kind)
 
     def _place(self, name: str, label: str) -> str:
         self._others.setdefault(name, Spot(id=name, label=label, style=_NODE))

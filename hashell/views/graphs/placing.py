@@ -1,15 +1,21 @@
 """Places the boxes of a drawing in columns, and draws its arrows between them, where there is no graphviz. Pure.
 
 What starts first stands on the left. Places such as nodes stand in the last column.
+
+A line that touches another box, or runs along another line, would show a constraint that is not there. So each line
+has its own row at a box, its own lane between two columns, and its own gap in a column that it passes. Lines meet only
+at right angles.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import pairwise
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
 
@@ -17,15 +23,19 @@ from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
 SIGN_WIDTH: Final = 7.6
 LINE_HEIGHT: Final = 18
 PAD: Final = 12
-GAP: Final = 26
-"""Between boxes in a column."""
-END_GAP: Final = 12
-"""Between the ends of arrows that meet at a box."""
-COLUMN_GAP: Final = 130
-"""Between columns: the labels of arrows stand there."""
+ROW: Final = 16
+"""Between the ends of lines at a box. All heights are multiples of it."""
+LANE: Final = 10
+"""Between vertical lines."""
+MARGIN: Final = 18
+"""Beside a column, for the heads of arrows."""
+_DEPTH: Final = 16
+"""A longer chain of orders goes on within its last column: each line costs a gap in every column that it passes."""
 _ORDERS: Final = frozenset({"order", "optional"})
-PLACES: Final = frozenset({"prefers", "avoids", "ticket"})
+_PLACES: Final = frozenset({"prefers", "avoids", "ticket"})
 """Lines that lead to nodes and the like, not to resources."""
+
+Point = tuple[float, float]
 
 
 class Box(msgspec.Struct, frozen=True, kw_only=True):
@@ -42,10 +52,12 @@ class Box(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Arrow(msgspec.Struct, frozen=True, kw_only=True):
-    """A line of the drawing as a curve with four points: its ends, and where it bends to."""
+    """A line of the drawing with its ends and corners."""
 
     line: Line
-    points: tuple[tuple[float, float], ...]
+    points: tuple[Point, ...]
+    label_at: Point | None = None
+    """Where its label begins: on the line, where no other one crosses."""
 
 
 class Placed(msgspec.Struct, frozen=True, kw_only=True):
@@ -57,140 +69,197 @@ class Placed(msgspec.Struct, frozen=True, kw_only=True):
     arrows: tuple[Arrow, ...]
 
 
+class _End(msgspec.Struct, frozen=True):
+    """Where a line meets a box, or the gap through which it passes a column."""
+
+    box: str
+    is_right: bool
+    line: int
+    is_start: bool
+
+
+_Step = tuple[_End, _End]
+"""The part of a line between two columns."""
+
+
 def place(drawing: Drawing) -> Placed:
     """Find a place for everything."""
-    outer: tuple[Frame | Spot, ...] = (*drawing.frames, *drawing.spots)
-    units = {one.id: _boxes(one) for one in outer}
-    unit_of = {box.id: name for name, boxes in units.items() for box in boxes}
-    columns = _columns(units, unit_of, drawing.lines)
-    height = max((_height(column, units) for column in columns), default=0.0)
-    boxes: dict[str, Box] = {}
-    x = float(PAD)
-    for column in columns:
-        y = PAD + (height - _height(column, units)) / 2
-        for name in column:
-            for box in units[name]:
-                boxes[box.id] = msgspec.structs.replace(box, x=box.x + x, y=box.y + y)
-            y += units[name][0].height + GAP
-        x += max(units[name][0].width for name in column) + COLUMN_GAP
-    arrows = _apart([_arrow(line, boxes) for line in drawing.lines if {line.tail, line.head} <= boxes.keys()])
-    return Placed(
-        width=max(x - COLUMN_GAP, 0.0) + PAD + (COLUMN_GAP / 2 if arrows else 0),
-        height=height + 2 * PAD,
-        boxes=tuple(boxes.values()),
-        arrows=arrows,
-    )
+    return _Layout(drawing).placed()
 
 
-def _boxes(unit: Frame | Spot) -> tuple[Box, ...]:
-    """A unit and everything inside it, one below the other, from its own corner."""
-    lines = tuple(unit.label.split("\n"))
-    width = max(map(len, lines)) * SIGN_WIDTH + 2 * PAD
-    if isinstance(unit, Spot):
-        height = len(lines) * LINE_HEIGHT + PAD
-        return (Box(id=unit.id, lines=lines, x=0, y=0, width=width, height=height),)
-    inside: list[Box] = []
-    y = float(LINE_HEIGHT + PAD)
-    within: tuple[Frame | Spot, ...] = (*unit.frames, *unit.spots)
-    for inner in map(_boxes, within):
-        inside += [msgspec.structs.replace(box, x=box.x + PAD, y=box.y + y) for box in inner]
-        y += inner[0].height + GAP
-        width = max(width, inner[0].width + 2 * PAD)
-    bottom = y - GAP + PAD if inside else LINE_HEIGHT + 2.0 * PAD
-    return (Box(id=unit.id, lines=lines, x=0, y=0, width=width, height=bottom, is_frame=True), *inside)
+class _Layout:
+    """A unit is an outermost frame or spot. A gap is a unit without a label, and is not drawn."""
 
+    def __init__(self, drawing: Drawing) -> None:
+        outer: tuple[Frame | Spot, ...] = (*drawing.frames, *drawing.spots)
+        self._units = {one.id: one for one in outer}
+        self._unit_of = {inner.id: one.id for one in outer for inner in _walk(one)}
+        self._lines = [line for line in drawing.lines if {line.tail, line.head} <= self._unit_of.keys()]
+        self._column_of = _columns(self._unit_of, self._lines)
+        frames = (inner for one in outer for inner in _walk(one) if isinstance(inner, Frame))
+        neighbours = {(upper.id, lower.id) for frame in frames for upper, lower in pairwise(frame.spots)}
+        self._steps: list[list[_Step]] = []
+        for number, line in enumerate(self._lines):
+            is_straight = line.kind == "order" and not line.label and (line.tail, line.head) in neighbours
+            self._steps.append([] if is_straight else self._route(number, line))
+            if is_straight:
+                neighbours.remove((line.tail, line.head))
+        self._other = {one: other for steps in self._steps for step in steps for one, other in (step, step[::-1])}
+        self._ends: defaultdict[tuple[str, bool], list[_End]] = defaultdict(list)
+        for end in self._other:
+            self._ends[end.box, end.is_right].append(end)
+        self._boxes: dict[str, Box] = {}
+        self._y: dict[_End, float] = {}
+        self._lanes: dict[_End, float] = {}
+        self._labels: dict[int, Point] = {}
 
-def _height(column: Iterable[str], units: Mapping[str, tuple[Box, ...]]) -> float:
-    return sum(units[name][0].height + GAP for name in column) - GAP
-
-
-def _columns(
-    units: Mapping[str, tuple[Box, ...]], unit_of: Mapping[str, str], lines: tuple[Line, ...]
-) -> list[list[str]]:
-    """The units by column, and in each column near what they are connected with."""
-    edges = {
-        (unit_of[line.tail], unit_of[line.head], line.kind)
-        for line in lines
-        if line.tail in unit_of and line.head in unit_of and unit_of[line.tail] != unit_of[line.head]
-    }
-    places = {head for _tail, head, kind in edges if kind in PLACES}
-    depth = dict.fromkeys(units, 0)
-    for _round in units:  # A circle of orders ends here, too.
-        moved = False
-        for tail, head, kind in edges:
-            if kind in _ORDERS and depth[head] <= depth[tail] < len(units) - 1:
-                depth[head], moved = depth[tail] + 1, True
-        if not moved:
-            break
-    last = max((depth[name] for name in units if name not in places), default=-1) + 1
-    columns: dict[int, list[str]] = {}
-    for name in units:
-        columns.setdefault(last if name in places else depth[name], []).append(name)
-    found = [columns[at] for at in sorted(columns)]
-    for before, column in pairwise(found):
-        rank = {name: at for at, name in enumerate(before)}
-        column.sort(key=lambda name: _middle(name, edges, rank))
-    return found
-
-
-def _middle(name: str, edges: set[tuple[str, str, str]], rank: Mapping[str, int]) -> float:
-    """The middle of the neighbours in the column before."""
-    near = [rank[tail] for tail, head, _kind in edges if head == name and tail in rank]
-    near += [rank[head] for tail, head, _kind in edges if tail == name and head in rank]
-    return sum(near) / len(near) if near else len(rank)
-
-
-def _arrow(line: Line, boxes: Mapping[str, Box]) -> Arrow:
-    tail, head = boxes[line.tail], boxes[line.head]
-    if tail.x + tail.width < head.x:
-        points = _across(_right(tail), _left(head))
-    elif head.x + head.width < tail.x:
-        points = _across(_left(tail), _right(head))
-    elif _is_next(tail, head, boxes):
-        start = (tail.x + min(tail.width, head.width) / 2, tail.y + tail.height)
-        end = (start[0], head.y)
-        points = (start, start, end, end)
-    else:
-        (x1, y1), (x2, y2) = _right(tail), _right(head)
-        bend = max(x1, x2) + COLUMN_GAP / 2.5
-        points = ((x1, y1), (bend, y1), (bend, y2), (x2, y2))
-    return Arrow(line=line, points=points)
-
-
-def _apart(arrows: list[Arrow]) -> tuple[Arrow, ...]:
-    """The arrows with their ends moved apart, where several meet: they stay in the order of what they come from."""
-    shifts: dict[tuple[int, int], float] = {}
-    ends: dict[tuple[float, float], list[tuple[float, int, int]]] = {}
-    for at, arrow in enumerate(arrows):
-        for end, other in ((0, 3), (3, 0)):
-            ends.setdefault(arrow.points[end], []).append((arrow.points[other][1], at, end))
-    for found in ends.values():
-        for number, (_other, at, end) in enumerate(sorted(found)):
-            shifts[at, end] = (number - (len(found) - 1) / 2) * min(END_GAP, 2 * END_GAP / len(found))
-    return tuple(
-        arrow
-        if arrow.points[0] == arrow.points[1]
-        else msgspec.structs.replace(
-            arrow,
-            points=tuple((x, y + shifts[at, 0 if part < 2 else 3]) for part, (x, y) in enumerate(arrow.points)),
+    def placed(self) -> Placed:
+        columns = self._sorted()
+        x = float(PAD)
+        for before, column in pairwise([[], *columns, []]):
+            self._stack(column, {self._y[end] for end in self._side(before, is_right=True)})
+            x = self._lay_lanes(before, x) if before else x
+            width = max((_width(self._units[name]) for name in column), default=0.0)
+            for name in column:
+                self._spread(self._units[name], x, width)
+            x += width
+        return Placed(
+            width=x,
+            height=max((box.y + box.height for box in self._boxes.values()), default=0.0) + PAD,
+            boxes=tuple(box for name in self._unit_of if (box := self._boxes[name]).lines),
+            arrows=tuple(map(self._arrow, range(len(self._lines)))),
         )
-        for at, arrow in enumerate(arrows)
-    )
+
+    def _route(self, number: int, line: Line) -> list[_Step]:
+        """The steps of a line. It gets a gap of its own in each column between its ends."""
+        first, last = (self._column_of[self._unit_of[name]] for name in (line.tail, line.head))
+        stops = [line.tail]
+        for column in range(first, last, 1 if first < last else -1)[1:]:
+            stops.append(gap := f"gap {number} {column}")
+            self._units[gap], self._unit_of[gap], self._column_of[gap] = Spot(id=gap, label=""), gap, column
+        return [
+            (_End(start, first <= last, number, is_start=True), _End(end, first >= last, number, is_start=False))
+            for start, end in pairwise((*stops, line.head))
+        ]
+
+    def _side(self, units: Iterable[str], *, is_right: bool) -> list[_End]:
+        return [end for name in units for one in _walk(self._units[name]) for end in self._ends[one.id, is_right]]
+
+    def _sorted(self) -> list[list[str]]:
+        """The units by column. Units and ends are in the order of what they are connected with, so few lines cross."""
+        columns: list[list[str]] = [[] for _ in set(self._column_of.values())]
+        for name, at in self._column_of.items():
+            columns[at].append(name)
+        rank: dict[str, int] = {}
+
+        def middle(name: str) -> float:
+            near = [rank[self._other[end].box] for end in self._side([name], is_right=False)]
+            return sum(near) / len(near) if near else len(rank)
+
+        for column in columns:
+            column.sort(key=middle)
+            for one in (one for name in column for one in _walk(self._units[name])):
+                rank[one.id] = len(rank)
+        for ends in self._ends.values():
+            ends.sort(key=lambda end: rank[self._other[end].box])
+        return columns
+
+    def _stack(self, column: list[str], opposite: set[float]) -> None:
+        """Put units one below the other, each level with its first line if there is room.
+
+        An end at the height of another line's end in the column before would look like the rest of that line.
+        Then the whole column moves by half a row, where no end of that column is.
+        """
+        phase = min(opposite, default=0.0) % ROW
+        for shift in (0.0, ROW / 2):
+            y = phase + shift + ROW / 2
+            for name in column:
+                bottom = self._put(self._units[name], y)
+                for end in self._side([name], is_right=False)[:1]:
+                    drop = self._y[self._other[end]] + shift - self._y[end]
+                    bottom = self._put(self._units[name], y + max(drop, 0))
+                y = bottom + (ROW if self._units[name].label else 0)
+            bent = (end for end in self._side(column, is_right=False) if self._y[end] != self._y[self._other[end]])
+            if opposite.isdisjoint(self._y[end] for end in bent):
+                return
+
+    def _put(self, shape: Frame | Spot, top: float) -> float:
+        """Give a shape its height, with a row for each end; those of a frame are at its title. Returns its bottom."""
+        lines = tuple(shape.label.splitlines())
+        sides = (self._ends[shape.id, False], self._ends[shape.id, True])
+        rows = max(len(lines) + 1, *map(len, sides))
+        for ends in sides:
+            for row, end in enumerate(ends, (rows - len(ends)) // 2):
+                self._y[end] = top + (row + 0.5) * ROW
+        bottom = top + rows * ROW
+        for at, inner in enumerate(_inside(shape)):
+            bottom = self._put(inner, bottom + ROW * bool(at)) + ROW
+        self._boxes[shape.id] = Box(
+            id=shape.id, lines=lines, x=0, y=top, width=0, height=bottom - top, is_frame=isinstance(shape, Frame)
+        )
+        return bottom
+
+    def _spread(self, shape: Frame | Spot, x: float, width: float) -> None:
+        self._boxes[shape.id] = replace(self._boxes[shape.id], x=x, width=width)
+        for inner in _inside(shape):
+            self._spread(inner, x + PAD, width - 2 * PAD)
+
+    def _lay_lanes(self, column: list[str], x: float) -> float:
+        """Right of a column: labels, then a lane for each line that bends. Returns where the next column begins."""
+        ends = [end for end in self._side(column, is_right=True) if end.is_start or not self._other[end].is_right]
+        x += MARGIN
+        labelled = [end for end in ends if end.line not in self._labels]
+        self._labels |= {end.line: (x, self._y[end]) for end in labelled}
+        x += max((len(self._lines[end.line].label) * SIGN_WIDTH for end in labelled), default=0.0)
+
+        def order(end: _End) -> tuple[bool, float]:
+            here, there = self._y[end], self._y[self._other[end]]
+            return (False, abs(there - here)) if self._other[end].is_right else (True, here if there < here else -here)
+
+        for end in sorted((end for end in ends if self._y[end] != self._y[self._other[end]]), key=order):
+            x += LANE
+            self._lanes[end] = self._lanes[self._other[end]] = x
+        return x + LANE + MARGIN
+
+    def _arrow(self, number: int) -> Arrow:
+        line, steps = self._lines[number], self._steps[number]
+        if not steps:
+            tail, head = self._boxes[line.tail], self._boxes[line.head]
+            x = tail.x + tail.width / 2
+            return Arrow(line=line, points=((x, tail.y + tail.height), (x, head.y)))
+        bends = ((self._lanes[end], self._y[end]) for step in steps for end in step if end in self._lanes)
+        points = (self._point(steps[0][0]), *bends, self._point(steps[-1][1]))
+        return Arrow(line=line, points=points, label_at=self._labels[number])
+
+    def _point(self, end: _End) -> Point:
+        box = self._boxes[end.box]
+        return box.x + box.width * end.is_right, self._y[end]
 
 
-def _is_next(tail: Box, head: Box, boxes: Mapping[str, Box]) -> bool:
-    """Does the head stand right below the tail?"""
-    return 0 < head.y - tail.y - tail.height <= GAP and abs(head.x - tail.x) < 1 and len(boxes) > 1
+def _inside(shape: Frame | Spot) -> tuple[Frame | Spot, ...]:
+    return (*shape.frames, *shape.spots) if isinstance(shape, Frame) else ()
 
 
-def _across(start: tuple[float, float], end: tuple[float, float]) -> tuple[tuple[float, float], ...]:
-    middle = (start[0] + end[0]) / 2
-    return start, (middle, start[1]), (middle, end[1]), end
+def _walk(shape: Frame | Spot) -> Iterator[Frame | Spot]:
+    yield shape
+    for inner in _inside(shape):
+        yield from _walk(inner)
 
 
-def _right(box: Box) -> tuple[float, float]:
-    return box.x + box.width, box.y + box.height / 2
+def _width(shape: Frame | Spot) -> float:
+    texts = (len(line) * SIGN_WIDTH for line in shape.label.split("\n"))
+    return max((*texts, *map(_width, _inside(shape)))) + 2 * PAD
 
 
-def _left(box: Box) -> tuple[float, float]:
-    return box.x, box.y + box.height / 2
+def _columns(unit_of: Mapping[str, str], lines: list[Line]) -> dict[str, int]:
+    """The column of each unit."""
+    orders = [(unit_of[line.tail], unit_of[line.head]) for line in lines if line.kind in _ORDERS]
+    depth = dict.fromkeys(unit_of.values(), 0)
+    last = min(len(depth), _DEPTH)
+    for _round in range(last):  # A circle of orders ends here, too.
+        for tail, head in orders:
+            if tail != head and depth[head] <= depth[tail] < last - 1:
+                depth[head] = depth[tail] + 1
+    depth |= {unit_of[line.head]: last for line in lines if line.kind in _PLACES}
+    used = sorted(set(depth.values()))
+    return {name: used.index(at) for name, at in depth.items()}

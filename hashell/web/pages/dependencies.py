@@ -3,23 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from math import dist
 from typing import Final
 
 from hashell.session.session import Session
-from hashell.views.graphs.configuration import configuration_graph
+from hashell.views.graphs.configuration import configuration_graph, without_devices
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
-from hashell.views.graphs.placing import LINE_HEIGHT, PAD, PLACES, Arrow, Box, place
+from hashell.views.graphs.placing import LINE_HEIGHT, PAD, Arrow, Box, Point, place
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, section, view_of
 from hashell.web.values import Page, Viewer
 
 
 _NODE: Final = "node "
+_RADIUS: Final = 4
 _TOLD: Final = {
     "order": "starts before",
     "optional": "starts before, if both start,",
     "with": "runs with",
-    "apart": "never runs with",
+    "apart": "keeps away from",
     "prefers": "prefers",
     "avoids": "avoids",
     "ticket": "needs",
@@ -27,15 +29,27 @@ _TOLD: Final = {
 """What each kind of line says, between its ends."""
 
 
-def dependencies_page(session: Session, _viewer: Viewer, _query: Query) -> Page:
+def dependencies_page(session: Session, _viewer: Viewer, query: Query) -> Page:
     """The page."""
-    drawing = configuration_graph(session.applied().cib)
-    pieces = {"view": view_of(session.status())}
+    cib, shows_devices = session.applied().cib, query.get("devices") == "yes"
+    whole = configuration_graph(cib)
+    services = without_devices(whole, cib)
+    drawing, has_devices = whole if shows_devices else services, services != whole
+    switch = _switch(shows_devices=shows_devices) if has_devices else joined()
+    pieces = {"view": view_of(session.status()), "devices": switch}
     if drawing.frames or drawing.spots:
         pieces |= {"drawing": _drawn(drawing), "list": section("The same as a list", _list(drawing))}
     else:
-        pieces["drawing"] = tag("p", "No resources are configured.", class_="dim")
+        pieces["drawing"] = tag(
+            "p", f"{'Only fencing devices' if has_devices else 'No resources'} are configured.", class_="dim"
+        )
     return Page(title="Dependencies", pieces={name: str(piece) for name, piece in pieces.items()})
+
+
+def _switch(*, shows_devices: bool) -> Html:
+    if shows_devices:
+        return tag("p", tag("a", "Hide fencing devices", href=path("dependencies")))
+    return tag("p", tag("a", "Show fencing devices", href=path("dependencies", devices="yes")))
 
 
 def _drawn(drawing: Drawing) -> Html:
@@ -53,7 +67,7 @@ def _drawn(drawing: Drawing) -> Html:
         [_box(box) for box in placed.boxes if box.is_frame],
         [_arrow(arrow) for arrow in placed.arrows],
         [_box(box) for box in placed.boxes if not box.is_frame],
-        [_label(arrow) for arrow in placed.arrows if arrow.line.label.strip("-") != "inf"],
+        [_label(arrow) for arrow in placed.arrows],
         viewBox=f"0 0 {width} {height}",
         width=width,
         height=height,
@@ -105,23 +119,32 @@ def _address(name: str) -> str:
 
 
 def _arrow(arrow: Arrow) -> Html:
-    start, one, other, end = arrow.points
-    curve = f"M{_at(start)}C{_at(one)} {_at(other)} {_at(end)}"
+    points = arrow.points
+    corners = "".join(map(_corner, points, points[1:], points[2:]))
+    curve = f"M{_at(points[0])}{corners}L{_at(points[-1])}"
     line = arrow.line
     title = tag("title", f"{line.tail} {_TOLD[line.kind]} {line.head}")
     return tag("g", title, tag("path", d=curve, marker_end=f"url(#head-{line.kind})"), class_=f"line {line.kind}")
 
 
-def _label(arrow: Arrow) -> Html:
-    """In the middle; but the long ways to nodes cross other things there."""
-    start, one, other, end = arrow.points
-    if arrow.line.kind in PLACES:
-        return tag("text", arrow.line.label, x=f"{start[0] + 6:.1f}", y=f"{start[1] - 4:.1f}", class_="label")
-    x, y = ((start[at] + 3 * one[at] + 3 * other[at] + end[at]) / 8 for at in (0, 1))
-    return tag("text", arrow.line.label, x=f"{x:.1f}", y=f"{y - 3:.1f}", class_="label middle")
+def _corner(before: Point, at: Point, after: Point) -> str:
+    """Corners are round, so that they differ from crossings."""
+
+    def towards(other: Point) -> Point:
+        share = _RADIUS / dist(at, other)
+        return at[0] + (other[0] - at[0]) * share, at[1] + (other[1] - at[1]) * share
+
+    return f"L{_at(towards(before))}Q{_at(at)} {_at(towards(after))}"
 
 
-def _at(point: tuple[float, float]) -> str:
+def _label(arrow: Arrow) -> Html | None:
+    if arrow.label_at is None or arrow.line.label.strip("-") in ("", "inf"):
+        return None
+    x, y = arrow.label_at
+    return tag("text", arrow.line.label, x=f"{x:.1f}", y=f"{y:.1f}", class_="label")
+
+
+def _at(point: Point) -> str:
     return f"{point[0]:.1f} {point[1]:.1f}"
 
 
