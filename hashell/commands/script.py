@@ -30,7 +30,9 @@ from hashell.session.session import Session
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
-from hashelld.model.secrecy.texts import masked_command
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.texts import masked_command, secrets_of_command
+from hashelld.model.secrecy.values import secrets_in
 from hashelld.model.wording import stated
 from hashelld.takeover.coverage import Coverage
 
@@ -115,6 +117,9 @@ def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait 
     If a precondition does not hold, nothing is changed; with --force, it is only a warning. See hashell-recipes(5).
     """
     made = _made(session, script, values)
+    # A script of the user may give a password any name, by which the log would not know it.
+    unnamed = secrets_in(made.edits).difference(secrets_of_command(session.command_line))
+    session.command_line = Known(unnamed).masked_free(session.command_line)
     names = tuple(edit.object.id for edit in made.edits if hasattr(edit, "object"))
     try:
         said = carry_out(session, made.edits, stated(names, "is configured."), wait=wait)

@@ -124,3 +124,10 @@ def test_an_invalid_script_does_not_hide_the_others(shell: Shell, tmp_path: Path
     assert listed["folder"].startswith("error: ")
     assert "bad" in listed
     assert "where it listens" in shell.run("script show ours").text
+
+
+def test_a_password_under_another_name_is_not_logged(shell: Shell, tmp_path: Path) -> None:
+    text = "#: Ours\n#: word: for the login\nprimitive ours ocf:test:Dummy password={word}\n"
+    (tmp_path / "hashell" / "scripts" / "ours.crm").write_text(text)
+    shell.run("script run ours word=hunter2 --force")
+    assert "word=***" in repr(shell.client.entries[-1].author)
