@@ -17,8 +17,11 @@ ANSWER_S: Final = 600.0
 """A daemon that is stopped moves its resources away first."""
 LINE_BUFFER_BYTES: Final = 1 << 16
 
-Verb = Literal["look", "start", "stop", "crash", "off", "on", "cut", "revive"]
-"""start, stop and crash concern the daemon; off and on the power; cut the network; revive undoes any of them."""
+Verb = Literal["look", "start", "stop", "crash", "off", "on", "cut", "revive", "reboot"]
+"""start, stop and crash concern the daemon; off and on the power; cut the network; revive undoes any of them.
+
+reboot is stop, off and on in one order, so that it is completed also if the shell is interrupted.
+"""
 State = Literal["running", "cut off", "stopped", "booting", "off"]
 
 

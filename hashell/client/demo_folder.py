@@ -20,6 +20,8 @@ FENCE_AGENTS: Final = "sbin"
 SECRETS: Final = "secrets"
 AGENTS_STATE: Final = "state/run"
 """In the folder of each node: where agents note what they run."""
+BOOT: Final = "boot"
+"""In the folder of a node that has been switched off: when that was last, by the monotonic clock. It names the boot."""
 MARK: Final = "HASHELL_DEMO_NODE"
 """Every process of a node has this environment variable, with the node's folder."""
 

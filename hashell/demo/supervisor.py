@@ -12,11 +12,12 @@ import msgspec
 
 from hashell.client.daemon import DaemonSocket
 from hashell.client.demo_control import LINE_BUFFER_BYTES, Order, Report, State
-from hashell.client.demo_folder import CONTROL
+from hashell.client.demo_folder import BOOT, CONTROL
 from hashell.client.one_shot import OneShotClient
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
+from hashell.files import install_file
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, Done, GetStatus, Isolate, StatusIs
 from hashelld.wire.undecodable import UNDECODABLE
@@ -98,9 +99,8 @@ class Supervisor:
         node = next((node for node in self._cluster.nodes if node.name == order.node), None)
         if node is None:
             raise Refused(f"The demo has no node '{order.node}'. Its nodes are {', '.join(self._states)}.")
-        if order.verb == "stop":
+        if order.verb in ("stop", "reboot"):
             self._stop(node)
-            return
         with self._lock:
             self._switch(node, order)
         if order.verb in ("start", "revive", "crash"):
@@ -113,6 +113,9 @@ class Supervisor:
         match order.verb, self._states[node.name]:
             case "off", _:
                 self._off(node, order.pid)
+            case "reboot", "stopped":
+                self._off(node)
+                self._switch(node, Order("on"))
             case "on", "off":
                 self._states[node.name], self._due[node.name] = "booting", time.monotonic() + BOOT_S
             case "start" | "revive", "off" | "booting" | "stopped":
@@ -132,6 +135,7 @@ class Supervisor:
     def _off(self, node: DemoNode, spared: int = 0) -> None:
         self._cluster.kill(node, spared)
         self._states[node.name] = "off"
+        install_file(node.folder / BOOT, str(time.monotonic()), is_cache=True)
 
     def _boot(self, node: DemoNode) -> None:
         if self._is_ending:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Annotated, Final
 
+from msgspec.structs import replace
+
 from hashell.grammar.kinds import DryRun, NodeRef, flag, program, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -63,10 +65,12 @@ def cluster_rolling(
     cannot move.
 
     Before this node reboots, the shell ends with exit code 0. The run goes on after the boot, and --continue shows how
-    it has ended. See hashelld-operation(7).
+    it has ended. See hashelld-operation(7). In the demo you can practise it: the command is only pretended there.
     """
+    from hashell.client.demo_client import DemoClient
     from hashell.cluster.rolling.hosts import SshHosts
     from hashell.cluster.rolling.run import LOOK_S, RollingRequest, Run, check_request
+    from hashell.demo.hosts import PRETENDED, DemoHosts
 
     request = RollingRequest(
         line=line or "", nodes=nodes, reboots=reboot, fails_back=failback, only_goes_on=continue_, within_ms=within
@@ -74,10 +78,14 @@ def cluster_rolling(
     check_request(request, aborts=abort)
     if not (abort or dry_run):
         load_all_code()  # The command may update hashell on this node.
-    run = Run(session, SshHosts(session), request, Clock(LOOK_S))
+    demo = DemoHosts(session.client, session.progress) if isinstance(session.client, DemoClient) else None
+    run = Run(session, demo or SshHosts(session), request, Clock(LOOK_S))
     if abort:
         return run.abort()
-    return foreseen(session, run.plan()) if dry_run else run.carry_out()
+    if demo and not dry_run:
+        session.progress.paragraph(PRETENDED)
+    said = foreseen(session, run.plan()) if dry_run else run.carry_out()
+    return replace(said, text=f"{said.text}\n{PRETENDED}", data={**said.data, "pretended": True}) if demo else said
 
 
 def foreseen(session: Session, plan: RollingPlan) -> Message:
