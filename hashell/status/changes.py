@@ -14,6 +14,7 @@ from hashell.views.events import Event
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE, FENCING, OUTAGE, Incident
 from hashelld.policy.incident_text import grouped, merged, span_text
+from hashelld.policy.reasons.blocked import is_waiting
 
 
 Places = dict[str, dict[str, str]]
@@ -107,10 +108,13 @@ def _nodes(before: StatusReport, after: StatusReport) -> Iterator[Event]:
     old = {node.node: node.state for node in before.nodes}
     new = {node.node: node.state for node in after.nodes}
     unheard = {link.node for link in after.status.links if link.presence in ("silent", "lost")}
+    left = {link.node for link in after.status.links if link.presence in ("left", "alive")}
     for name, state in new.items():
         if old.get(name) != state:
             told = "does not answer" if state == "pending" and name in unheard else _STATES.get(state, f"is {state}")
-            yield _event("node", name, f"{name} is {state}", f"{name} {told}", is_bad=state in ("offline", "UNCLEAN"))
+            has_left = name in left and old.get(name) != "UNCLEAN"  # To Pacemaker, a fenced node has left, too.
+            is_bad = state == "UNCLEAN" or (state == "offline" and not has_left)
+            yield _event("node", name, f"{name} is {state}", f"{name} {told}", is_bad=is_bad)
     for name in old:
         if name not in new:
             yield _event("node", name, f"{name} is no longer a node of the cluster")
@@ -177,7 +181,7 @@ def _lists(before: StatusReport, after: StatusReport) -> Iterator[Event]:
     for text in _more(old.fencing, new.fencing):
         yield _event(FENCING, "", text, f"fencing has begun: {text}", is_bad=True)
     for text in _more(old.blocked, new.blocked):
-        yield _event("blocked", "", text, is_bad=True)
+        yield _event("blocked", "", text, is_bad=not is_waiting(text))
     for text in _more(old.notices, new.notices):
         yield _event("notice", "", text)
 

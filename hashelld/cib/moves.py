@@ -22,6 +22,8 @@ from hashelld.model.score import INFINITY, format_score
 
 PREFER: Final = "cli-prefer-"
 BAN: Final = "cli-ban-"
+FAILBACK: Final = "failback-"
+"""It follows one of these in the names of the constraints of a failback."""
 
 
 def preference(resource: ResourceId, node: NodeId, role: str | None = None) -> Location:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.core.effects import Note
-from hashelld.core.log import LOST_STORES, MAINTENANCE
+from hashelld.core.effects import Level, Note
+from hashelld.core.log import LEFT, LOST_STORES, MAINTENANCE
 
 
 SENTENCES: Final = {
@@ -80,6 +80,8 @@ def sentence_of(note: Note, meaning: str) -> str:
         return f"{note.fields['peer']} is down."
     if note.event == "claim.confirmed" and note.fields.get("by") == MAINTENANCE:
         return f"{note.fields['peer']} has ended its daemon in maintenance: this node continues alone."
+    if note.event == "claim.confirmed" and note.fields.get("by") == LEFT and note.level is Level.INFO:
+        return f"This node continues without {note.fields['peer']}."
     if note.event == "claim.confirmed" and note.fields.get("by") in LOST_STORES:
         return f"{note.fields['peer']} has lost stored data: this node votes alone until both have the log."
     template = SENTENCES.get(note.event, "")

@@ -11,10 +11,11 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.agents.kinds import Read, read_nothing
+from hashelld.core import clean_stops
 from hashelld.core.consensus.first_entries import first_entries, founding_by
 from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.summary import last_summary
-from hashelld.core.effects import Announce, Effect, SetBeat, Stored
+from hashelld.core.effects import Announce, Effect, Level, SetBeat, Stored
 from hashelld.core.events import (
     AgentEnded,
     BeatsHeard,
@@ -297,15 +298,7 @@ class Node:
         state.membership.has_news = state.membership.has_news or bool(changes)
         for change in changes:
             self.machines.alerts.on_presence(now, change)
-            name = _PRESENCE_NOTES.get(change.after)
-            is_new = change.before is Presence.NEVER or change.is_new_incarnation
-            is_starting = is_new and change.after is Presence.SILENT
-            if change.peer in state.membership.foreign:
-                name, is_starting = "peer.foreign", False
-            if name is not None and change.after is not change.before and not is_starting:
-                has_ended = state.off_nodes.has_left(change.peer) or state.absences.left_running(change.peer)
-                is_off = change.after is Presence.LOST and has_ended
-                state.note(name, peer=change.peer, **({"is_off": True} if is_off else {}))
+            self._note_presence(change)
             if change.is_new_incarnation:
                 state.on_new_incarnation(change.peer)
                 if state.has_other_timings(change.peer):
@@ -317,6 +310,21 @@ class Node:
         moved = [c for c in changes if {c.before, c.after} & {Presence.LOST, Presence.SILENT, Presence.NEVER}]
         if moved:
             self._announce()
+
+    def _note_presence(self, change: PresenceChanged) -> None:
+        state, peer = self.state, change.peer
+        clean_stops.on_presence(state, change, self.role.picture)
+        name = _PRESENCE_NOTES.get(change.after)
+        is_new = change.before is Presence.NEVER or change.is_new_incarnation
+        if name is None or change.after is change.before:
+            return
+        has_stopped = change.after is not Presence.ALIVE and clean_stops.has_stopped(state, peer)
+        if peer in state.membership.foreign:
+            state.note("peer.foreign", peer=peer)
+        elif change.after is Presence.LOST and (has_stopped or state.off_nodes.has_left(peer)):
+            state.note(name, Level.INFO if has_stopped else None, peer=peer, is_off=True)
+        elif not (is_new and change.after is Presence.SILENT):
+            state.note(name, Level.DEBUG if has_stopped else None, peer=peer)
 
     def _announce(self) -> None:
         """If an address moved without an announcement, clients cannot reach the service: announce all of them again."""
@@ -494,7 +502,7 @@ class Node:
             state.may_vote = True  # The administrator has accepted what its store may have lost.
             dc.quorum_changes.expect(state.log.version.serial + 1, forced.origin, forced.told)
         dc.recorder.remember(now, self.role.picture, self.role.memory, self.role.told_until_ms(now))
-        dc.nodes.arrivals.remember(self.role.picture)
+        dc.nodes.remember(self.role.picture, self.role.told_until_ms(now))
         dc.controller.notifications.remember(self.role.picture)
         dc.begin(wall_ms, founding=founding, alone=change, confirmed=confirmed)
         self.role.begin(dc)

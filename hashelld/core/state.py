@@ -54,6 +54,8 @@ class NodeState:
     """The watchdog is armed: it resets this node unless it is fed."""
     expects_migration: bool | None = None
     """May a live migration arrive on this node? None: this daemon has no DC that would tell it."""
+    shown_leaving: frozenset[NodeId] = frozenset()
+    """The peers that the DC showed as leaving when they fell silent. A daemon may end before its next beat."""
     ended = ""
     """Why this node's watchdog is resetting it; empty: it is not."""
 
@@ -363,10 +365,10 @@ class NodeState:
         """Ask for these effects, in order."""
         self._effects.extend(effects)
 
-    def note(self, event: str, **fields: object) -> None:
-        """Log an event of core.log_events."""
-        level, _ = MESSAGES.get(event, (Level.INFO, ""))
-        self._effects.append(Note(event, fields, level))
+    def note(self, event: str, level: Level | None = None, /, **fields: object) -> None:
+        """Log an event of core.log_events, at its usual level unless one is given."""
+        usual, _ = MESSAGES.get(event, (Level.INFO, ""))
+        self._effects.append(Note(event, fields, usual if level is None else level))
 
     def reply(self, client: bytes, ticket: int, answer: Answer) -> None:
         """Answer a shell."""

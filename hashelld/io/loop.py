@@ -41,7 +41,7 @@ from hashelld.io.systemd import notify
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.io.world import Draw, World
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.drops import Dropped
+from hashelld.wire.drops import ROUTINE, Dropped
 from hashelld.wire.setup import Link
 
 
@@ -294,9 +294,10 @@ class Loop:
             return_memory()
         if drops == self._drops:
             return
+        is_routine = all(one.kind in ROUTINE or one in self._drops for one in drops)
         self._drops, self._owes_memory = drops, True
         self._step(DropsCounted(drops))
-        if now - self._drops_noted_ms >= DROPS_NOTED_EVERY_MS or not self._are_drops_noted:
+        if not is_routine and (now - self._drops_noted_ms >= DROPS_NOTED_EVERY_MS or not self._are_drops_noted):
             self._drops_noted_ms, self._are_drops_noted = now, True
             world.note("io.dropped", **{one.kind: one.count for one in drops})
 

@@ -28,3 +28,5 @@ DROPS: Final[dict[str, str]] = {
     "unread_answers": "answers that the shell did not wait for or did not read",
 }
 """The kinds of dropped messages, with their descriptions."""
+ROUTINE: Final = frozenset({"stale_messages", "unread_answers"})
+"""The kinds that every restart of a daemon and every interrupted shell may cause. They are counted, but no fault."""

@@ -10,7 +10,7 @@ import msgspec
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
-from hashelld.core.effects import Persist
+from hashelld.core.effects import Note, Persist
 from hashelld.core.events import SbdSeen
 from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
@@ -120,6 +120,8 @@ class SimWorld:
         """Each of these is told of every agent of a resource that begins."""
         self.on_ended: list[Callable[[NodeId, Process, int | None], None]] = []
         """Each of these is told of every agent that ends."""
+        self.on_note: list[Callable[[NodeId, Note], None]] = []
+        """Each of these is told of every line that a daemon logs."""
         self.on_daemon_start: list[Callable[[Host], None]] = []
         """Each of these is told of every new daemon, before its first step."""
 

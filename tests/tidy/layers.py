@@ -50,7 +50,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("lrm", "slowness"),
         ("consensus",),
         ("clients", "fencing", "message_checks"),
-        ("statuses",),
+        ("statuses", "clean_stops"),
         ("state",),
         ("off_nodes", "absences", "tickets", "watchdog_promises"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),

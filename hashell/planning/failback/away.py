@@ -32,8 +32,8 @@ from hashelld.policy.state.stages import Kind, Stage
 
 Obstacle = tuple[str, str]
 """Why a home is not ready, and the command that helps."""
-PREFER: Final = f"{moves.PREFER}failback-"
-BAN: Final = f"{moves.BAN}failback-"
+PREFER: Final = f"{moves.PREFER}{moves.FAILBACK}"
+BAN: Final = f"{moves.BAN}{moves.FAILBACK}"
 """How the names of the constraints begin with which a failback moves a resource."""
 
 

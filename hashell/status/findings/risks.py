@@ -15,14 +15,14 @@ from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import by_count, times
 from hashelld.wire.client import QuorumStatus, StatusIs
-from hashelld.wire.drops import DROPS
+from hashelld.wire.drops import DROPS, ROUTINE
 
 
 CLOCKS_APART_MS: Final = 1_000
 """What beats need to arrive is far less."""
 _PROCESSES_ONLY: Final = "supervisor"
-_ROUTINE: Final = frozenset({"stale_messages", "unread_answers"})
-"""Of what is dropped, what every change of the DC and every shell that is ended brings."""
+_LOCAL: Final = frozenset({"broken_clients", "malformed_requests", "refused_users", "refused_requests"})
+"""The kinds of dropped messages that come from this machine, not over the network."""
 
 
 def secrets(facts: Facts) -> Iterator[Finding]:
@@ -40,11 +40,13 @@ def risks(facts: Facts) -> Iterator[Finding]:
     status = facts.status
     for text, advice in (*_votes(status), *_fencing(facts), *_clocks(status), *_fail_counts(status)):
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
-    for one in status.drops:
+    for one in (one for one in status.drops if one.kind not in ROUTINE):
         what = DROPS.get(one.kind, "of a kind that this shell does not know")
         advice = "who sends it? keep others away from the cluster's port; io.dropped in the log of hashelld tells more"
+        if one.kind in _LOCAL:
+            advice = f"a user or program on {status.node} sends these; the log of hashelld tells when"
         text = f"{one.count} {one.kind} dropped by {status.node}: {what}"
-        yield Finding(NOTE, "earlier" if one.kind in _ROUTINE else "risk", "RISK", text, advice=advice)
+        yield Finding(NOTE, "risk", "RISK", text, advice=advice)
 
 
 def unmonitored(facts: Facts) -> Iterator[Finding]:

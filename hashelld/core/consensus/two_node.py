@@ -25,7 +25,8 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.properties import properties
-from hashelld.core.effects import Effect
+from hashelld.core import clean_stops
+from hashelld.core.effects import Effect, Level
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.log import DAMAGED_STORE, EMPTY_STORE, MAINTENANCE, TAKEOVER_DELAY
@@ -150,7 +151,7 @@ class TwoNodeClaim:
         state = self._state
         if not self._is_begun:
             self._is_begun = True
-            state.note("claim.begun", peer=peer)
+            state.note("claim.begun", Level.DEBUG if clean_stops.has_stopped(state, peer) else None, peer=peer)
         incarnation = state.incarnation_of(peer)
         if self.confirmed is not None:
             if self.confirmed.incarnation != incarnation:
@@ -279,7 +280,8 @@ class TwoNodeClaim:
     def _confirm(self, peer: NodeId, incarnation: Incarnation, by: str) -> None:
         self.confirmed = Confirmed(peer, incarnation, by)
         self._drop_notices()
-        self._state.note("claim.confirmed", peer=peer, by=by)
+        level = Level.INFO if clean_stops.has_stopped(self._state, peer) else None
+        self._state.note("claim.confirmed", level, peer=peer, by=by)
 
     def rest(self) -> None:
         """End the claim and withdraw its fencing request: it is not wanted any more, or this node is DC."""

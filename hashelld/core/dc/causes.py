@@ -18,12 +18,16 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.edit import Put
+from hashelld.cib.moves import BAN, FAILBACK, PREFER, is_ban, is_move
 from hashelld.cib.resources import containers_of
 from hashelld.model.action import Action
+from hashelld.model.constraint import Location
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import value_of
+from hashelld.wire.log import Commit
 
 
 _SET_BY_USERS: Final = frozenset({"standby", "maintenance"})
@@ -75,17 +79,39 @@ class Causes(msgspec.Struct, omit_defaults=True):
         if any(before.attributes.get(name) != after.attributes.get(name) for name in names):
             self.changed.add(after.node)
 
-    def on_ordered(self, cib: Cib, action: Action, *, is_vacated: bool) -> None:
+    def on_ordered(self, cib: Cib, action: Action, commands: Mapping[str, str], *, is_vacated: bool) -> None:
         """A stop or a demotion was ordered. `is_vacated`: its node is in standby, or leaves."""
         name = without_number(action.resource or "")
         is_troubled = self.is_repairing or action.node in self.changed
         is_planned = _outermost(cib, name) not in self.failed and (is_vacated or not is_troubled)
-        self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(action.reason, is_planned)
+        command = commands.get(_outermost(cib, name)) if is_planned and not is_vacated else None
+        self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(
+            command or action.reason, is_planned
+        )
         self.interrupted.add(name)
 
     def take(self, node: NodeId, result: ActionResult) -> Cause:
         """Why the operation with this result was carried out."""
         return self.ordered.pop(f"{node} {result.resource} {result.operation}", WITHOUT_DC)
+
+
+def commands_of(cib: Cib, commit: Commit) -> dict[str, str]:
+    """`failback by root`, for each outermost resource that a commit moves by a constraint of failback, move or ban.
+
+    The plan's reason would be the score of a constraint that the user has never seen.
+    """
+    made = (edit.object for edit in commit.edits if isinstance(edit, Put))
+    return {
+        _outermost(cib, one.resource): f"{_command(one)} by {commit.agent or commit.author.user}"
+        for one in made
+        if isinstance(one, Location) and one.resource is not None and is_move(one.id)
+    }
+
+
+def _command(location: Location) -> str:
+    if location.id.startswith(tuple(f"{prefix}{FAILBACK}{location.resource}-" for prefix in (PREFER, BAN))):
+        return "failback"
+    return "ban" if is_ban(location) else "move"
 
 
 def is_in_standby(cib: Cib, name: NodeId, transient: Mapping[str, str]) -> bool:

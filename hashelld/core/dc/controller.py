@@ -20,6 +20,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.maintenance import may_leave_running
+from hashelld.core import clean_stops
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.migration_targets import MigrationTargets
@@ -33,7 +34,7 @@ from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Reports
 from hashelld.core.dc.takeovers import takeovers_of, unpromised_of
 from hashelld.core.dc.voters import Voters
-from hashelld.core.effects import Effect
+from hashelld.core.effects import Effect, Level
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.agent_log import move_notes
 from hashelld.core.lrm.lrm import Lrm
@@ -286,7 +287,8 @@ class Controller:
             if isinstance(change, Departure):
                 self._state.send(change.node, LeaveGranted())
             else:
-                self._state.note("fence.done", target=change.node, by=change.by)
+                is_paused = clean_stops.is_paused(self._state, change.node)
+                self._state.note("fence.done", Level.INFO if is_paused else None, target=change.node, by=change.by)
         if waiting is not None:
             self.finished(*waiting, is_ok=True)
 

@@ -14,6 +14,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from itertools import filterfalse
 
 from msgspec.structs import replace
@@ -30,6 +31,7 @@ from hashelld.core.dc.latecomers import Latecomers
 from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
+from hashelld.core.effects import Level
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
@@ -60,6 +62,9 @@ CANNOT_LEAVE = "cannot leave"
 
 class ClusterNodes:
     """What a DC knows of its cluster; made anew at every election."""
+
+    _staying: Mapping[NodeId, Millis] = {}
+    """The nodes that were online under the last DC, and since when they are heard. Their joins are no news."""
 
     def __init__(
         self, state: NodeState, disk: QuorumDiskVote, agents: FenceAgents, offers: Offers, now: Millis
@@ -173,6 +178,12 @@ class ClusterNodes:
         is_late = now - self.took_ms >= self._state.settings.initdead_ms
         return is_late or all(map(self.is_joined, joining))
 
+    def remember(self, picture: tuple[NodeView, ...], told_ms: Millis) -> None:
+        """Continue with what the last DC reported until `told_ms`."""
+        self.arrivals.remember(picture)
+        since_ms = self._state.membership.since_ms
+        self._staying = {one.node: since_ms(one.node) for one in picture if one.online and since_ms(one.node) < told_ms}
+
     def on_join(self, node: NodeId, message: Join) -> None:
         """A node has promised this epoch, and reports what is active and under way there."""
         incarnation = self._state.membership.incarnation(node)
@@ -187,7 +198,10 @@ class ClusterNodes:
         if self.leaving.get(node) != incarnation:  # A node that wants to leave still does, however often it joins.
             self._end_leave(node)
         self.replan(f"{node} joined")
-        self._state.note("join.done", peer=node, operations=len(message.status.operations))
+        has_stayed = self._staying.get(node) == self._state.membership.since_ms(node)
+        self._state.note(
+            "join.done", Level.DEBUG if has_stayed else None, peer=node, operations=len(message.status.operations)
+        )
 
     def _end_leave(self, node: NodeId) -> None:
         self.leaving.pop(node, None)

@@ -18,7 +18,8 @@ from msgspec.structs import replace
 
 from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
-from hashelld.core.dc.causes import WITHOUT_DC, Cause, Causes, is_in_standby
+from hashelld.core import clean_stops
+from hashelld.core.dc.causes import WITHOUT_DC, Cause, Causes, commands_of, is_in_standby
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.orders import Orders
@@ -91,6 +92,10 @@ class Recorder:
         self._wall_offset_ms = state.wall_offset_ms
         self._joined: dict[NodeId, frozenset[str]] = {}
         """The nodes that have just joined, each with the resources of which it has a history."""
+        self._paused: set[NodeId] = set()
+        """The nodes that are assumed to be off, but were stopped in maintenance: their services run on."""
+        self._commands: dict[str, str] = {}
+        """The commands that the DC is carrying out, by the outermost resources that they move."""
         self.has_presence_changed = True
         """A node may have been lost since `work` last looked at the nodes."""
 
@@ -124,7 +129,9 @@ class Recorder:
             self._outages.services.update({name: one.shifted(ahead_ms) for name, one in memory.services.items()})
             self._causes = memory.causes
         for node in state.membership.peers:
-            if state.off_nodes.is_off(node):
+            if clean_stops.is_paused(self._state, node):
+                self._paused.add(node)
+            elif state.off_nodes.is_off(node):
                 cause = _leaving(node) if self._has_left(node) else Cause(f"{node} was lost")
                 self._outages.on_gone(state.log.cib, node, self._heard_ms(node, wall_ms), cause)
         self.incident_log.is_replaying = False
@@ -154,6 +161,8 @@ class Recorder:
         """An entry of the log may say that a node is off, or that a resource is not wanted any more."""
         wall_ms = now + self._state.wall_offset_ms
         match entry.change:
+            case Confirmation(node=node) if clean_stops.is_paused(self._state, node):
+                self._paused.add(node)
             case Confirmation(node=node, by=by):
                 self._read()  # First: a start on the node that is read later would count as still working.
                 self._on_off(node, by, wall_ms)
@@ -161,11 +170,7 @@ class Recorder:
                 self._read()
                 self._outages.on_gone(self._state.log.cib, node, wall_ms, _leaving(node))
             case Commit():
-                self._causes.on_configured()
-                self._outages.on_configured(self._state.log.cib, wall_ms)
-                for incident in self.incident_log.lasting(FAILURE):
-                    if nature_of(self._state.log.cib, without_number(incident.resource)).is_stopped:
-                        self.incident_log.write(replace(incident, ended_ms=wall_ms, outcome=STOPPED))
+                self._on_commit(entry.change, wall_ms)
             case TicketChange(text=text, author=author) if text:
                 if author is None:
                     self._causes.on_lost()
@@ -173,6 +178,20 @@ class Recorder:
                     self._causes.on_configured()
             case _:
                 pass
+
+    def _on_commit(self, commit: Commit, wall_ms: int) -> None:
+        cib = self._state.log.cib
+        self._causes.on_configured()
+        self._commands |= commands_of(cib, commit)
+        self._outages.on_configured(cib, wall_ms)
+        for incident in self.incident_log.lasting(FAILURE):
+            if nature_of(cib, without_number(incident.resource)).is_stopped:
+                self.incident_log.write(replace(incident, ended_ms=wall_ms, outcome=STOPPED))
+        self.has_presence_changed = True  # A node that is still away when the maintenance ends is lost.
+        for node in sorted(one for one in self._paused if not clean_stops.is_paused(self._state, one)):
+            self._paused.discard(node)
+            if self._state.off_nodes.is_assumed_off(node):
+                self._on_off(node, TAKEOVER_DELAY, wall_ms)
 
     def work(self, now: Millis, *, has_all: bool, is_idle: bool) -> None:
         """Write what has happened. Until all connected nodes have reported, the order of events is not known."""
@@ -197,8 +216,8 @@ class Recorder:
         self._judge_orders()
         if has_all:
             self._follow_tickets(wall_ms)
-        if is_idle and has_all and self._causes != _NO_CAUSES and not self._is_under_way():
-            self._causes = Causes()
+        if is_idle and has_all and (self._commands or self._causes != _NO_CAUSES) and not self._is_under_way():
+            self._causes, self._commands = Causes(), {}
 
     def _follow_tickets(self, wall_ms: int) -> None:
         """A service that has stopped because a grant has ended is missed. One whose ticket was taken away is not."""
@@ -222,7 +241,7 @@ class Recorder:
             table = self._results.statuses.get(action.node)
             is_standby = is_in_standby(cib, action.node, {} if table is None else table.attributes.items)
             is_leaving = state.is_leaving if action.node == state.node else action.node in state.membership.leaving
-            self._causes.on_ordered(cib, action, is_vacated=is_leaving or is_standby)
+            self._causes.on_ordered(cib, action, self._commands, is_vacated=is_leaving or is_standby)
 
     def _is_under_way(self) -> bool:
         """Does a connected node still carry out what an earlier DC has ordered?"""
@@ -371,7 +390,7 @@ class Recorder:
         state = self._state
         lasting = [incident for incident in self.incident_log.lasting(LOST) if incident.node == node]
         if state.membership.presence(node) is Presence.LOST:
-            if not lasting and not self._has_left(node) and state.absences.left_running(node) is None:
+            if not lasting and not self._has_left(node) and not clean_stops.has_stopped(state, node):
                 self._causes.on_lost()
                 token = state.membership.incarnation(node).token
                 at_ms = self._heard_ms(node, wall_ms)

@@ -16,6 +16,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.view import NodeView
+from hashelld.core import clean_stops
 from hashelld.core.clients.connections import Clients
 from hashelld.core.clients.earlier_nodes import begins_command
 from hashelld.core.consensus.arbiter import Arbiter
@@ -25,6 +26,7 @@ from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.handover import Offers, Wait
 from hashelld.core.dc.pictures.told import Told
 from hashelld.core.dc.summary import last_summary
+from hashelld.core.effects import Level
 from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Millis, NodeId
@@ -108,7 +110,8 @@ class DcRole:
             if heard is not None:
                 state.note("dc.heard", dc=heard)
             else:
-                state.note("dc.missed", dc=self._heard)
+                is_planned = self._heard is not None and clean_stops.explains_missed(state, self._heard)
+                state.note("dc.missed", Level.INFO if is_planned else None, dc=self._heard)
             if self._heard is not None and self.told_by != heard:
                 self._forget_picture(now)
             self._heard = heard
@@ -142,14 +145,15 @@ class DcRole:
         self._heard = self._state.node
         self._clients.on_dc(self._heard)
 
-    def end(self, now: Millis, reason: str) -> None:
+    def end(self, now: Millis, reason: str, *, is_planned: bool = False) -> None:
         """Give up the DC role; the outcome of what shells wait for is unknown."""
         dc, self.dc = self.dc, None
         self._election.rest()
         self._disk.on_office(None)
         if dc is None:
             return
-        self._state.note("dc.ended", epoch=str(dc.nodes.replication.epoch), reason=reason)
+        level = Level.INFO if is_planned else None
+        self._state.note("dc.ended", level, epoch=str(dc.nodes.replication.epoch), reason=reason)
         self.told.show(dc.pictures.views, self.summary, dc.recorder.memory())
         self._forget_picture(now)
         self._heard = None
@@ -164,7 +168,7 @@ class DcRole:
             self.offers.add(successor)
             if self.dc is not None:
                 self.dc.tell(now, is_last=True)
-            self.end(now, f"handed over to {successor}")
+            self.end(now, f"handed over to {successor}", is_planned=True)
             self._election.hand_over(now, successor)
 
     def judge(self, now: Millis) -> None:
@@ -178,7 +182,10 @@ class DcRole:
         is_deposed = self._disk.is_deposed
         if is_deposed or not is_heard or self.dc.nodes.replication.is_unheeded(now):
             reason = "no quorum stores its entries" if is_heard else "a quorum is not heard"
-            self.end(now, "the quorum disk promised a higher number" if is_deposed else reason)
+            if not (is_deposed or is_heard) and clean_stops.explains_lost_quorum(state):
+                self.end(now, "a node that voted for it was stopped", is_planned=True)
+            else:
+                self.end(now, "the quorum disk promised a higher number" if is_deposed else reason)
             # Stand again at once if the nodes are a quorum without the disk, or by the previous electorate.
             if state.has_quorum(nodes) if is_deposed else state.can_withdraw(state.reliable):
                 self._election.stand_by_handover(now)

@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashelld.cib.properties import properties
+from hashelld.core import clean_stops
+from hashelld.core.effects import Level
 from hashelld.model.ids import without_number
 from hashelld.policy.state.ticket_needs import needs_of
 
@@ -24,6 +26,9 @@ class NoQuorum:
         self._machines = machines
         self.is_applied = False
         self._is_exposed = False
+        self._is_warning_owed = False
+        """The lack of a quorum was expected when the policy was applied, so it was not logged as an error."""
+        self._has_had_dc = False
         self.held_ms: Millis = 0
         """On a remote node: when a voter was last heard to be deciding whether it becomes DC."""
 
@@ -88,7 +93,8 @@ class NoQuorum:
 
     def end(self) -> None:
         """A DC is heard."""
-        self.is_applied = self._is_exposed = False
+        self.is_applied = self._is_exposed = self._is_warning_owed = False
+        self._has_had_dc = True
 
     def on_time(self, now: Millis) -> None:
         """No DC is heard: apply the policy when it is time."""
@@ -105,7 +111,9 @@ class NoQuorum:
         if is_due and (self._is_exposed or not machines.claim.freezes):
             self.is_applied = True
             if not state.log.is_empty:
-                state.note("quorum.lost", policy=policy)
+                self._note(now, policy)
+        elif self._is_warning_owed and not self._is_expected(now):
+            self._note(now, policy)
         is_keeping = policy in ("freeze", "ignore")
         if self.is_applied and not is_keeping:
             only_demote = policy == "demote" and not state.is_leaving
@@ -114,6 +122,20 @@ class NoQuorum:
                 machines.member.stop_alone(now, only_demote=only_demote, lacking=lacking)
         elif (is_keeping or machines.claim.freezes) and not state.is_leaving and (lacking := self._lacking(now)):
             machines.member.stop_alone(now, lacking=lacking)
+
+    def _note(self, now: Millis, policy: str) -> None:
+        self._is_warning_owed = self._is_expected(now)
+        self._machines.state.note("quorum.lost", Level.INFO if self._is_warning_owed else None, policy=policy)
+
+    def _is_expected(self, now: Millis) -> bool:
+        """Is the whole cluster being stopped, or has this node just started, with nothing that it has to stop?"""
+        state = self._machines.state
+        if state.is_leaving:
+            return clean_stops.explains_lost_quorum(state)
+        is_starting = not self._has_had_dc and now < state.started_ms + state.settings.initdead_ms
+        return is_starting and (
+            state.off_nodes.is_in_maintenance(state.node) or not self._machines.stop_all.is_serving()
+        )
 
     def _lacking(self, now: Millis) -> frozenset[str]:
         """The tickets that resources may be running without, once an election has had its time.

@@ -233,7 +233,7 @@ class Placer(Placement):
             ban(self.situation, item, item.why_stopped or "to be stopped")
         elif self._is_frozen:
             self._freeze(item)
-        if not self._has_means:
+        if not self._has_means and not (item.is_removed and item.is_device and self.situation.view.is_of_hashelld):
             item.is_managed = False
             item.why_stopped = "no fencing device is configured and stonith-enabled is true"
         if not item.is_managed:

@@ -22,6 +22,9 @@ from hashelld.policy.state.stages import Needs, Stage
 
 
 ON_HOLD: Final = "starts are on hold until every node has joined or is known to be off"
+_UNDER_WAY: Final = " is under way on "
+_NOTIFIED: Final = "its instances are being notified"
+_JOINING: Final = " is joining, what runs there is unknown"
 _UP: Final = frozenset({"start", "promote"})
 _TASKS: Final = ("demote", "stop", "start", "promote")
 _VERBS: Final = {
@@ -32,6 +35,11 @@ _VERBS: Final = {
     "demote": "be demoted",
     "demoted": "be demoted",
 }
+
+
+def is_waiting(told: str) -> bool:
+    """Does a blocked step only wait for an operation or a join to end? Daemons send only the words of a reason."""
+    return any(words in told for words in (_UNDER_WAY, _NOTIFIED, _JOINING, ON_HOLD))
 
 
 class Obstacles:
@@ -98,7 +106,7 @@ class Obstacles:
 
     def _unknown_at(self, probe: Step) -> str:
         assert probe.node is not None
-        return f"{self._situation.node_id(probe.node)} is joining, what runs there is unknown"
+        return f"{self._situation.node_id(probe.node)}{_JOINING}"
 
     def _under_way(self, item: Item) -> str:
         """`its start is under way on n1`, `a probe is under way on n2`."""
@@ -108,9 +116,9 @@ class Obstacles:
                     if result.status is OpStatus.PENDING and not result.interval_ms:
                         node = self._situation.node_id(at)
                         what = "a probe" if result.operation == "monitor" else f"its {result.operation}"
-                        return f"{what} is under way on {node}"
+                        return f"{what}{_UNDER_WAY}{node}"
         is_notified = any(name == item.top.id for name, _task in self._situation.view.notifying)
-        return "its instances are being notified" if is_notified else ""
+        return _NOTIFIED if is_notified else ""
 
     def _without_item(self, cause: Step) -> str:
         """What a fencing or a departure that comes first is about, or a choice of several."""

@@ -283,6 +283,8 @@ class Daemon:
                 world.answered(host, ticket, answer)
             case Note():
                 self._timeline.record(host.name, f"note {effect.event}", effect.fields)
+                for listener in world.on_note:
+                    listener(host.name, effect)
             case Arm():
                 host.watchdog.arm(self)
             case SelfFence(reason=reason):
