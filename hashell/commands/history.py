@@ -25,7 +25,7 @@ from hashell.status.events import events, logged
 from hashell.status.results import answer_of, answer_told, operations_between
 from hashell.status.window import is_shown, matches, moment_of
 from hashell.views.events import Event
-from hashell.views.times import WITHOUT_YEAR, local_time
+from hashell.views.times import local_time
 from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
@@ -57,7 +57,7 @@ def _versions(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
             what = entry.author.command if entry.author and entry.author.command else entry.text
             if " " not in what.strip():  # A bare commit says nothing about its changes.
                 what = f"{what} of {' '.join(sorted(touched(entry.edits)))}"
-            found.append((entry, back, f"{local_time(entry.at_ms, WITHOUT_YEAR)} {what}"))
+            found.append((entry, back, f"{local_time(entry.at_ms)} {what}"))
     return [
         *(Candidate(str(entry.version.serial), about) for entry, _back, about in found),
         Stem("-", rest=lambda: [Candidate(str(back), about) for _entry, back, about in found], is_listed=False),
@@ -352,7 +352,7 @@ def _told(session: Session, is_meant: Callable[[Event], bool], limit: int, since
         columns=("when", "what", "about", "event"),
         headings=("when", "what", "event"),
         rows=tuple((local_time(e.at_ms), e.what, e.about, e.text) for e in shown),
-        told=tuple((local_time(e.at_ms, WITHOUT_YEAR), e.kind, e.told) for e in shown),
+        told=tuple((local_time(e.at_ms), e.kind, e.told) for e in shown),
         note="" if shown else "Nothing is known.",
     )
 

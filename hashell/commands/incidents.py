@@ -14,7 +14,7 @@ from hashell.outcomes import Candidate, Incidents, Outcome, Table
 from hashell.session.session import Session
 from hashell.status.events import happened
 from hashell.status.window import is_shown
-from hashell.views.times import WITHOUT_YEAR, local_time
+from hashell.views.times import local_time
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY, Incident
 from hashelld.policy.incident_text import cause_of, grouped, lasted, merged, outcome_of, told
 
@@ -128,7 +128,7 @@ def _failure(one: Incident) -> tuple[str, ...]:
 
 
 def _outage(one: Incident) -> tuple[str, ...]:
-    return local_time(one.at_ms, WITHOUT_YEAR), lasted(one) or "lasts", one.resource, one.reason, outcome_of(one)
+    return local_time(one.at_ms), lasted(one) or "lasts", one.resource, one.reason, outcome_of(one)
 
 
 def _fencing(one: Incident) -> tuple[str, ...]:

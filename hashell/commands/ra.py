@@ -102,7 +102,7 @@ def ra_info(session: Session, agent: AgentName) -> Outcome:
         raise Refused(
             what or f"There is no agent '{agent}' here. {hint or 'ra classes and ra list show what there is.'}"
         )
-    return Listing(text=_described(str(found), metadata), language="text")
+    return Listing(text=_described(str(found), metadata), language="text", has_prose=True)
 
 
 @command("ra", "validate", examples=("ra validate ocf:heartbeat:IPaddr2 ip=10.0.0.9",))

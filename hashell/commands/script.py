@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.cluster.machines import machines_of
 from hashell.cluster.recipes.catalog import find_recipe, origins, summary_of
 from hashell.cluster.recipes.cluster_checks import Cluster
-from hashell.cluster.recipes.recipe import Wanted, filled
+from hashell.cluster.recipes.recipe import FROM_CLUSTER, Wanted, filled
 from hashell.cluster.recipes.survey import Point, survey
 from hashell.cluster.recipes.without_login import check_without_login
 from hashell.configuration.checks import TYPED, Origin, check_change, refuse, resolver
@@ -91,7 +91,10 @@ def script_show(session: Session, script: ScriptName) -> Outcome:
     for title, is_required in (("It needs:", True), ("It advises:", False)):
         points = [f"  {one.sentence({})}" for one in recipe.preconditions if one.is_required == is_required]
         lines += ("", title, *points) if points else ()
-    return Listing(text="\n".join((*lines, "", recipe.text)), language="text")
+    shown = "".join((*lines, recipe.text))
+    places = [f"  {{{name}}}  {meaning}" for name, meaning in FROM_CLUSTER.items() if f"{{{name}}}" in shown]
+    lines += ("", "Filled in for you:", *places) if places else ()
+    return Listing(text="\n".join((*lines, "", recipe.text)), language="text", has_prose=True)
 
 
 @command(LEVEL, "verify", examples=("script verify virtual-ip id=vip ip=10.0.0.9",))

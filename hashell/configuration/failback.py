@@ -10,6 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.configuration.gate.sentences import as_groups
 from hashell.configuration.objects import resource_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Change, Message, Outcome, Table
@@ -36,8 +37,10 @@ from hashelld.cib.moves import moves_of, node_of, preference_id
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
+from hashelld.model.resource import Group
 from hashelld.model.wording import listed, stated
 from hashelld.policy.history.report import failure_text
+from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 
@@ -61,7 +64,7 @@ def fail_back(session: Session, resources: Sequence[str], nodes: Sequence[NodeId
     if not way.going:
         return _nothing(view, way, resources, nodes)
     if session.shows_waits and not session.options.json:
-        session.progress.outcome(_table(way.planned.changes))
+        session.progress.outcome(_table(way.planned.changes, view.cib))
     before = session.status()
     version = _go(session, way)
     return _report(session, way, view, before, version)
@@ -213,12 +216,22 @@ def ended_later_by_signals() -> Iterator[None]:
 # Reporting.
 
 
-def _table(changes: Sequence[Change]) -> Table:
+def _table(changes: Sequence[Change], cib: Cib) -> Table:
+    """A group has one row if the same happens to all its members. Rows are in the order of the configuration."""
+    groups = [one for one in cib.resources if isinstance(one, Group)]
+    order = {str(one.id): at for at, one in enumerate(cib.resources)}
+    changes = sorted(changes, key=lambda one: order.get(without_number(one.resource), 0))
+    alike: dict[tuple[str, str], dict[str, str]] = {}
+    for one in changes:
+        where = " → ".join((listed(one.nodes), *filter(None, [one.to])))
+        alike.setdefault((one.verb, where), {})[one.resource] = one.reason
+    first = {str(one.id): one.members[0] for one in groups if one.members}
     rows = tuple(
-        (one.resource, one.verb, " → ".join((listed(one.nodes), *filter(None, [one.to]))), one.reason)
-        for one in changes
+        (name, verb, where, reasons[first.get(name, name)])
+        for (verb, where), reasons in alike.items()
+        for name in as_groups([*reasons], groups)
     )
-    names = interrupted(changes)
+    names = as_groups(interrupted(changes), groups)
     note = f"This interrupts {listed(names)}." if names else "This interrupts nothing."
     return Table(title="Failback", columns=("resource", "action", "where", "why"), rows=rows, note=note)
 
@@ -287,7 +300,7 @@ def _span(interruption: Interruption) -> str:
     span_ms = interruption.outage_ms
     if not interruption.is_exact:
         return f"about {max(round(span_ms / 1000), 1)} s"
-    return f"{span_ms} ms" if span_ms < 1000 else f"{span_ms / 1000:.1f} s"
+    return span_text(span_ms)
 
 
 def _missed(away: Away, now: ClusterView) -> str:

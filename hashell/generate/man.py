@@ -152,7 +152,7 @@ _ENVIRONMENT: Final = (
     ("CIB_file", "CIB file to work on, like `--cib`, unless an option or CIB_shadow says what to work on."),
     ("HASHELL_EDITING", "Key bindings of the prompt: `emacs` (default) or `vi`."),
     ("HASHELL_THEME", "Colours: `default` or `colourblind`."),
-    ("HASHELL_PAGER", "Program that shows output longer than the screen; `PAGER` if it is not set. Empty: no pager."),
+    ("HASHELL_PAGER", "Program for output over one screen (`status`: two); `PAGER` if it is not set. Empty: no pager."),
     ("HASHELL_SORT", "`on`: `configure show` sorts by kind and id."),
     ("HASHELL_SSH_USER", "User for ssh to other nodes (`cluster run`, `cluster copy`, `cluster diff`)."),
     ("HASHELL_WAIT", "`on`: every change waits until the cluster has finished acting on it, as with `--wait`."),

@@ -67,6 +67,8 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
 
     text: str
     language: str = "crm"
+    has_prose: bool = False
+    """The lines that are no statements are for people, so a terminal may show them wrapped."""
     told: str = ""
     """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
     exit_code: int = 0

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable
 import msgspec
 
 from hashell.outcomes import TicketLine
-from hashell.views.times import WITHOUT_YEAR, local_time
+from hashell.views.times import local_time
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import EXPIRED, UNCONFIRMED, ClusterView, TicketState
 from hashelld.model.constraint import TicketConstraint
@@ -59,7 +59,7 @@ def _time_ms(state: TicketState, attribute: str) -> int:
 
 def _in_words(one: TicketLine) -> str:
     """The state of a ticket, to follow its name: `is not granted to this site`."""
-    ends = local_time(one.ends_ms, WITHOUT_YEAR)
+    ends = local_time(one.ends_ms)
     if one.is_granted:
         text = f"is granted to this site{f' until {ends}, unless it is renewed' if ends else ''}"
     elif one.lapse == EXPIRED:

@@ -173,12 +173,12 @@ class Drafts:
 
     def left_behind(self) -> str:
         """A message about the uncommitted draft that this user left; empty if there is none."""
-        from hashell.views.times import TO_THE_MINUTE, local_time
+        from hashell.views.times import local_time
 
         saved = self.saved()
         if saved is None:
             return ""
-        when = local_time(saved.at_ms, TO_THE_MINUTE)
+        when = local_time(saved.at_ms)
         return f"There is an uncommitted draft from {when}. To continue with it: resume"
 
     def resume(self, saved: SavedDraft) -> None:

@@ -12,19 +12,21 @@ from typing import Final, TextIO
 from hashell.caller import owner_of
 from hashell.errors import Refused
 from hashell.files import append_file, write_file
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Message, Outcome, StatusReport
 from hashell.views.render import show, tell_warnings, theme_of, written
 
 
 SH: Final = "/bin/sh"
 PAGERS: Final = ("less", "more", "most", "pg")
+STATUS_SCREENS: Final = 2
+"""The status is read at a glance and has to stay in sight for the next command: up to so many screens are printed."""
 
 
 def show_paged(outcome: Outcome, stream: TextIO, *, as_json: bool, pager: str) -> None:
     """Write an outcome. If it does not fit on the screen, use the pager (a command; empty: none)."""
     if pager and not isinstance(outcome, Message):
         text = written(outcome, theme_of(stream, is_tty=True), as_json=as_json)
-        if _is_long(text) and _page(text, pager):
+        if _is_long(text, STATUS_SCREENS if isinstance(outcome, StatusReport) else 1) and _page(text, pager):
             tell_warnings(outcome)
             return
     show(outcome, stream, as_json=as_json, is_tty=True)
@@ -56,9 +58,9 @@ def run_program(line: str) -> bool:
         raise Refused(f"cannot run {SH}: {error}") from error
 
 
-def _is_long(text: str) -> bool:
+def _is_long(text: str, screens: int) -> bool:
     try:
-        return text.count("\n") >= os.get_terminal_size(sys.stdout.fileno()).lines
+        return text.count("\n") >= screens * os.get_terminal_size(sys.stdout.fileno()).lines
     except OSError:
         return False
 

@@ -5,7 +5,10 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.outcomes import Listing
+from hashell.views.folding import folded_prose, folded_statement
 from hashell.views.theme import Style, Theme
 from hashelld.model.pattern import pattern
 
@@ -30,6 +33,21 @@ def render_listing(listing: Listing, theme: Theme) -> list[str]:
         return painted_diff(text.split("\n"), theme)
     paint = {"crm": _crm, "xml": _xml}.get(listing.language, _plain)
     return [paint(line, theme) for line in text.split("\n")] if text else []
+
+
+def folded(listing: Listing, columns: int) -> Listing:
+    """The listing for a terminal of this width. Comments and the texts of files stay as they are."""
+    if listing.language != "crm" and not listing.has_prose:
+        return listing
+    lines: list[str] = []
+    is_continued = False
+    for line in listing.text.split("\n"):
+        if is_continued or _STATEMENT.match(line.partition(" ")[0]):
+            lines += folded_statement(line, columns)
+            is_continued = line.endswith("\\")
+        else:
+            lines += folded_prose(line, columns) if listing.has_prose else [line]
+    return replace(listing, text="\n".join(lines))
 
 
 def render_diff(diff: str, theme: Theme) -> list[str]:

@@ -131,6 +131,10 @@ def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
         from hashell.views.as_json import to_json
 
         return clean_json(to_json(outcome).decode()) + "\n"
+    if type(outcome) is Listing and theme.width < WIDTH_PIPE:
+        from hashell.views.listing import folded
+
+        outcome = folded(outcome, theme.width)
     lines = render(outcome, theme)
     return "\n".join(lines) + "\n" if lines else ""
 

@@ -10,13 +10,14 @@ from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusR
 from hashell.views.findings import render_findings
 from hashell.views.layout import Cell, blocks, columns, one_line, table_width, width_of
 from hashell.views.theme import Style, Theme
-from hashell.views.times import WITHOUT_YEAR, local_time, since
+from hashell.views.times import local_time, since
 from hashell.views.unknown import doubt_of, role_of
 from hashelld.cib.view import EXPIRED, REBOOTED
 from hashelld.model.controls import clean
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, NodeId
 from hashelld.model.score import format_score
 from hashelld.model.wording import counted
+from hashelld.policy.incident_text import span_text
 
 
 _GOOD_ROLES: Final = frozenset({"Started", "Promoted", "Unpromoted"})
@@ -71,7 +72,7 @@ def _details(report: StatusReport) -> Iterator[tuple[str, list[list[Cell]]]]:
 
 def ticket_cells(one: TicketLine) -> list[Cell]:
     """The row of a ticket: its name, its state, and what else is known."""
-    ends, granted = local_time(one.ends_ms, WITHOUT_YEAR), local_time(one.granted_ms, WITHOUT_YEAR)
+    ends, granted = local_time(one.ends_ms), local_time(one.granted_ms)
     if one.is_granted:
         notes = [granted and f"since {granted}", ends and f"until {ends} unless renewed"]
     else:
@@ -99,7 +100,7 @@ def _fail_counts(report: StatusReport) -> list[list[Cell]]:
 
 
 def _operation(done: OperationLine, *, has_times: bool) -> list[Cell]:
-    times = [Cell(done.when, Style.DIM), Cell(f"{done.duration_ms} ms", Style.DIM)] if has_times else []
+    times = [Cell(done.when, Style.DIM), Cell(span_text(done.duration_ms), Style.DIM)] if has_times else []
     outcome = Cell(one_line(done.answer or done.outcome), Style.BAD if done.is_failed else Style.PLAIN)
     return [Cell(done.resource, Style.NAME), Cell(done.node), Cell(done.operation), outcome, *times]
 
@@ -217,7 +218,7 @@ def _links(report: StatusReport) -> list[list[Cell]]:
     for link in report.status.links:
         if link.node == NodeId(report.status.node):
             continue
-        silence = "" if link.silence_ms is None else f"heard {link.silence_ms} ms ago"
+        silence = "" if link.silence_ms is None else f"heard {span_text(link.silence_ms)} ago"
         style = Style.GOOD if link.presence == "alive" else Style.WARN
         rows.append([Cell(link.node, Style.NAME), Cell(link.presence, style), Cell(silence), Cell(link.incarnation)])
     return rows

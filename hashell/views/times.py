@@ -7,8 +7,8 @@ from typing import Final
 
 
 TO_THE_SECOND: Final = "%Y-%m-%d %H:%M:%S"
-TO_THE_MINUTE: Final = "%Y-%m-%d %H:%M"
-WITHOUT_YEAR: Final = "%b %d %H:%M:%S"
+"""The one form of a time. It sorts, and `--since` accepts it. The others are its halves."""
+DAY: Final = "%Y-%m-%d"
 TIME_OF_DAY: Final = "%H:%M:%S"
 
 
@@ -18,5 +18,5 @@ def local_time(at_ms: int | None, form: str = TO_THE_SECOND) -> str:
 
 
 def since(at_ms: int | None) -> str:
-    """`since Jan 15 08:00:00`; empty if the time is not known."""
-    return f"since {local_time(at_ms, WITHOUT_YEAR)}" if at_ms else ""
+    """`since 2027-01-15 08:00:00`; empty if the time is not known."""
+    return f"since {local_time(at_ms)}" if at_ms else ""

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from hashell.outcomes import TicketLine, Why
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
-from hashell.views.times import WITHOUT_YEAR, local_time
+from hashell.views.times import local_time
 from hashelld.model.score import INFINITY, format_score
 from hashelld.policy.explanation import Explanation, NodeScore, PartExplained
 from hashelld.wire.said import Said
@@ -43,7 +43,7 @@ def ticket_sentence(one: TicketLine) -> str:
 def heading_of(said: Said) -> str:
     """`monitor of db on node1, Dec 26 12:31:07`."""
     operation = "probe" if said.operation == "monitor" and not said.interval_ms else said.operation
-    return f"{operation} of {said.resource} on {said.node}, {local_time(said.ended_ms, WITHOUT_YEAR)}"
+    return f"{operation} of {said.resource} on {said.node}, {local_time(said.ended_ms)}"
 
 
 def _part(part: PartExplained, theme: Theme) -> list[Cell]:

@@ -65,16 +65,16 @@ def kind_of(incident: Incident) -> str:
 
 
 def span_text(span_ms: int) -> str:
-    """A duration, rounded for people: `850ms`, `2.3s`, `4min 10s`, `3h 5min`."""
+    """A measured duration, rounded for people: `850 ms`, `2.3 s`, `4 min 10 s`, `3 h 5 min`."""
     if span_ms < _SECOND_MS:
-        return f"{max(span_ms, 0)}ms"
+        return f"{max(span_ms, 0)} ms"
     if span_ms < _MINUTE_MS:
-        return f"{span_ms / _SECOND_MS:.1f}s"
+        return f"{span_ms / _SECOND_MS:.1f} s"
     seconds = span_ms // _SECOND_MS
     for unit, size, smaller, part in (("d", 86_400, "h", 3600), ("h", 3600, "min", 60), ("min", 60, "s", 1)):
         if seconds >= size:
             rest = seconds % size // part
-            return f"{seconds // size}{unit} {rest}{smaller}" if rest else f"{seconds // size}{unit}"
+            return f"{seconds // size} {unit} {rest} {smaller}" if rest else f"{seconds // size} {unit}"
     raise AssertionError("a minute or more has a unit")
 
 

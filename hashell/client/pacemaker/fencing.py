@@ -8,6 +8,7 @@ from typing import Final
 from hashell.client.pacemaker import cli
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.policy.incident_text import span_text
 from hashelld.wire import client as wire
 
 
@@ -36,4 +37,6 @@ def fence(request: wire.FenceNode, cib: Cib, timeout_ms: int) -> wire.Answer:
         return wire.Refused("invalid", f"No fencing device can fence {node}. Configure one, or see: node fence --help")
     if ended.code != cli.OK:
         return wire.Refused("invalid", f"{node} was not fenced: {cli.reason(ended)}")
-    return wire.Done(f"{node} was fenced ({'off' if is_off else 'reboot'}, {time.monotonic() - began_s:.1f} s).")
+    return wire.Done(
+        f"{node} was fenced ({'off' if is_off else 'reboot'}, {span_text(round((time.monotonic() - began_s) * 1000))})."
+    )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, SavedNode
 from hashell.cluster.config_files import CONFIG_NAME
-from hashell.views.times import TO_THE_MINUTE, local_time
+from hashell.views.times import local_time
 from hashelld.cib.properties import properties
 from hashelld.model.wording import counted, shortened
 from hashelld.takeover.votes import modes
@@ -12,7 +12,7 @@ from hashelld.takeover.votes import modes
 
 def made_text(backup: Backup) -> str:
     """When it was made."""
-    return local_time(backup.made_ms, TO_THE_MINUTE)
+    return local_time(backup.made_ms)
 
 
 def contents_text(backup: Backup) -> str:

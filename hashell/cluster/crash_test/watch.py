@@ -11,6 +11,7 @@ from hashell.errors import TimedOut, Unreachable
 from hashell.planning.wait import settle
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
+from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import StatusIs
 
 
@@ -53,7 +54,7 @@ class Watch:
         """Report an event that has just happened, with its time."""
         took_ms = round((self._clock.now() - self._begun) * 1000)
         self.steps.append(Step(text, took_ms))
-        self._progress.event(text, f"{took_ms} ms")
+        self._progress.event(text, span_text(took_ms))
 
     def note(self, text: str) -> None:
         """Report something without a time."""

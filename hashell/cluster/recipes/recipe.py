@@ -17,17 +17,23 @@ from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.errors import Refused, Usage
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
-from hashelld.model.floating import IPADDR2
+from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.resource import Agent
 
 
 MARK: Final = "#:"
 THIS_NODE: Final = "this.node"
 """In a precondition: the node on which it is checked."""
+FROM_CLUSTER: Final = {
+    "cluster.nodes": "the names of the nodes",
+    "cluster.nodes-with-commas": "the names of the nodes, with commas between them",
+    "cluster.size": "the number of nodes",
+    "cluster.address-agent": f"{ADDRESS}, or {IPADDR2} where the cluster lacks that agent, as on Pacemaker",
+    "cluster.software": "what runs the cluster: hashelld or Pacemaker",
+}
+"""The places that are no parameters, with their meanings."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
-_PLACE: Final = re.compile(
-    r"\{([a-z][a-z0-9_-]*|cluster\.(?:nodes|nodes-with-commas|size|address-agent|software)|this\.node)\}"
-)
+_PLACE: Final = re.compile(r"\{([a-z][a-z0-9_-]*|" + "|".join(map(re.escape, (*FROM_CLUSTER, THIS_NODE))) + r")\}")
 
 
 class Wanted(msgspec.Struct, frozen=True):

@@ -15,7 +15,7 @@ from hashell.grammar.kinds import Use, choice, number, path, span, word
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
-from hashell.views.times import TO_THE_MINUTE, local_time
+from hashell.views.times import local_time
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_EPOCH, NO_VERSION
 from hashelld.wire.codec import ProtocolError
@@ -135,7 +135,7 @@ def _called(content: bytes) -> str:
     """What it looks like that would be lost."""
     with suppress(ProtocolError):
         header = decode_header(content[:BLOCK_BYTES])
-        made = local_time(header.created_ms, TO_THE_MINUTE)
+        made = local_time(header.created_ms)
         return f"a quorum disk, made {made}{f' for {header.cluster}' if header.cluster else ''}"
     return "it is not a quorum disk"
 
@@ -174,7 +174,7 @@ def _text(image: Image) -> str:
     lines = [
         f"uuid     {header.uuid}",
         f"cluster  {header.cluster or 'any'}",
-        f"made     {local_time(header.created_ms, TO_THE_MINUTE)}, for {header.places} nodes, {every}",
+        f"made     {local_time(header.created_ms)}, for {header.places} nodes, {every}",
     ]
     for place, sector in enumerate(image.sectors, 1):
         if sector is None:

@@ -10,7 +10,7 @@ from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
-from hashell.views.times import TO_THE_MINUTE, local_time
+from hashell.views.times import local_time
 from hashelld.model.secrecy.texts import masked_command
 
 
@@ -80,7 +80,7 @@ def configure_resume(session: Session) -> Outcome:
     if saved is None:
         raise Refused("There is no draft to resume.")
     session.drafts.resume(saved)
-    when = local_time(saved.at_ms, TO_THE_MINUTE)
+    when = local_time(saved.at_ms)
     return Message(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": saved.at_ms})
 
 

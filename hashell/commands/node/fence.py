@@ -12,6 +12,7 @@ from hashell.planning.fencing import await_off
 from hashell.session.session import Session
 from hashell.views.times import local_time
 from hashelld.cib.properties import properties
+from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import Done, FenceNode
 
 
@@ -97,7 +98,8 @@ def node_fence_history(session: Session, *nodes: NodeRef) -> Outcome:
         for one in found
     )
     columns = ("when", "node", "operation", "level", "result", "device", "by", "took", "reason")
-    return Table(columns=columns, rows=rows, note="" if rows else "No node was fenced.")
+    told = tuple((*row[:-2], span_text(one.duration_ms), row[-1]) for row, one in zip(rows, found, strict=True))
+    return Table(columns=columns, rows=rows, told=told, note="" if rows else "No node was fenced.")
 
 
 @command("node", "clearstate", destroys=True, examples=("node clearstate node2",), in_web=True)

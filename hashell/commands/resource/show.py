@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from functools import partial
+from typing import Annotated
 
 from hashell.configuration.objects import resource_of
-from hashell.grammar.kinds import NodeRef, ResourceRef
+from hashell.errors import Failed
+from hashell.grammar.kinds import NodeRef, ResourceRef, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Instance, Outcome, Table, Why
+from hashell.outcomes import Instance, Message, Outcome, Table, Why
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
@@ -19,6 +21,11 @@ from hashelld.model.resource import (
     Template,
 )
 from hashelld.model.score import format_score
+from hashelld.model.wording import listed, stated
+from hashelld.policy.incident_text import span_text
+
+
+OnlyNodes = Annotated[bool, flag("print only the names of the nodes")]
 
 
 @command("resource", "status", aliases=("show", "list"), examples=("resource status", "resource status web"))
@@ -40,16 +47,34 @@ def _remarks(one: Instance) -> str:
     return "; ".join(filter(None, (*one.failures, *(f"{text} (ignored)" for text in one.ignored_failures), one.note)))
 
 
-@command("resource", "locate", examples=("resource locate web",))
-def resource_locate(session: Session, *resources: ResourceRef) -> Outcome:
-    """Print where resources run."""
+@command("resource", "locate", examples=("resource locate web", "resource locate web --nodes"))
+def resource_locate(session: Session, *resources: ResourceRef, nodes: OnlyNodes = False) -> Outcome:
+    """Print where resources run.
+
+    With --nodes, it prints only the names of the nodes, one on each line, for scripts. If there is none, or if a lost
+    node may still run one of the resources, it prints nothing and fails.
+    """
     wanted = {name for given in resources for name in (given, *members_of(session.cib(), given))}
+    if nodes:
+        for name in resources:
+            resource_of(session.cib(), name)
+        return _node_names([i for i in instances(session) if not wanted or i.resource in wanted], resources)
     rows = tuple(
         (i.resource, " ".join(i.nodes) or ("unknown" if i.may_run_on else "nowhere"), i.role)
         for i in instances(session)
         if not wanted or i.resource in wanted
     )
     return Table(columns=("resource", "nodes", "role"), rows=rows)
+
+
+def _node_names(found: list[Instance], asked: tuple[str, ...]) -> Message:
+    for one in found:
+        if one.may_run_on:
+            raise Failed(f"It is not known whether {one.resource} runs on {listed(one.may_run_on)}. See: status")
+    names = sorted({node for one in found for node in one.nodes})
+    if not names:
+        raise Failed(f"{stated(asked, 'is not running')}. See: resource why {asked[0]}" if asked else "Nothing runs.")
+    return Message(text="\n".join(names), data={"nodes": names})
 
 
 @command("resource", "why", examples=("resource why web", "resource why web node2"))
@@ -108,7 +133,7 @@ def resource_operations(session: Session, resource: ResourceRef, node: NodeRef |
             took, status = f"{result.duration_ms} ms", result.status.value
             name, told = result.operation + interval_of(result), result.operation + interval_told(result)
             rows.append((result.resource, view.node, name, status, answer, took))
-            words.append((result.resource, view.node, told, status, answer_told(result), took))
+            words.append((result.resource, view.node, told, status, answer_told(result), span_text(result.duration_ms)))
     columns = ("resource", "node", "operation", "status", "answer", "took")
     return Table(columns=columns, rows=tuple(rows), told=tuple(words))
 

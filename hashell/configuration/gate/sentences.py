@@ -35,8 +35,8 @@ def losses(planned: Planned, modal: str = "", groups: Groups = ()) -> str:
     """`web and db would run nowhere.`, or without `modal`: `web runs nowhere.` Empty if no service is lost."""
     parts = []
     for names, one, several, rest in (
-        (_as_groups(planned.nowhere, groups), "runs", "run", "nowhere"),
-        (_as_groups(planned.unpromoted, groups), "has", "have", "no promoted instance"),
+        (as_groups(planned.nowhere, groups), "runs", "run", "nowhere"),
+        (as_groups(planned.unpromoted, groups), "has", "have", "no promoted instance"),
     ):
         if names:
             verb = f"{modal} {several}" if modal else by_count(len(names), one, several)
@@ -96,7 +96,7 @@ def actions(changes: Iterable[Change], groups: Groups = ()) -> str:
     for change in changes:
         alike.setdefault((change.verb, change.nodes, change.to, bool(change.resource)), []).append(change)
     told = [
-        _action(same[0], shortened(_as_groups([one.resource for one in same], groups), NAMED_MAX))
+        _action(same[0], shortened(as_groups([one.resource for one in same], groups), NAMED_MAX))
         for same in alike.values()
     ]
     return "; ".join(told[:NAMED_MAX]) + (f"; and {len(told) - NAMED_MAX} more" if len(told) > NAMED_MAX else "")
@@ -108,7 +108,7 @@ def groups_of(found: Forecast) -> Groups:
     return [one for one in found.after.cib.resources if isinstance(one, Group) and (one.id, one.members) in kept]
 
 
-def _as_groups(names: Sequence[str], groups: Groups) -> list[str]:
+def as_groups(names: Sequence[str], groups: Groups) -> list[str]:
     """The names, each once. A group stands for its members if all of them are named."""
     named = set(names)
     whole: dict[str, str] = {name: one.id for one in groups if named.issuperset(one.members) for name in one.members}

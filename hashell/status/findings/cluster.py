@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.status.findings.facts import Facts
+from hashell.status.findings.self_checks import names_silent_pings
 from hashell.views.times import since
 from hashelld.model.wording import times
 from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
@@ -68,7 +69,7 @@ def settings(facts: Facts) -> Iterator[Finding]:
         text = "the cluster is in maintenance: it starts, stops and monitors nothing, whatever happens"
         everything = facts.within(facts.services)
         yield Finding(WARNING, "maintenance", "PAUSED", text, resources=everything, command="maintenance off")
-    for text in facts.status.quorum.unsafe:
+    for text in _by_cause(facts.status.quorum.unsafe):
         advice = "configure fencing, or accept that data may be lost"
         if any(why and why in text for why in facts.status.pills.values()):
             advice = "until then, the resources of that node do not start elsewhere if it is lost"
@@ -77,6 +78,19 @@ def settings(facts: Facts) -> Iterator[Finding]:
     unclean = [name for name, state in facts.states.items() if state == "UNCLEAN"]
     told = tuple(text for name in unclean for text in (f"fencing of {name} failed (", f"{name} is lost and may still "))
     told += tuple(f"nothing starts while {one.node} is lost, " for one in facts.status.takeovers)
+    told += tuple(f"{name} is lost, and ping nodes do not answer" for name in unclean if names_silent_pings(facts))
     for text in facts.status.notices:
         if not text.startswith(told):
             yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")
+
+
+def _by_cause(unsafe: tuple[str, ...]) -> list[str]:
+    """The daemon of a pair gives two reasons when fencing is disabled, one after the other. They are one finding."""
+    texts: list[str] = []
+    for text in unsafe:
+        cause, _, effect = text.partition(": ")
+        if cause == "two_node without fencing" and texts and texts[-1].startswith("stonith-enabled=false"):
+            texts[-1] += f"; with two_node, {effect}"
+        else:
+            texts.append(text)
+    return texts

@@ -11,6 +11,7 @@ from hashell.status.findings.facts import Facts, some
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
 from hashelld.model.wording import by_count, stated
+from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import LinkStatus, told_outside
 from hashelld.wire.work import CONFIRMATION, LEFT_OUT, RESTART_GRACE, Takeover
 
@@ -99,7 +100,7 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
         doubt = ". It was not fenced: if it still runs, so do its resources" if lost[-1].outcome == ASSUMED_OFF else ""
         return found("LOST", f"{name} has been lost {since(lost[-1].at_ms)}{doubt}")
     if link is not None and presence in ("lost", "silent"):
-        heard = "" if link.silence_ms is None else f": nothing heard for {link.silence_ms / 1000:.1f} s"
+        heard = "" if link.silence_ms is None else f": nothing heard for {span_text(link.silence_ms)}"
         return found("LOST", f"{name} is lost{heard}")
     if presence == "never":
         return found("OFFLINE", f"{name} has never been heard by {facts.status.node}")

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts, some
-from hashell.views.times import WITHOUT_YEAR, local_time
+from hashell.views.times import local_time
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
@@ -33,7 +33,7 @@ def used_up(facts: Facts) -> Iterator[Finding]:
             continue  # It is down, stuck, or meant to be stopped.
         until = f"resource cleanup {name}"
         if limit.until_ms:
-            until = f"{local_time(limit.until_ms, WITHOUT_YEAR)}, or {until}"
+            until = f"{local_time(limit.until_ms)}, or {until}"
         incident = last.get((name, node))
         is_news = incident is not None and not any(f" on {node}" in text for text in running[name].failures)
         words = f"; {failure_on(incident, node)}" if incident is not None and is_news else ""

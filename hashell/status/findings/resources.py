@@ -8,7 +8,7 @@ from typing import Final
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, is_planned, service_of
-from hashell.views.times import WITHOUT_YEAR, local_time, since
+from hashell.views.times import local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.cib.unsupported import unsupported
@@ -60,7 +60,7 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
         text = f"{service} is {where} {since(first.at_ms)}: compare its data there"
         return Finding(CRITICAL, "double", "DOUBLE", text, names[0], resources=names, command="history splits")
     often = counts_of(incidents, facts.status, facts.cib).total()
-    span = f"for {lasted(last)}, from {local_time(last.at_ms, WITHOUT_YEAR)}"
+    span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
     command = f"acknowledge double {service}" if facts.status.can_acknowledge else "history splits"
     return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)
@@ -311,7 +311,7 @@ def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
         if result.interval_ms or result.operation != "monitor"  # A probe only tells that it did not run yet.
     ]
     said += [
-        (one.at_ms, one.reason.strip() or cause_of(one), f"On {local_time(one.at_ms, WITHOUT_YEAR)}, {cause_of(one)}")
+        (one.at_ms, one.reason.strip() or cause_of(one), f"On {local_time(one.at_ms)}, {cause_of(one)}")
         for one in facts.status.incidents
         if one.kind == FAILURE and without_number(one.resource) in names
     ]

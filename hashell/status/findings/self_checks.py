@@ -41,7 +41,9 @@ def arbiters(facts: Facts) -> Iterator[Finding]:
         if status.setup is not None and (silent := check.unreached_pings):
             text = f"{by_count(len(silent), 'ping node')} {', '.join(silent)}: no answer to {node}"
             if len(status.setup.pings) - len(silent) < status.setup.pings_required:
-                text += "; if it loses the others, it will not take over"
+                is_alone = node == status.node and status.dc is None and "UNCLEAN" in facts.states.values()
+                now = "it does not take over, because it may be the one that is cut off"
+                text += f"; {now if is_alone else 'if it loses the others, it will not take over'}"
             yield Finding(WARNING, "notice", "NOTICE", text, node=node, advice=f"check the network of {node}")
 
 
@@ -74,16 +76,22 @@ def sbd_disks(facts: Facts) -> Iterator[Finding]:
         yield Finding(WARNING, "device", "NO FENCE", text, node=node, command="cluster sbd", advice=advice)
 
 
+def names_silent_pings(facts: Facts) -> bool:
+    """Does `arbiters` say that ping nodes do not answer this node?"""
+    own = _of_voters(facts).get(facts.status.node)
+    return own is not None and bool(own.unreached_pings)
+
+
 def without_repeats(facts: Facts, found: Iterable[Finding]) -> Iterator[Finding]:
     """Leave out what only the answering node says, if `arbiters` says it on all nodes."""
     status = facts.status
-    own, is_apart = _of_voters(facts).get(status.node), status.node in _without_arbiter(facts)
+    has_pings, is_apart = names_silent_pings(facts), status.node in _without_arbiter(facts)
     for one in found:
         is_notice = one.kind == "notice" and not one.node
         is_of_disk = is_notice and one.text == status.quorum.disk and status.quorum.arbiter is None
         is_of_arbiter = one.kind == "node" and one.node == status.quorum.arbiter
         is_of_pings = is_notice and one.text.startswith("ping node")
-        if not (is_apart and (is_of_disk or is_of_arbiter)) and not (is_of_pings and own and own.unreached_pings):
+        if not (is_apart and (is_of_disk or is_of_arbiter)) and not (is_of_pings and has_pings):
             yield one
 
 

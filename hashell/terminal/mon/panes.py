@@ -19,7 +19,7 @@ from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.messages import fitted
 from hashell.views.render import render
 from hashell.views.theme import Style, Theme
-from hashell.views.times import WITHOUT_YEAR, local_time
+from hashell.views.times import local_time
 from hashelld.model.controls import clean
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
@@ -198,7 +198,7 @@ def _last_words(report: StatusReport, names: set[str], theme: Theme) -> Iterator
     newest = max((one for one in said if one[-1] and without_number(one[1]) in names), default=None)
     if newest is not None:
         at_ms, resource, operation, node, words = newest
-        when = ", ".join(filter(None, (f"{operation} of {resource} on {node}", local_time(at_ms, WITHOUT_YEAR))))
+        when = ", ".join(filter(None, (f"{operation} of {resource} on {node}", local_time(at_ms))))
         yield from (
             "",
             f"{theme.paint('Last words of the agent', Style.HEADING)}  {theme.paint(clean(when), Style.DIM)}",

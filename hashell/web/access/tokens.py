@@ -8,7 +8,7 @@ from pathlib import Path
 from hashell.errors import Incomplete, NoSuch, Refused, Usage
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session.session import Session
-from hashell.views.times import TO_THE_MINUTE, local_time
+from hashell.views.times import local_time
 from hashell.web.access.values import ADDRESS
 from hashelld.config.reading import text_in
 from hashelld.model.duration import format_duration
@@ -66,7 +66,7 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
         raise Refused("an access token is valid for at least a minute, and at most 366 days")
     session.intend(f"make an access token with the rights of {user or 'your user'} for {format_duration(for_ms)}")
     made = session.expect(MakeToken(user=user, for_ms=for_ms, purpose=name or "script"), TokenIs)
-    end = local_time(made.about.ends_ms, TO_THE_MINUTE)
+    end = local_time(made.about.ends_ms)
     text = (
         f"{made.token}\n"
         f"It has the rights of {made.about.user} until {end}, and is shown only now.\n"
@@ -78,7 +78,7 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
 def listed(session: Session) -> Outcome:
     """The access tokens that are valid."""
     found = session.expect(ListTokens(), TokensAre).tokens
-    rows = tuple((one.id, one.user, _purpose(one), local_time(one.ends_ms, TO_THE_MINUTE)) for one in found)
+    rows = tuple((one.id, one.user, _purpose(one), local_time(one.ends_ms)) for one in found)
     return Table(
         columns=("id", "user", "purpose", "ends"), rows=rows, note="" if rows else "There are no access tokens."
     )

@@ -6,6 +6,7 @@ import time
 from collections.abc import Iterable
 from typing import Final
 
+from hashell.views.times import DAY
 from hashell.web.pages.markup import Html, tag
 from hashell.web.pages.parts import grid, moment, resource_link
 from hashelld.model.incident import Incident
@@ -28,7 +29,7 @@ def chart(outages: Iterable[Incident], since_ms: int, now_ms: int) -> Html:
     for one in outages:
         rows.setdefault(one.resource, []).append(one)
     body = [_row(name, found, since_ms, now_ms) for name, found in rows.items()]
-    ends = tag("span", moment(since_ms, "%b %d %H:%M"), tag("span", "now"), class_="ends")
+    ends = tag("span", moment(since_ms), tag("span", "now"), class_="ends")
     heads = (tag("th", "Resource", scope="col"), tag("th", ends, scope="col"), tag("th", "Away", scope="col"))
     caption = tag("caption", "Outages", class_="unseen")
     return tag("table", caption, tag("thead", tag("tr", heads)), tag("tbody", body), class_="outages")
@@ -69,7 +70,7 @@ def weeks(outages: Iterable[Incident], now_ms: int) -> Html:
     for one in outages:
         sums.setdefault((_monday(one.at_ms), one.resource), []).append(length_of(one, now_ms))
     rows = [
-        (moment(week, "%b %d"), resource_link(name), len(found), span_text(sum(found)), span_text(max(found)))
+        (moment(week, DAY), resource_link(name), len(found), span_text(sum(found)), span_text(max(found)))
         for (week, name), found in sorted(sums.items(), reverse=True)
     ]
     return grid(("week of", "resource", "outages", "away", "longest"), rows, label="Outages by week")

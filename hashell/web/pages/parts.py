@@ -8,7 +8,7 @@ from typing import Final
 from hashell.outcomes import UNKNOWN, Instance, Table
 from hashell.views.events import Event
 from hashell.views.theme import Style
-from hashell.views.times import TIME_OF_DAY, TO_THE_SECOND, WITHOUT_YEAR, local_time
+from hashell.views.times import TIME_OF_DAY, TO_THE_SECOND, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FENCING
@@ -98,7 +98,7 @@ def event_list(events: Iterable[Event]) -> Html:
 
 
 def _event(one: Event) -> Html:
-    return event_item(one, moment(one.at_ms, WITHOUT_YEAR), one.told)
+    return event_item(one, moment(one.at_ms), one.told)
 
 
 def event_item(one: Event, at: Html | None, *told: Inside) -> Html:

@@ -34,6 +34,7 @@ from hashelld.cib.moves import moves_of
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Group, Primitive, Resource, Template, value_of
+from hashelld.policy.incident_text import span_text
 
 
 def resource_page(session: Session, viewer: Viewer, _query: Query, name: str) -> Page:
@@ -133,7 +134,7 @@ def operation_table(operations: Iterator[OperationLine]) -> Html:
             one.operation,
             state(one.answer, Style.BAD) if one.is_failed else one.answer,
             tag("time", one.when),
-            f"{one.duration_ms} ms",
+            span_text(one.duration_ms),
         )
         for one in operations
     ]

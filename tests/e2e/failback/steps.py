@@ -126,7 +126,7 @@ def after_a_crash_of_the_dc(site: Site) -> None:
     site.boot(site.home)
     site.await_away("web", "apps", "dbs")
     told = site.run("failback --wait").ok().out
-    assert re.search(r"This interrupts .*vip", told)
+    assert re.search(r"This interrupts .*apps", told)
     assert re.search(rf"apps is back on {site.home}, after an outage of (about )?\d", told)
     assert f"dbs is promoted on {site.home} again" in told
     site.assert_home()

@@ -95,13 +95,13 @@ def test_each_command_shows_its_kind() -> None:
     assert [row[1:] for row in rows(shell, "history failures")] == [
         ("web", "node1", "monitor failed on node1: not running (port 80 refused)", "1", "restarted on node1")
     ]
-    assert [row[1:3] for row in rows(shell, "history outages")] == [("10.0s", "web")]
+    assert [row[1:3] for row in rows(shell, "history outages")] == [("10.0 s", "web")]
     assert [row[1:] for row in rows(shell, "history fencings")] == [
-        ("node2", "reboot", "done", "ipmi", "node1", "2.5s", "node2 is lost")
+        ("node2", "reboot", "done", "ipmi", "node1", "2.5 s", "node2 is lost")
     ]
     assert [row[1:3] for row in rows(shell, "history splits")] == [
         ("lasts", "lost"),
-        ("4min 20s", "double"),
+        ("4 min 20 s", "double"),
         ("lasts", "wrong-key"),
     ]
 
@@ -131,9 +131,9 @@ def test_a_group_is_one_outage_and_planned_moves_stand_apart() -> None:
         outcome = shell.run(line)
         assert isinstance(outcome, Incidents)
         assert outcome.planned_table is not None
-        assert [row[1:4] for row in outcome.table.rows] == [("11.0s", "apps", DOWN.reason)]
+        assert [row[1:4] for row in outcome.table.rows] == [("11.0 s", "apps", DOWN.reason)]
         assert [row[1:] for row in outcome.planned_table.rows] == [
-            ("3.0s", "apps", "node1 in standby", "started on node2")
+            ("3.0 s", "apps", "node1 in standby", "started on node2")
         ]
         listed = json.loads(to_json(outcome))["incidents"]
         assert [(one["resource"], one["is_planned"]) for one in listed] == [
@@ -181,7 +181,7 @@ def test_status_names_the_problem_its_beginning_and_the_remedy() -> None:
     shell = shell_with(begun, replace(begun, id="8", node=NODE2), TWICE)
     double, failed = (line.split(maxsplit=1) for line in alarms(shell))
     assert double[0] == "DOUBLE"
-    assert "cache was running on node1 and node2 at the same time for 4min 20s" in double[1]
+    assert "cache was running on node1 and node2 at the same time for 4 min 20 s" in double[1]
     assert failed[0] == "FAILED"
     assert failed[1].startswith("web: start failed on node1, node2 since ")
     assert "error (no such table)" in failed[1]
@@ -198,11 +198,11 @@ def test_status_counts_what_was_repaired_today() -> None:
     [
         (CRASH, "web: monitor failed on node1: not running (port 80 refused); restarted on node1"),
         (replace(CRASH, ended_ms=0, outcome="", times=3), "port 80 refused), 3 times; not repaired yet"),
-        (DOWN, "web did not work for 10.0s: monitor failed on node1"),
+        (DOWN, "web did not work for 10.0 s: monitor failed on node1"),
         (SHOT, "reboot of node2 by ipmi, called on node1: done; reason: node2 is lost"),
         (replace(SHOT, outcome=FAILED, error="timed out"), "FAILED: timed out"),
         (GONE, "node2 was lost; it was not fenced, only assumed to be off"),
-        (TWICE, "cache was running on node1 and node2 at the same time for 4min 20s"),
+        (TWICE, "cache was running on node1 and node2 at the same time for 4 min 20 s"),
         (KEY, "node2 (10.0.0.2) uses another cluster key than node1"),
         (Incident(id="x", kind="later", at_ms=1, resource="web", reason="new"), "web new"),
     ],
@@ -213,7 +213,7 @@ def test_texts(incident: Incident, text: str) -> None:
 
 @pytest.mark.parametrize(
     ("span_ms", "text"),
-    [(-1, "0ms"), (850, "850ms"), (2_340, "2.3s"), (60_000, "1min"), (250_000, "4min 10s"), (90_061_000, "1d 1h")],
+    [(-1, "0ms"), (850, "850ms"), (2_340, "2.3 s"), (60_000, "1min"), (250_000, "4 min 10 s"), (90_061_000, "1 d 1 h")],
 )
 def test_durations_are_rounded(span_ms: int, text: str) -> None:
     assert span_text(span_ms) == text

@@ -11,6 +11,7 @@ import pytest
 
 from hashell.outcomes import Listing, Message
 from hashell.terminal.pager import show_paged
+from tests.shell.memory import Shell
 
 
 LONG = Listing(text="\n".join(f"line {at}" for at in range(100)), language="text")
@@ -66,3 +67,12 @@ def test_leaving_the_pager_early_is_not_an_error(tmp_path, shown):
     program.chmod(0o755)
     long = Listing(text="x" * (1 << 20) + "\n" * 100, language="text")
     assert shown(long, str(program)) == ""
+
+
+@pytest.mark.parametrize(("count", "is_paged"), [(7, False), (25, False), (60, True)])
+def test_the_status_is_printed_unless_it_is_very_long(page, shown, count, is_paged):
+    program, paged = page
+    shell = Shell(
+        "property stonith-enabled=false\n" + "".join(f"primitive r{at} ocf:test:Dummy\n" for at in range(count))
+    )
+    assert ("r6" not in shown(shell.run("status"), program)) == paged.exists() == is_paged

@@ -52,7 +52,7 @@ def test_what_the_cluster_has_recorded_is_not_told_again() -> None:
     record = recorded(Shell().session.status(), HistoryIs((), (loss,)))
     seen = journal("node1", event(6, "peer.lost", peer="node3"), event(600, "peer.lost", peer="node3"))
     assert [one.text for one in timeline(record, [seen], Known())] == [
-        "node3 was lost for 9.0s; it was fenced.",
+        "node3 was lost for 9.0 s; it was fenced.",
         "node3 was lost: its heartbeats stopped (seen by node1).",
     ]
 

@@ -49,7 +49,7 @@ def test_overlapping_outages_of_a_group_are_one_and_earlier_ones_do_not_count() 
         Outage(service="dbs"),
     }
     text = message_of(Summary(began_ms=NOON_MS, ended_ms=NOON_MS, done=NODES, rebooted=True, outages=outages)).text
-    assert text.splitlines()[-3:-1] == ["  apps  5.0s (2 times, at most 4.0s)", "Not interrupted: web and dbs."]
+    assert text.splitlines()[-3:-1] == ["  apps  5.0 s (2 times, at most 4.0 s)", "Not interrupted: web and dbs."]
 
 
 def test_operations_show_each_gap_once_also_across_a_reboot() -> None:
