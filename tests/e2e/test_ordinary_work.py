@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import signal
 import subprocess
@@ -98,13 +99,16 @@ def test_nothing_warns_after_ordinary_work(cluster: LoopbackCluster) -> None:
     assert "move by " in outages
     assert run(node, "resource locate shop --nodes") == "node1\n"
     run(node, "check")
-    assert "warning" not in run(node, "verify").lower()
+    assert "no errors, no warnings" in run(node, "verify")
     for daemon in cluster.daemons.values():
         assert daemon.status()["findings"] == []
-        print(run(daemon, "cluster health"), run(daemon, "cluster health --json"))
+        rows = json.loads(run(daemon, "cluster health --json"))["rows"]
+        assert [row for row in rows if "/etc/hosts" not in row["advice"]] == []  # The nodes' names are made up.
     with closing(ZmqClient(str(node.socket))) as client:
-        for page in (overview, health_page):
-            print(str(page(Session(client), ADMIN, {}))[:2500])
+        shown = "".join(overview(Session(client), ADMIN, {}).pieces.values())
+        assert "Nothing is wrong" in shown
+        assert not re.search(r'class="[^"]*\b(warn|bad)\b', shown)
+        assert "No problems found" in health_page(Session(client), ADMIN, {}).pieces["findings"]
     for daemon in cluster.daemons.values():
         daemon.tell(signal.SIGTERM)
     wait_until(lambda: not any(one.is_running() for one in cluster.daemons.values()), START_LIMIT_S, "all end")

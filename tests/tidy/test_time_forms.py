@@ -33,7 +33,8 @@ OWN_DURATIONS = {
 
 def is_time(node: ast.AST) -> bool:
     """Is it a format of strftime for people? Those with a T, or without colons, are for rules and file names."""
-    return isinstance(node, ast.Constant) and re.search(r"%[bB] %|(?<!T)%H:", str(node.value)) is not None
+    text = node.value if isinstance(node, ast.Constant) else None
+    return isinstance(text, str) and re.search(r"%[bB] %|(?<!T)%H:", text) is not None
 
 
 def is_duration(node: ast.AST) -> bool:

@@ -78,9 +78,13 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
 def listed(session: Session) -> Outcome:
     """The access tokens that are valid."""
     found = session.expect(ListTokens(), TokensAre).tokens
-    rows = tuple((one.id, one.user, _purpose(one), local_time(one.ends_ms)) for one in found)
+    told = tuple((one.id, one.user, _purpose(one), local_time(one.ends_ms)) for one in found)
+    rows = tuple((*row[:-1], row[-1].rpartition(":")[0]) for row in told)  # Programs get the time to the minute.
     return Table(
-        columns=("id", "user", "purpose", "ends"), rows=rows, note="" if rows else "There are no access tokens."
+        columns=("id", "user", "purpose", "ends"),
+        rows=rows,
+        told=told,
+        note="" if rows else "There are no access tokens.",
     )
 
 

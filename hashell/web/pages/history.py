@@ -8,7 +8,7 @@ from typing import Final
 
 from hashell.session.session import Session
 from hashell.views.events import Event
-from hashell.views.times import TIME_OF_DAY, local_time
+from hashell.views.times import DAY, TIME_OF_DAY, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashell.web.pages.outages import chart, weeks
 from hashell.web.pages.parts import Query, event_item, moment, section, view_of
@@ -69,7 +69,7 @@ def _days(events: Iterable[Event], answer: HistoryIs) -> Html:
     newest = tuple(events)[::-1]
     if not newest:
         return tag("p", "Nothing happened.", class_="dim")
-    days = groupby(newest, key=lambda one: local_time(one.at_ms, "%A, %B %d"))
+    days = groupby(newest, key=lambda one: local_time(one.at_ms, f"%A, {DAY}"))
     return tag(
         "div",
         [(tag("h3", day), tag("ol", [_event(one, versions) for one in ones], class_="events")) for day, ones in days],

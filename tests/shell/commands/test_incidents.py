@@ -213,7 +213,14 @@ def test_texts(incident: Incident, text: str) -> None:
 
 @pytest.mark.parametrize(
     ("span_ms", "text"),
-    [(-1, "0ms"), (850, "850ms"), (2_340, "2.3 s"), (60_000, "1min"), (250_000, "4 min 10 s"), (90_061_000, "1 d 1 h")],
+    [
+        (-1, "0 ms"),
+        (850, "850 ms"),
+        (2_340, "2.3 s"),
+        (60_000, "1 min"),
+        (250_000, "4 min 10 s"),
+        (90_061_000, "1 d 1 h"),
+    ],
 )
 def test_durations_are_rounded(span_ms: int, text: str) -> None:
     assert span_text(span_ms) == text

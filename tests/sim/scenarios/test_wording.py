@@ -11,7 +11,7 @@ from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from tests.sim.checks.witness import SimClient
 from tests.sim.modes import Mode
-from tests.sim.scenarios.steps import other, say, settled
+from tests.sim.scenarios.steps import say, settled
 
 
 def test_the_cut_off_node_of_a_pair_tells_each_cause_once() -> None:
@@ -42,8 +42,7 @@ def test_the_last_fencing_device_stops_when_it_is_deleted_and_nothing_else_does(
 def test_an_outage_names_the_command_that_caused_it_and_a_later_one_does_not() -> None:
     world = settled(3)
     [home] = world.active_on("service")
-    third = other(world, home, other(world, home))
-    for line in (f"resource ban stack {home}", "resource clear stack", f"configure location l stack inf: {third}"):
+    for line in (f"resource ban stack {home}", "resource clear stack", f"configure location l stack inf: {home}"):
         say(world, line)
         world.run(3_000)
     outages = say(world, "history outages")

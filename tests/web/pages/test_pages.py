@@ -137,8 +137,8 @@ def test_outages_are_bars_with_their_lengths():
     assert len(widths) == 2
     assert widths[0] < widths[1]
     found = read(shell, "/history")
-    assert "did not work for 670ms" in found.text
-    assert "3.0s, 2 times" in found.text
+    assert "did not work for 670 ms" in found.text
+    assert "3.0 s, 2 times" in found.text
 
 
 def test_fencing_has_an_age():
@@ -153,7 +153,7 @@ def test_fencing_has_an_age():
         outcome="done",
     )
     shell.client.incidents = (done,)
-    assert "Last worked 2h ago" in read(shell, "/health").text
+    assert "Last worked 2 h ago" in read(shell, "/health").text
 
 
 def test_a_change_shows_its_difference_and_the_way_back():
@@ -173,7 +173,7 @@ def test_a_cluster_without_a_record_tells_its_newest_fencings():
         target=NodeId("node3"), operation="reboot", by=NodeId("node1"), device="", ok=True, ended_ms=NOON_MS - 60_000
     )
     shell.client.status = replace(shell.client.status, fenced=(fenced,))
-    assert "Last worked 1min ago : node3 by a device" in read(shell, "/health").text
+    assert "Last worked 1 min ago : node3 by a device" in read(shell, "/health").text
     assert "reboot of node3, called on node1: done" in read(shell, "/history").text
 
 

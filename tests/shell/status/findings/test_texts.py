@@ -81,7 +81,7 @@ def test_a_limit_that_expires_says_when() -> None:
     scene = Scene().run("resource meta alpha set migration-threshold 1")
     scene.run("resource meta alpha set failure-timeout 60s").crash()
     (line,) = lines_of(scene, "LIMIT")
-    assert re.search(r"until \w+ \d+ [\d:]+, or resource cleanup alpha", line)
+    assert re.search(r"until [\d-]+ [\d:]+, or resource cleanup alpha", line)
     assert not lines_of(scene.wait(70_000), "LIMIT")
 
 
