@@ -30,6 +30,8 @@ _COPIES = frozenset(
 """Commands that write what they read to another place. A CIB file that does not exist is an error for them, too."""
 _OF_DRAFT = frozenset({"configure commit", "configure verify"})
 """Commands whose problems come from earlier lines."""
+_EDITORS = frozenset({"apply", "script run", "cib commit", PCS})
+"""As with those of `configure`, only the edits of these commands tell what the user wants."""
 
 
 class Ran(msgspec.Struct, frozen=True):
@@ -103,6 +105,7 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
     try:
         with session.marking.command(wanted.command.path):
             outcome = _through_gate(session, wanted)
+        session.goals = ()  # They are answered for. A command that has run this one must not do it again.
         return Ran(shown(session, outcome), session.options.json, "exit_code" in wanted.options)
     finally:
         session.options, session.gate = before, outer
@@ -126,7 +129,7 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     is_dry = session.options.dry_run
     if _takes_absent_file(session, call.command):
         session.needs_file = False
-    gate = Gate()
+    gate = Gate(implies_goals=call.command.level == CONFIGURE or call.command.path in _EDITORS)
     session.gate = gate.admit
     if not is_dry:
         outcome = _carry_out(session, call)
@@ -144,7 +147,8 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     if call.command.has_own_dry_run:
         options[DRY_RUN] = True
     tried = msgspec.structs.replace(call, options=options)
-    return rehearse(session, lambda: _carry_out(session, tried), has_own_preview=call.command.has_own_dry_run)
+    outcome = rehearse(session, lambda: _carry_out(session, tried), has_own_preview=call.command.has_own_dry_run)
+    return outcome if call.command.has_own_dry_run else gate.told(session, outcome)
 
 
 def _takes_absent_file(session: Session, command: Command) -> bool:
@@ -156,12 +160,12 @@ def _takes_absent_file(session: Session, command: Command) -> bool:
 
 def _wait(session: Session, gate: Gate) -> None:
     """With --wait, wait after a change until the cluster is idle. Raise `Failed` if the cluster could not do it."""
-    is_open = session.committed is not None or (gate.settings and not session.has_waited)
+    is_open = session.committed is not None or ((gate.settings or session.goals) and not session.has_waited)
     if session.options.wait and is_open and session.client.has_cluster:
         from hashell.planning.wait import settle, showing
 
         settle(session, session.committed, shows_change=showing(gate.settings))
-    if session.before is not None:
+    if session.before is not None or (session.goals and session.has_waited):
         from hashell.status.unmet_changes import complain
 
         complain(session)

@@ -137,7 +137,21 @@ Errors are told on standard error. With `--json` they are one JSON object there,
 [hashell-automation(7)](hashell-automation.7.md) describes them.
 
 With `--wait` the exit code is 0 when the change is carried out, 1 when the cluster failed to do so, with the agent's
-reason, and 4 when the time is over.
+reason, or when something hinders it, and 4 when the time is over.
+
+A command that cannot have its effect names each obstacle with the command that ends it: maintenance, `is-managed`, a
+ban or another constraint, standby, an offline node, stickiness, failures, a ticket or a missing quorum. The obstacle
+may be at a resource that this one has to wait for. The change stays in the configuration, and takes effect when the
+obstacles are gone. Without `--wait` the exit code is 0. With it, the command fails as soon as the cluster is idle.
+
+    $ hashell resource stop web --wait
+    error: The change was made, but:
+    web keeps running on node1.
+      web is not managed: resource manage web
+
+This holds for a commit, `apply` and `script run`, too: a new resource is to run, a deleted one to stop, one with other
+parameters to restart, and one with a new highest preference to move. What the same commit adds is no obstacle, nor is
+a missing ticket.
 
 On a terminal, a wait of more than half a second shows a spinner on standard error, with what the command waits for
 and the elapsed time. The line is erased when the wait ends. There is no spinner with `--json`, with `TERM=dumb`, when

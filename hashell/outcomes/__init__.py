@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from hashell.outcomes.deep_check import DeepCheck
     from hashell.outcomes.fencing import LastFenced, PowerAnswer
     from hashell.outcomes.objects import ObjectData
+    from hashell.outcomes.obstacles import Obstacle
     from hashell.outcomes.readiness import Loss
     from hashelld.model.ids import NodeId
     from hashelld.model.incident import Incident
@@ -335,6 +336,8 @@ class Planned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     """False if the deeds do not concern what the cluster runs."""
     errors: tuple[str, ...] = ()
     """Why the draft cannot be committed."""
+    obstacles: tuple[Obstacle, ...] = ()
+    """What would keep the change from its effect. The warnings tell it, too."""
     warnings: tuple[str, ...] = ()
     """Printed to standard error."""
 

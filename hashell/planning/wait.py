@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Final
+from typing import Final, NoReturn
 
 from msgspec.structs import replace
 
@@ -49,15 +49,19 @@ def settle(
     """
     limit_ms = session.options.wait_ms if timeout_ms is None else timeout_ms
     clock = EventClock(session.client)
-    busy_at = clock.now()
+    busy_at = begun_at = clock.now()
+    awaits_quorum = version is None and bool(session.goals)
     before = session.before
     seen_ms: dict[str, int] = {}
 
     def look() -> StatusIs | NotYet:
-        nonlocal busy_at, before, seen_ms
+        nonlocal awaits_quorum, busy_at, before, seen_ms
         session.forget()
         status, now = session.status(), clock.now()
         _refuse_unplanned(status, version)
+        awaits_quorum = awaits_quorum and not (status.dc or status.quorum.has_quorum or status.is_restricted)
+        if awaits_quorum and now - begun_at >= session.patience.limit_s:  # A commit would be refused by now, too.
+            _refuse_without_quorum()
         timed = _with_times(session)
         before = before or status
         seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(timed)}
@@ -78,6 +82,12 @@ def settle(
     session.committed = None  # The command has waited for it.
     session.has_waited = True
     return idle
+
+
+def _refuse_without_quorum() -> NoReturn:
+    from hashell.planning.obstacles.suspects import NO_QUORUM
+
+    raise Failed(f"The cluster cannot act.\n  {NO_QUORUM}", code="no-quorum")
 
 
 def _refuse_unplanned(status: StatusIs, version: Version | None) -> None:
@@ -153,6 +163,8 @@ def _scores_awaited(session: Session) -> tuple[str, ...]:
     if not session.touched:
         return ()
     cib = session.applied().cib
+    if properties(cib).is_in_maintenance:
+        return ()  # No monitor runs that could set one.
     located = (found.resource for name in session.touched if isinstance(found := cib.find(name), Location))
     clones = {clone_with_roles(cib, name) for name in (*session.touched, *located) if name}
     awaited = (name for name in sorted(filter(None, clones)) if is_score_awaited(session.status(), cib, name))

@@ -34,6 +34,7 @@ from hashelld.wire import client as wire
 if TYPE_CHECKING:
     from hashell.client.port import Client, DraftStore, Programs, Shadows
     from hashell.grammar.scope import AgentSource
+    from hashell.session.goals import Goal
     from hashell.views.progress import Progress
     from hashelld.policy.plan import Planner
 
@@ -66,6 +67,7 @@ class Session:
         "drafts",
         "file",
         "gate",
+        "goals",
         "has_waited",
         "is_finished",
         "is_in_procedure",
@@ -118,8 +120,8 @@ class Session:
         self.touched: frozenset[str] = frozenset()  # The objects that the current command names or has changed.
         self.meant_to_stop: frozenset[str] = frozenset()
         """The resources that the current command stops or demotes by name: the user is not asked about them."""
-        self.has_waited = False
-        """Has the current command waited until the cluster was idle?"""
+        self.goals: tuple[Goal, ...] = ()  # What the user wants of the current command.
+        self.has_waited = False  # Has the current command waited until the cluster was idle?
         self.file = ""
         """The CIB file that stands for the cluster, if the user named one."""
         self.needs_file = False
@@ -147,7 +149,7 @@ class Session:
         self.marking.begin()
         self._progress = self._planner = None
         self.committed, self.before, self.touched = None, None, frozenset()
-        self.meant_to_stop, self.has_waited = frozenset(), False
+        self.meant_to_stop, self.has_waited, self.goals = frozenset(), False, ()
         self.forget()
         self._status = status
 

@@ -10,6 +10,8 @@ from msgspec.structs import replace
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
+from hashell.planning.obstacles.find import missed_goals
+from hashell.planning.obstacles.words import problems_of, told
 from hashell.planning.tickets import tickets_of, waiting_in
 from hashell.problems import Problem
 from hashell.session.session import Session
@@ -33,9 +35,27 @@ def complain(session: Session, *unmet: str) -> None:
 
     `unmet` is what the command has noticed itself. It is told if nothing more exact is known.
     """
-    if found := _troubles(session) or dict.fromkeys(unmet, ""):
-        problems = (Problem(code=Failed.kind, object=name, text=text) for text, name in found.items())
-        raise Failed("\n".join(("The change was made, but:", *found)), problems=problems)
+    if (error := shortfall(session, "The change was made, but:", *unmet)) is not None:
+        raise error
+
+
+def shortfall(session: Session, heading: str, *unmet: str) -> Failed | None:
+    """The error that tells what the cluster has not done, and what is in the way. None if it has done all."""
+    found = _troubles(session) or dict.fromkeys(unmet, "")
+    missed = missed_goals(session, [goal for goal in session.goals if not goal.is_optional])
+    if not (found or missed):
+        return None
+    cib, named = session.applied().cib, set(found.values())
+
+    def is_told(name: str) -> bool:
+        return "" in named or not named.isdisjoint((name, *members_of(cib, name)))
+
+    missed = tuple(
+        replace(one, text="") if is_told(one.goal.resource) else one for one in missed if one.is_explained or not found
+    )
+    facts = found | {f"{one.text}.": one.goal.resource or one.goal.node for one in missed if one.text}
+    problems = (Problem(code=Failed.kind, object=name, text=text) for text, name in facts.items())
+    return Failed("\n".join((heading, *found, told(missed))).rstrip(), problems=(*problems, *problems_of(missed)))
 
 
 def troubles(session: Session) -> tuple[str, ...]:
@@ -134,8 +154,8 @@ def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:
 def _blocked(one: Instance, status: StatusIs) -> str:
     """Why a resource is not started or stopped, according to the DC."""
     otherwise = "no node may run it" if one.role == "Stopped" else f"see resource why {one.resource}"
-    told = (text.partition(": ") for text in status.blocked)
-    return next((reason for name, _, reason in told if name == one.resource), otherwise)
+    notices = (text.partition(": ") for text in status.blocked)
+    return next((reason for name, _, reason in notices if name == one.resource), otherwise)
 
 
 def _trouble(one: Instance, reason: str, *, is_doubted: bool, is_fresh: bool) -> Iterator[str]:

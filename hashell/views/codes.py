@@ -22,6 +22,7 @@ permission token signed-out: Access rights forbid it, or the access token has en
 invalid: The cluster refuses the request as it is.
 objection: The cluster would accept it with `--force`.
 unsupported offline shadow older-agent older-nodes: This cluster, file, shadow or older daemon cannot do it.
+obstacle: Something keeps the command from its effect. The text ends with the command that helps.
 precondition: A node lacks what a recipe needs.
 unknown-statement unexpected-word incomplete joined-lines: A statement is unknown, has too many or too few words, or \
 runs into the next one.

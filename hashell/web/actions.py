@@ -22,6 +22,9 @@ from hashell.grammar.registry import LEVELS
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
+from hashell.planning.obstacles.find import missed_goals
+from hashell.planning.obstacles.implied import implied_goals
+from hashell.planning.obstacles.words import in_message
 from hashell.run import run_line
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
@@ -199,7 +202,8 @@ def _run_all(session: Session, lines: Sequence[str], agents: AgentSource | None)
     warnings = check_preview(session, original.cib, cib).settle(is_forced=session.options.force)
     settled = session.commit(edits, base=original.version)
     warnings = tuple(dict.fromkeys(filter(None, (*of_recipes, *warnings, settled.warning))))
-    return Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
+    said = Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
+    return in_message(said, missed_goals(session, implied_goals(original.cib, edits)))
 
 
 def _collected(
@@ -225,7 +229,9 @@ def _collected(
 
 def _foretold(session: Session, command: str, change: wire.Request, warnings: tuple[str, ...]) -> Question:
     """The question about the first change of a command."""
+    goals = session.goals
     session.begin(command)
+    session.goals = goals
     applied = session.applied()
     if isinstance(change, wire.MakeCommit):
         session.options.force = change.force
@@ -246,8 +252,10 @@ def _of_commit(
     session: Session, command: str, version: Version, after: Cib, warnings: tuple[str, ...] = ()
 ) -> Question:
     found = check_preview(session, session.applied().cib, after).settle(is_forced=session.options.force)
-    planned = dry_run.preview(session, Intent(edits=difference(session.applied().cib, after)))
-    warnings = tuple(dict.fromkeys((*warnings, *found)))
+    edits = difference(session.applied().cib, after)
+    session.goals = session.goals or implied_goals(session.applied().cib, edits)
+    planned = dry_run.preview(session, Intent(edits=edits))
+    warnings = tuple(dict.fromkeys((*warnings, *found, *map(str, planned.obstacles))))
     return Question(command=command, changes=planned, warnings=warnings, version=str(version))
 
 

@@ -111,6 +111,15 @@ def test_scripts_for_crmsh_and_rgmanager_run(cluster: PacemakerCluster):
     assert "service:web" in call("clustat", "-s", "web")
 
 
+def test_a_stop_that_cannot_happen_fails_and_names_what_helps(cluster: PacemakerCluster):
+    cluster.shell(HERE, "--wait", "resource", "unmanage", "web").ok()
+    ran = cluster.shell(HERE, "--wait", "resource", "stop", "web")
+    assert (ran.code, ran.err.splitlines()[-1]) == (1, "  web is not managed: resource manage web")
+    cluster.shell(HERE, "--wait", "resource", "manage", "web").ok()
+    assert cluster.places("web") == []
+    cluster.shell(HERE, "--wait", "resource", "start", "web").ok()
+
+
 @pytest.mark.needs("heartbeat:IPaddr2")
 def test_a_failed_start_tells_its_reason_also_after_the_stop(cluster: PacemakerCluster):
     words = ("configure", "primitive", "bad", "ocf:heartbeat:IPaddr2", "params", "ip=10.99.99.99")

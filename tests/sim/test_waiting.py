@@ -128,8 +128,10 @@ def test_a_resource_that_a_stuck_one_needs_is_reported(line: str) -> None:
     world.host(home).agents.broken.add(("service", "stop"))
     with pytest.raises(Failed, match=f"service.* stop failed on {home}"):
         say(world, "resource stop service --wait")
-    with pytest.raises(Failed, match=f"disk is still running on {home}: .*service"):
+    told = "disk cannot restart" if "restart" in line else f"disk is still running on {home}: .*service"
+    with pytest.raises(Refused if "restart" in line else Failed, match=told) as error:
         say(world, line)
+    assert str(error.value).endswith("resource cleanup service")
     world.host(home).agents.broken.clear()
     world.ask(home, Cleanup())
     world.run(3_000)

@@ -100,7 +100,8 @@ def _foretold(said: Message, foreseen: Foreseen, told: tuple[str, ...]) -> Messa
     planned = foreseen.outcome
     assert isinstance(planned, Planned), "the gate foresees a commit as a plan"
     more = (warning for warning in planned.warnings if warning not in told)
-    return replace(said, warnings=(*said.warnings, *more), effect=would(planned))
+    data = {**said.data, "obstacles": list(planned.obstacles)} if planned.obstacles else said.data
+    return replace(said, data=data, warnings=(*said.warnings, *more), effect=would(planned))
 
 
 def _planned(session: Session, edits: tuple[Edit, ...]) -> Planned:

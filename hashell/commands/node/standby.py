@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Final
 
 from msgspec.structs import replace
 
@@ -19,19 +19,27 @@ from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
-from hashelld.model.resource import value_of, with_value
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import pairs_of, value_of, with_value
 from hashelld.model.wording import by_count, stated
 from hashelld.wire.client import Done, SetAttribute
 
 
 AllNodes = Annotated[bool, flag("every node of the cluster")]
 Failback = Annotated[bool, flag("then move back the resources that are at home there")]
+_WANTS: Final = {
+    ("standby", True): Want.NODE_EMPTY,
+    ("standby", False): Want.NODE_USABLE,
+    ("maintenance", False): Want.NODE_MANAGED,
+}
+"""The goal of switching an attribute on or off. Nothing can hinder a maintenance."""
 
 
 @command(
@@ -115,16 +123,17 @@ def _online_with_failback(session: Session, asked: LifetimeRequest) -> Outcome:
     if session.options.dry_run:
         return foresee_failback(session, (), asked.nodes, changed(session.applied_view(), intent))
     session.options.tells_effects = False
+    nodes = _concerned(session, asked, "standby")
     waits, session.options.wait = session.options.wait, True
     _switch(session, asked, "standby", "on", "online again", wait=True)
     session.options.wait = waits
-    ended = stated(asked.nodes, "is not in standby any more.")
+    ended = stated(nodes, "is not in standby any more.")
     try:
         said = fail_back(session, (), asked.nodes)
     except Refused as refusal:
         raise Failed(f"{ended} But {refusal}") from refusal
     data = {**said.data, "changed": bool(intent.concerns_cluster or said.data["changed"])}
-    return replace(said, text=f"{stated(asked.nodes, 'is online again.')}\n{said.text}", data=data)
+    return replace(said, text=f"{stated(nodes, 'is online again.')}\n{said.text}", data=data)
 
 
 @command(
@@ -171,7 +180,9 @@ def _read_request(session: Session, words: tuple[str, ...], *, is_all: bool) -> 
 
 
 def _switch(session: Session, asked: LifetimeRequest, name: str, value: str, told: str, *, wait: bool) -> Outcome:
-    text = stated(asked.nodes, f"is {told}{asked.told}.")
+    text = stated(_concerned(session, asked, name), f"is {told}{asked.told}.")
+    if want := _WANTS.get((name, asked.is_on is not False)):
+        session.goals = _goals(session, asked, name, want)
     passing = _passing(session, asked, name)
     session.touched |= set(asked.nodes)
     if asked.until_reboot:
@@ -186,6 +197,23 @@ def _switch(session: Session, asked: LifetimeRequest, name: str, value: str, tol
         for request in requests:
             session.expect(request, Done)
     return carry_out(session, edits, text, wait=wait)
+
+
+def _concerned(session: Session, asked: LifetimeRequest, name: str) -> tuple[NodeId, ...]:
+    """The nodes to tell of. Of several whose standby or maintenance is to end, those that have one."""
+    if asked.is_on is not False:
+        return asked.nodes
+    nodes = session.applied().cib.nodes
+    held = {
+        one.id for one in nodes for p in pairs_of(one.attributes) if p.name == name and parse_boolean(p.value or "")
+    }
+    held.update(_passing(session, asked, name))
+    return tuple(node for node in asked.nodes if node in held) or asked.nodes
+
+
+def _goals(session: Session, asked: LifetimeRequest, name: str, want: Want) -> tuple[Goal, ...]:
+    concerned = _concerned(session, asked, name)
+    return tuple(Goal(want, node=node, is_optional=node not in concerned) for node in asked.nodes)
 
 
 def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Message:

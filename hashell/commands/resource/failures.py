@@ -13,6 +13,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.value_kinds import intervals, operations
 from hashell.outcomes import Candidate, Message, Outcome, Table
+from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of, template_of
@@ -104,6 +105,12 @@ def _meant(session: Session, first: str | None, node: NodeId | None) -> tuple[Re
     return (None if first is None else ResourceId(first)), node
 
 
+def _failed(session: Session, node: NodeId | None) -> tuple[ResourceId, ...]:
+    """The resources with a fail count on this node, or on any."""
+    views = (view for view in session.status().nodes if node in (None, view.node))
+    return tuple(dict.fromkeys(without_number(one.resource) for view in views for one in view.status.failures))
+
+
 @command(
     "resource",
     "cleanup",
@@ -121,6 +128,10 @@ def resource_cleanup(
     that on this node.
     """
     meant, node = _meant(session, resource, node)
+    names = (meant,) if meant else _failed(session, node)
+    session.goals = tuple(Goal(Want.RUNNING, name, is_implied=True, is_cleaned=True) for name in names)
+    if session.options.wait and session.client.has_cluster:
+        session.before = session.status()
     done = session.expect(Cleanup(meant, node), Done)
     if wait or session.options.wait:
         settle(session)

@@ -13,6 +13,7 @@ from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.edit import Delete, Edit, apply
@@ -87,11 +88,13 @@ def resource_move(
     destination = _read_destination(session, node)
     moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, destination) else None)
     if not destination.nodes:
+        session.goals = (Goal(Want.RUNNING, resource, is_implied=True, before=cib),)
         return _ban(session, moved, destination, wait=wait)
     target = destination.nodes[0]
     if moved.is_on(session, target):
         raise Refused(f"{moved} already runs on {target}.")
     edits = _edits(session, preference(resource, target, moved.role_name), destination)
+    session.goals = (Goal(Want.ON_NODE, resource, target, is_of_role=bool(moved.role)),)
     if keep or destination.for_ms or not session.client.has_cluster:
         told = f"{moved} moves to {target} and stays there {_told_end(resource, destination)}"
         said = carry_out(session, edits, told, wait=wait or session.options.wait)
@@ -128,6 +131,7 @@ def resource_clear(
     A clone and the resources in it share their constraints, so any of their names clears all.
     """
     gone = tuple(Delete(old.id) for old in moves_of(session.applied().cib, resource, node))
+    session.goals = (Goal(Want.RUNNING, resource, is_implied=True),)
     if not gone:
         return Message(text=f"{resource} has no constraints of move or ban.", data={"changed": False})
     return carry_out(session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait)
@@ -158,6 +162,7 @@ def _ban(session: Session, moved: _Moved, destination: LifetimeRequest, *, wait:
     if len(nodes) != 1:
         raise Refused(f"{moved} runs {moved.whereabouts(session)}: name the node.")
     edits = _edits(session, ban(moved.resource, nodes[0], moved.role_name), destination)
+    session.goals += (Goal(Want.OFF_NODE, moved.resource, nodes[0], is_of_role=bool(moved.role)),)
     told = f"{moved} is banned from {nodes[0]} {_told_end(moved.resource, destination)}"
     return carry_out(session, edits, told, wait=wait)
 
@@ -189,16 +194,17 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     if not moved.is_on(session, target):
         from hashell.planning.failures import fresh_failures
-        from hashell.status.unmet_changes import troubles
+        from hashell.status.unmet_changes import shortfall
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
-        raise Failed("\n".join((text, *(troubles(session) or fresh_failures(session)))))
+        raise shortfall(session, text, *fresh_failures(session)) or Failed(text)
     gone = (Delete(constraint),)
     from hashell.planning.preview import foresee
 
     if foresee(replace(session.view(), cib=apply(session.applied().cib, gone)), "").changes:
         text = f"{moved} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
+    session.goals = (Goal(Want.RUNNING, moved.resource, is_implied=True),)  # A member may not have come along.
     settled = session.commit(gone)
     settle(session, settled.version)
     told = f"{moved} runs on {target}. The temporary constraint was deleted."

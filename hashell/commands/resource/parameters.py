@@ -15,6 +15,8 @@ from hashell.grammar.kinds import ResourceRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import MetaName, MetaValue, NeedName, NeedValue, ParameterName, ParameterValue
 from hashell.outcomes import Outcome, Table
+from hashell.planning.obstacles.implied import goals_of_meta
+from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import ResourceId
@@ -127,6 +129,10 @@ def _tuned(
     if verb == "delete" and before is None:
         raise Refused(f"{resource} has no {kind.called} '{name}'.")
     edits: tuple[Edit, ...] = () if before == value else (Put(kind.with_sets(found, name, value)),)
+    if kind is META:
+        session.goals = goals_of_meta(session.applied().cib, resource, name, value)
+    elif kind is PARAM and edits:
+        session.goals = (Goal(Want.NEW_PARAMETERS, resource, is_implied=True),)
     return set_at_once(session, edits, _told(resource, name, value))
 
 

@@ -13,6 +13,8 @@ from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.session.goals import Goal, Want
+from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.edit import Delete, Edit, Put, apply
@@ -54,11 +56,6 @@ def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | No
         raise Refused("\n".join(blocked))
     if value_of(resource_of(cib, resource).meta, _ROLE) == "Stopped":
         raise Refused(f"{resource} is stopped: resource start {resource}")
-    parts = (resource, *members_of(cib, resource))
-    meant = (one for one in instances(session) if one.resource in parts and (node is None or node in one.nodes))
-    if unmanaged := next((one for one in meant if not one.is_managed), None):
-        name, state = unmanaged.resource, "blocked" if unmanaged.is_blocked else "not managed"
-        raise Refused(f"{name} is {state}, so the cluster would not stop it. To see why: resource why {name}")
     if node is not None:
         if node not in active_nodes(session, resource):
             raise Refused(f"{resource} does not run on {node}; it runs {whereabouts(session, resource)}.")
@@ -67,8 +64,36 @@ def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | No
     return _restart(session, resource)
 
 
-def _intend(session: Session, resource: ResourceId, stop: tuple[Edit, ...], where: str = "") -> None:
+def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, ...], node: NodeId | None) -> None:
+    """Raise `Refused` if the cluster would not stop it. That takes a plan, so there has to be a cause for doubt."""
     cib = session.applied().cib
+    members = members_of(cib, resource)
+    unmanaged = [one for one in instances(session) if not one.is_managed]
+    if not unmanaged and not any(value_of(resource_of(cib, name).meta, _ROLE) for name in members):
+        return
+    from hashell.planning.consequences import forecast
+    from hashell.planning.obstacles.find import missed_goals
+    from hashell.planning.obstacles.words import problems_of, told
+
+    goal = Goal(Want.STOPPED, resource) if node is None else Goal(Want.OFF_NODE, resource, node)
+    missed = missed_goals(session, (goal,), forecast(session.applied_view(), Intent(edits=stop), (resource,)))
+    own = [one for one in unmanaged if one.resource in (resource, *members) and (node is None or node in one.nodes)]
+    if own:
+        missed = missed or missed_goals(session, (Goal(Want.MANAGED, resource),))
+        state = "blocked" if own[0].is_blocked else "not managed"
+        text = f"{own[0].resource} is {state}, so the cluster would not stop it."
+    elif missed:
+        text = f"{resource} cannot restart, because the cluster would not stop it."
+    else:
+        return
+    why = told([replace(one, text="") for one in missed]) or f"  To see why: resource why {resource}"
+    raise Refused(f"{text}\n{why}", problems=problems_of(missed))
+
+
+def _intend(session: Session, resource: ResourceId, stop: tuple[Edit, ...], node: NodeId | None = None) -> None:
+    _check_stoppable(session, resource, stop, node)
+    cib, where = session.applied().cib, f" on {node}" if node else ""
+    session.goals = (Goal(Want.RUNNING, resource, is_implied=bool(active_nodes(session, resource))),)
     session.intend(
         f"stop {resource}{where}, wait until it is stopped, and start it again",
         edits=(Put(resource_of(cib, resource)),),
@@ -104,7 +129,7 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     usual = ban(resource, node)
     name = ConstraintId(f"{usual.id}-restart")
     stop = (Put(until(replace(usual, id=name), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
-    _intend(session, resource, stop, f" on {node}")
+    _intend(session, resource, stop, node)
     status = session.status()
     try:
         carry_out(session, stop, "", wait=True)

@@ -9,6 +9,8 @@ from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.planning.obstacles.implied import goals_of_meta
+from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.document import Cib
@@ -31,6 +33,7 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
     """
     cib = session.applied().cib
     session.touched |= {resource, *more}
+    session.goals = tuple(Goal(Want.RUNNING, name) for name in (resource, *more))
     edits: dict[str, Edit] = {}
     for name in (resource, *more):
         check_runnable(session, cib, name)
@@ -159,4 +162,5 @@ def _set_meta(
 ) -> Message:
     cib = session.applied().cib
     edits = tuple(edit for name in names for edit in with_meta(cib, name, option, value))
+    session.goals = tuple(goal for name in names for goal in goals_of_meta(cib, name, option, value))
     return carry_out(session, edits, stated(names, f"{told}."), wait=wait)

@@ -27,6 +27,7 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Unreachable
 from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.run import Ran, run_line
+from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
@@ -267,7 +268,8 @@ def _await(session: Session, job: Job, changed: Changed) -> None:
     session.before = session.before or session.status()
     session.touched |= changed.expected.keys()
     settle(session, session.committed)
-    unmet = (name for name, is_wanted in changed.expected.items() if bool(active_nodes(session, name)) != is_wanted)
+    unmet = [name for name, is_wanted in changed.expected.items() if bool(active_nodes(session, name)) != is_wanted]
+    session.goals += tuple(Goal(Want.RUNNING if changed.expected[name] else Want.STOPPED, name) for name in unmet)
     complain(session, *(f"resource '{name}' is running {whereabouts(session, name)}" for name in unmet))
 
 

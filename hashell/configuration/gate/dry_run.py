@@ -16,6 +16,9 @@ from hashell.configuration.masking import shown_pair
 from hashell.errors import Unreachable
 from hashell.outcomes import Outcome, Planned
 from hashell.planning.consequences import forecast, unforeseen
+from hashell.planning.obstacles.find import missed_goals
+from hashell.planning.obstacles.implied import implied_goals
+from hashell.planning.obstacles.words import in_preview
 from hashell.session.draft import edited
 from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
@@ -76,7 +79,8 @@ def preview(session: Session, intent: Intent) -> Planned:
     except Unplannable as failure:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=warnings, has_plan=False)
-    return replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
+    planned = replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
+    return in_preview(planned, missed_goals(session, session.goals, found))
 
 
 def preview_draft(session: Session, before: Cib | None = None) -> Planned:
@@ -88,10 +92,12 @@ def preview_draft(session: Session, before: Cib | None = None) -> Planned:
     errors, warnings = check_preview(session, draft.original, draft.cib).apart(is_forced=session.options.force)
     labels = ("applied", "draft") if before is None else ("draft", "with this")
     diff = unified(*shown_pair(session, draft.original if before is None else before, draft.cib), *labels)
+    edits = difference(view.cib, draft.cib)
     try:
-        found = forecast(view, Intent(edits=difference(view.cib, draft.cib)), status=session.status())
+        found = forecast(view, Intent(edits=edits), status=session.status())
     except Unplannable as failure:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, errors=errors, warnings=warnings, has_plan=False)
     more = () if errors else cautions(session, found)
-    return replace(found.planned, diff=diff, errors=errors, warnings=(*warnings, *more))
+    planned = replace(found.planned, diff=diff, errors=errors, warnings=(*warnings, *more))
+    return planned if errors else in_preview(planned, missed_goals(session, implied_goals(view.cib, edits), found))

@@ -1,7 +1,7 @@
 """The gate of one command. The session brings every change here before it is made, whether the command tells it or not.
 
 With --dry-run the command ends here, with a preview. Otherwise a user at a terminal is asked before a service would run
-nowhere, and the command's message then says what the cluster does.
+nowhere, and the command's message then says what the cluster does, and what keeps it from the command's goals.
 """
 
 from __future__ import annotations
@@ -29,9 +29,11 @@ WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is n
 class Gate:
     """Sees the changes of one command."""
 
-    __slots__ = ("_forecast", "_is_told", "_seen", "_unforeseen", "settings")
+    __slots__ = ("_forecast", "_implies_goals", "_is_told", "_seen", "_unforeseen", "settings")
 
-    def __init__(self) -> None:
+    def __init__(self, *, implies_goals: bool = False) -> None:
+        self._implies_goals = implies_goals
+        """The command states no goals: they follow from its edits."""
         self._seen: tuple[ClusterView, StatusIs, Intent, frozenset[str]] | None = None
         """The first change that concerns the cluster, the state before it, and what the user stops by name."""
         self._forecast: Forecast | None = None
@@ -43,6 +45,11 @@ class Gate:
 
     def admit(self, session: Session, intent: Intent) -> None:
         """Return if the change may be made. Raises `Foreseen` in a dry run, and `Refused` if the user says no."""
+        is_answered = session.client.has_cluster and (session.options.tells_effects or session.options.wait)
+        if self._implies_goals and intent.edits and is_answered:
+            from hashell.planning.obstacles.implied import implied_goals
+
+            session.goals = implied_goals(session.applied().cib, intent.edits)
         if session.options.dry_run:
             from hashell.configuration.gate.dry_run import preview
 
@@ -87,20 +94,23 @@ class Gate:
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:
         """The outcome of the command, with what the cluster does because of it."""
-        if self._seen is None or not isinstance(outcome, Message):
+        if not isinstance(outcome, Message):
             return outcome
+        if self._seen is None:
+            return _with_obstacles(session, outcome, None)
         found = self._forecast or self._foresee(session, *self._seen)
         if found is None:
             return replace(outcome, warnings=(*outcome.warnings, self._unforeseen)) if self._unforeseen else outcome
         from hashell.configuration.gate.cautions import cautions
         from hashell.configuration.gate.sentences import effect, facts
 
-        return replace(
+        said = replace(
             outcome,
             effect=f"{effect(session, self._seen[2], found)}\n{outcome.effect}".strip(),
             data={**facts(found.planned), **outcome.data},
             warnings=(*outcome.warnings, *cautions(session, found)),
         )
+        return _with_obstacles(session, said, found)
 
     def _foresee(
         self, session: Session, view: ClusterView, status: StatusIs, intent: Intent, meant_to_stop: frozenset[str]
@@ -115,6 +125,21 @@ class Gate:
         except Unplannable as failure:
             self._unforeseen = unforeseen(failure)
             return None
+
+
+def _with_obstacles(session: Session, said: Message, found: Forecast | None) -> Message:
+    """After a wait, only optional goals are left to tell of: for any other, the command has failed."""
+    goals = [goal for goal in session.goals if goal.is_optional or not session.has_waited]
+    if not (goals and session.client.has_cluster and (session.options.tells_effects or session.is_interactive)):
+        return said
+    from hashell.planning.obstacles.find import missed_goals
+
+    if not (missed := missed_goals(session, goals, found)):
+        return said
+    from hashell.configuration.gate.sentences import NO_EFFECT
+    from hashell.planning.obstacles.words import in_message
+
+    return in_message(replace(said, effect="") if said.effect == NO_EFFECT else said, missed)
 
 
 def _view(session: Session) -> ClusterView | None:

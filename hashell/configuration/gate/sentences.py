@@ -27,6 +27,7 @@ from hashelld.wire import client as wire
 
 NAMED_MAX: Final = 8
 """A sentence names so many resources or changes, and counts the others."""
+NO_EFFECT: Final = "No resource starts, stops or moves."
 _BYSTANDERS: Final = (AclRole, AclTarget, Alert, Topology)
 Groups = Sequence[Group]
 
@@ -59,7 +60,7 @@ def _effect(session: Session, intent: Intent, found: Forecast) -> str:
     changes = _told(found.planned)
     if not changes:
         is_news = session.is_interactive and not session.options.is_script and _concerns_placement(intent)
-        return "No resource starts, stops or moves." if is_news else ""
+        return NO_EFFECT if is_news else ""
     if session.has_waited and (surprise := _surprise(session, found)):
         return surprise
     groups = groups_of(found)

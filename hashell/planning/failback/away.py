@@ -263,9 +263,11 @@ def _of_unmanaged(situation: Situation, top: Item, node: Node) -> Obstacle | Non
         return "the cluster is in maintenance", "maintenance off"
     if node.is_maintenance:
         return f"{node.id} is in maintenance", f"node ready {node.id}"
-    if part.is_maintenance:
-        return f"{top.id} is in maintenance", f"maintenance off {top.id}"
-    return f"{part.called} is not managed", f"resource manage {top.id}"
+    from hashell.planning.obstacles.suspects import why_unmanaged
+
+    if (found := why_unmanaged(situation.cib, part.base_id)) is not None:
+        return found.text, found.command
+    return f"{part.called} is not managed", f"resource why {top.id}"
 
 
 def _of_resource(situation: Situation, top: Item, node: Node) -> Obstacle | None:

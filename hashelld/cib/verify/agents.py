@@ -41,13 +41,17 @@ MetadataOf = Callable[[Agent], Metadata | None]
 _WITH_PARAMETERS: Final = frozenset({"ocf", "stonith"})
 _FILLED_IN: Final = frozenset({"action", "option", "plug", "port", "nodename"})
 """Parameters of fencing agents that the cluster sets for every call."""
+_FENCE_ACTIONS: Final = frozenset({"action", "pcmk_reboot_action", "pcmk_off_action", "pcmk_on_action"})
+"""Parameters whose value is an action of the fencing agent."""
 _ANYWHERE: Final = frozenset({"OCF_CHECK_LEVEL", "trace_ra", "trace_file", "trace_dir", "provides", "stonith-timeout"})
 _OF_OPERATIONS: Final = frozenset({"depth"})
 """Agents give this with the actions in their meta-data, from where guides have copied it."""
 _ALWAYS: Final = frozenset({"start", "stop"})
 """Every resource has these operations. For a fencing device, the cluster itself carries them out."""
-_INTEGER: Final = re.compile(r"\s*[+-]?\d+\s*[a-zA-Z]*\s*\Z")
+_INTEGER: Final = re.compile(r"\s*[+-]?\d+\s*([a-zA-Z]*)\s*\Z")
 """A number, possibly with a unit: agents also declare times as integers."""
+_UNIT: Final = re.compile(r"|[mun]?s(ec(ond)?s?)?|min(ute)?s?|h((ou)?rs?)?|d(ays?)?|w|[kmgtp]i?b?|b", re.IGNORECASE)
+"""No unit, or one of time or size."""
 _EXPLAINED: Final = re.compile(r'^[ \t]*"(\w+)"[ \t]*:', re.MULTILINE)
 """A line of a description that explains one value."""
 _PROMOTING: Final = frozenset({"promote", "demote"})
@@ -156,6 +160,29 @@ def _check_parameters(primitive: Primitive | Template, agent: Agent, metadata: M
         if wanted is not None:
             message = f"{primitive.id}: {pair.name}={pair.value}, but {pair.name} expects {wanted}"
             yield _diagnostic(Severity.OBJECTION, "bad-value", message, primitive, pair.value or pair.name)
+        elif parameter is not None and is_seen and (unit := _unknown_unit(parameter, pair.value or "")):
+            message = f"{primitive.id}: {pair.name}={pair.value}, but {pair.name} expects a whole number"
+            hint = f"'{unit}' is not a unit of time or size"
+            yield _diagnostic(Severity.WARNING, "bad-value", message, primitive, pair.value or "", hint)
+    if agent.standard == "stonith":
+        yield from _check_fence_actions(primitive, agent, metadata)
+
+
+def _unknown_unit(parameter: Parameter, value: str) -> str:
+    """The letters after a number, unless they are a usual unit. The agent may still know them."""
+    number = _INTEGER.match(value) if parameter.type == "integer" else None
+    return "" if number is None or _UNIT.fullmatch(number[1]) else number[1]
+
+
+def _check_fence_actions(primitive: Primitive | Template, agent: Agent, metadata: Metadata) -> Iterator[Diagnostic]:
+    """The meta-data of some agents, such as the plugins of cluster-glue, lists no action that fences at all."""
+    known = [action.name for action in metadata.actions]
+    fencing = [name for name in ("off", "reboot") if name in known]
+    for pair in pairs_of(primitive.params):
+        if fencing and pair.name in _FENCE_ACTIONS and pair.value and pair.value.lower() not in known:
+            message = f"{primitive.id}: {pair.name}={pair.value}, but {agent.type} has no such action"
+            hint = f"it fences with {listed(fencing, 'or')}"
+            yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, pair.value, hint)
 
 
 def _check_missing(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.cib.lang.diagnostic import Severity
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.model.metadata import parse_metadata
@@ -21,7 +22,8 @@ What happens to processes that use the mount.
 <parameter name="fast_stop"><longdesc lang="en">
 "safe": That is what it is with either value.
 </longdesc><content type="boolean"/></parameter>
-</parameters></resource-agent>"""
+<parameter name="port"><content type="integer"/></parameter>
+</parameters><actions><action name="on"/><action name="off"/></actions></resource-agent>"""
 
 
 @pytest.mark.parametrize(
@@ -38,3 +40,20 @@ def test_a_boolean_takes_the_values_that_its_description_lists_beside_true_and_f
     cib, _ = read_cib(f"primitive fs ocf:heartbeat:Filesystem params {pair}")
     found = verify_agents(cib, lambda _agent: parse_metadata(METADATA))
     assert [one.message.partition(" expects ")[2] for one in found] == expected
+
+
+@pytest.mark.parametrize(
+    ("pair", "hints"),
+    [
+        ("port=80x", ["'x' is not a unit of time or size"]),
+        *((f"port={value}", []) for value in ("80", "-1", "20s", "500ms", "2min", "1h", "4G", "64KiB")),
+        ("action=reboot", ["it fences with off"]),
+        ("pcmk_off_action=of", ["it fences with off"]),
+        ("action=off", []),
+        ("pcmk_reboot_action=off", []),
+    ],
+)
+def test_an_unknown_unit_or_fence_action_is_a_warning(pair, hints):
+    cib, _ = read_cib(f"primitive san stonith:fence_brocade params {pair}")
+    found = verify_agents(cib, lambda _agent: parse_metadata(METADATA))
+    assert [(one.severity, one.hint) for one in found] == [(Severity.WARNING, hint) for hint in hints]

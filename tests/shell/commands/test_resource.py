@@ -63,7 +63,7 @@ def test_starting_a_member_of_a_stopped_group_names_the_group() -> None:
     shell.run("resource stop apps")
     said = shell.run("resource start queue")
     assert isinstance(said, Message)
-    assert "part of apps, which is stopped" in said.text
+    assert said.text.startswith("queue cannot start.\n  apps is stopped")
     assert "resource start apps" in said.text
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hashell.errors import Refused
+from hashell.errors import Failed, Refused
 from hashell.migration.live.nodes import read_snapshot
 from hashell.migration.live.steps import refuse_booth, ticket_steps
 from hashell.outcomes import Checked, CheckState, Message, Planned
@@ -44,7 +44,9 @@ def test_a_site_without_the_ticket_is_well_and_says_so():
     for resource in ("db", "app"):
         assert "The ticket T is not granted to this site. If no other site" in site.text(f"resource why {resource}")
     assert "ticket" not in site.text("resource why alpha")
-    assert "app waits for the ticket T" in warnings(site, "resource start app --wait")
+    assert "app waits for the ticket T" in warnings(site, "resource meta app set priority 1 --wait")
+    with pytest.raises(Failed, match="If no other site has it: cluster ticket grant T"):
+        site.run("resource start app --wait")
     assert "DOWN" not in site.run("maintenance on").text("status")
 
 

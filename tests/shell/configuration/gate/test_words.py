@@ -31,7 +31,6 @@ def drafting(*lines: str) -> Shell:
         (("resource stop web",), "web is stopped."),
         (("resource stop web apps",), "web and apps are stopped."),
         (("resource stop web", "resource stop web"), "web is stopped."),
-        (("resource unmanage web", "resource stop web"), "web is still running on node1."),
         (("resource stop web", "resource start web"), "web is running on node1."),
         (("resource stop apps", "resource start cache"), "cache is running on node2. It is part of apps"),
         ((*PROMOTABLE, "resource demote db-clone"), "db-clone is demoted."),

@@ -1,0 +1,133 @@
+"""Finds the obstacles to goals by asking the policy engine what it would do without them. Pure.
+
+If a goal is reached once all suspects are ended, those that make no difference are left out again. So each command
+that is named is needed, and together they are enough. No rule of the engine is repeated here.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Final
+
+import msgspec
+
+from hashell.outcomes.obstacles import Obstacle
+from hashell.planning.consequences import changed
+from hashell.planning.obstacles.state import State
+from hashell.planning.obstacles.suspects import NO_QUORUM, RULE, Suspect, suspects_of
+from hashell.planning.preview import until_idle
+from hashell.session.goals import Goal
+from hashell.session.intent import Intent
+from hashelld.cib.resources import is_promotable
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import ResourceId, without_number
+from hashelld.model.resource import Primitive
+from hashelld.policy import whatif
+from hashelld.policy.active import observed
+from hashelld.policy.explain import explain
+from hashelld.policy.plan import Planner
+from hashelld.wire.client import SetAttribute, StatusIs
+
+
+BUDGET_S: Final = 2.0
+"""After so much processor time, the obstacles to no further goal are looked for."""
+_CHANGING: Final = frozenset({"start", "stop", "promote", "demote"})
+
+
+class Missed(msgspec.Struct, frozen=True):
+    """A goal that the cluster does not reach: what is so instead, and why."""
+
+    goal: Goal
+    text: str
+    obstacles: tuple[Obstacle, ...]
+    is_explained: bool = True
+    """False if no command is known that would help."""
+
+
+class Search:
+    """Looks for obstacles in one view. `has_started`: on the way to it, the cluster has yet to start something."""
+
+    def __init__(self, view: ClusterView, status: StatusIs, *, has_started: bool) -> None:
+        self._status, self._has_started = status, has_started
+        self._planner = Planner()
+        self._view = _with_promotion_scores(_with_operations_done(view))
+        self._idle = self._without(())
+
+    def missed(self, goals: Iterable[Goal]) -> Iterator[Missed]:
+        """The goals that the cluster does not reach. Goals that the same commands help share one search."""
+        solved: list[tuple[list[Suspect], State]] = []
+        end_s = time.thread_time() + BUDGET_S
+        for goal in goals:
+            if not (text := self._idle.lack(goal)):
+                continue
+            has_time = time.thread_time() < end_s
+            found = next((ended for ended, state in solved if not state.lack(goal)), [])
+            if not found and has_time and (found := self._obstacles(goal)):
+                solved.append((found, self._without(found)))
+            # An agent that starts may set the attribute that a rule asks for, as ping does.
+            certain = tuple(one.obstacle for one in found if not (self._has_started and one.obstacle.kind == RULE))
+            if certain:
+                yield Missed(goal, text, certain)
+            elif not found and not goal.is_implied:
+                yield Missed(goal, text, (self._other(goal, has_time=has_time),), is_explained=False)
+
+    def _obstacles(self, goal: Goal) -> list[Suspect]:
+        def is_enough(ended: Sequence[Suspect]) -> bool:
+            return not self._without(ended).lack(goal)
+
+        suspects = suspects_of(self._idle, goal)
+        return _fewest([], suspects, is_enough) if suspects and is_enough(suspects) else []
+
+    def _without(self, suspects: Iterable[Suspect]) -> State:
+        view = self._view
+        for one in suspects:
+            view = one.end(view)
+        transition, idle = until_idle(view, (), self._planner, self._status)
+        return State(observed(idle), {without_number(one.resource) for one in transition.blocked})
+
+    def _other(self, goal: Goal, *, has_time: bool) -> Obstacle:
+        """The engine's own words, and the command that tells more."""
+        view, name = self._idle.situation.view, goal.resource
+        if not view.has_quorum:
+            return NO_QUORUM
+        if view.cib.find(name) is None:
+            return Obstacle("other", name or goal.node, "To see why", "status")
+        reason = ""
+        if has_time:
+            told = explain(view, ResourceId(name))
+            why = next((one.why_not for one in told.scores if one.node == goal.node), "")
+            reason = f"Not on {goal.node}: {why}. " if why else f"{name} {told.summary}. "
+        return Obstacle("other", name, f"{reason}To see why", f"resource why {name} {goal.node}".strip())
+
+
+def _fewest(ended: list[Suspect], rest: list[Suspect], is_enough: Callable[[list[Suspect]], bool]) -> list[Suspect]:
+    """Those of `rest` that are needed beside `ended`, preferably early ones. `ended` alone is not enough; both are.
+
+    This is Junker's QuickXplain: the number of plans grows with the logarithm of the number of suspects.
+    """
+    if len(rest) == 1:
+        return rest
+    early, late = rest[: len(rest) // 2], rest[len(rest) // 2 :]
+    late = [] if is_enough(ended + early) else _fewest(ended + early, late, is_enough)
+    early = [] if late and is_enough(ended + late) else _fewest(ended + late, early, is_enough)
+    return early + late
+
+
+def _with_operations_done(view: ClusterView) -> ClusterView:
+    """A plan leaves out what follows an operation that is under way."""
+    running = [(node.node, one) for node in view.nodes if node.online for one in node.status.operations]
+    for node, one in running:
+        if one.is_under_way and one.operation in _CHANGING:
+            view = whatif.ended(view, whatif.Ended(one.resource, one.operation, 0, node, 0))
+    return view
+
+
+def _with_promotion_scores(view: ClusterView) -> ClusterView:
+    """An agent sets its promotion score only when it runs, which no plan shows. Where none has one, all get one."""
+    cib = view.cib
+    names = (f"master-{one.id}" for one in cib.resources if isinstance(one, Primitive) and is_promotable(cib, one.id))
+    known = {without_number(name) for node in view.nodes for name in node.status.attributes}
+    unset = (name for name in names if name not in known)
+    scores = (SetAttribute(node=node.node, name=name, value="1") for name in unset for node in view.nodes)
+    return changed(view, Intent(requests=tuple(scores)))

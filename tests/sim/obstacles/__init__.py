@@ -1,0 +1,1 @@
+"""A command says what keeps it from its effect."""

@@ -1,0 +1,82 @@
+"""A simulated cluster with a shell. What runs where is read from the machines, not from the status."""
+
+from __future__ import annotations
+
+from hashell.outcomes import Outcome
+from hashell.planning.wait import settle
+from hashell.run import run_line
+from hashell.session.options import Options
+from hashell.session.retry import Patience
+from hashell.session.session import Session
+from hashell.status.overview import instances
+from hashelld.cib.edit import Put
+from hashelld.cib.lang.lower import read_cib
+from hashelld.model.ids import NodeId
+from tests.shell.memory import TestAgents, TestPrograms
+from tests.sim.checks.witness import SimClient, runs_on
+from tests.sim.faults.settings import NO_FAULTS
+from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.world import SimWorld
+
+
+NODES = ("n1", "n2", "n3")
+_CONFIGURATION = """
+property stonith-enabled=false
+rsc_defaults resource-stickiness=1000
+primitive store ocf:test:Dummy
+primitive disk ocf:test:Dummy
+primitive web ocf:test:Web params port=80
+primitive proxy ocf:test:Dummy
+primitive lone ocf:test:Dummy
+group shop disk web
+tag front web
+order store-first Mandatory: store shop
+order proxy-last Mandatory: shop proxy
+colocation proxy-with-shop inf: proxy shop
+location shop-home shop 10: n1
+location store-home store 10: n3
+location lone-home lone 10: n2
+"""
+
+
+class Site:
+    """The group `shop` of `disk` and `web` runs on n1, after `store` and before `proxy`. `dbs` is promoted on n1."""
+
+    def __init__(self) -> None:
+        self.world = world = SimWorld(len(NODES), 1, NO_FAULTS, stonith=False)
+        world.boot()
+        world.run(10_000)
+        world.committed("n1", *map(Put, read_cib(_CONFIGURATION)[0].objects))
+        add_database(world)
+        promote(world, "n1", 100)
+        for node in NODES[1:]:
+            say(world, node, "crm_attribute -p -v 10")
+        self.rest()
+
+    def session(self) -> Session:
+        client, options = SimClient(self.world, NodeId("n1")), Options(yes=True, wait_ms=60_000)
+        return Session(client, options, agents=TestAgents(), programs=TestPrograms(), patience=Patience(0.1))
+
+    def run(self, lines: str) -> Outcome | None:
+        """Run lines in one session, and return the last outcome."""
+        session = self.session()
+        return [run_line(session, line).outcome for line in lines.split("; ")][-1]
+
+    def do(self, *lines: str) -> None:
+        """Run each line, and let the cluster act."""
+        for line in lines:
+            self.run(line)
+            self.rest()
+
+    def rest(self) -> None:
+        self.world.run(300)
+        settle(self.session())
+
+    def nodes(self, resource: str) -> list[str]:
+        return runs_on(self.world, resource)
+
+    def promoted(self) -> list[str]:
+        return promoted_on(self.world)
+
+    def is_managed(self, resource: str) -> bool:
+        return all(one.is_managed for one in instances(self.session(), (resource,)))
