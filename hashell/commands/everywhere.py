@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Annotated
 
 from hashell.errors import Usage
-from hashell.grammar.bind import names_at
-from hashell.grammar.elsewhere import aliased, elsewhere
-from hashell.grammar.helptext import command_help, help_of, level_help
 from hashell.grammar.kinds import Kind
 from hashell.grammar.mistake import did_you_mean
-from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of, exact_command
+from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, HelpPart, Message, Outcome
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 
 
@@ -22,18 +18,14 @@ def _levels(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
     return [Candidate("..", "the level above"), *inner]
 
 
-def _topics(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    if before:
-        level = before[0] if before[0] in LEVELS else None
-        return [] if level is None else [Candidate(c.name, c.summary) for c in commands_of(level).values()]
-    return [
-        Candidate(name, target.command.summary if target.command else LEVELS[target.level].help)
-        for name, target in sorted(names_at(scope.level).items())
-    ]
+def _subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    from hashell.grammar.lookup import subjects
+
+    return subjects(scope, before)
 
 
 LevelPath = Annotated[str, Kind(name="level", help="a level, .. or ../LEVEL", offer=_levels)]
-Topic = Annotated[str, Kind(name="topic", help="a level, a command, or both", offer=_topics)]
+Subject = Annotated[str, Kind(name="topic", help="a command, a level, a topic, or any word", offer=_subjects)]
 
 
 @command(EVERYWHERE, "up", aliases=("end", "back", ".."), examples=("up",))
@@ -79,37 +71,28 @@ def leave(session: Session) -> Outcome:
     return Message(text="")
 
 
-@command(EVERYWHERE, "help", aliases=("?",), examples=("help", "help resource move", "help commit"))
-def show_help(session: Session, topic: Topic = "", word: Topic = "") -> Outcome:
+@command(
+    EVERYWHERE,
+    "help",
+    aliases=("?",),
+    examples=("help", "help all", "help resource move", "help fencing", "help add node"),
+)
+def show_help(session: Session, *words: Subject) -> Outcome:
     """Explain a command, a level or a topic, or search.
 
-    A command of another level is found by its name, too.
+    Without words, it lists the daily commands of this level. `help all` lists all commands, and `help LEVEL all` those
+    of one level. A command of another level is found by its name, too, and so is a property or a meta attribute.
+
+    `help topics` lists short guides to tasks. If a topic has the name of a command, you get both; `help topics NAME`
+    shows only the topic. Other words are searched for in topics, commands, recipes and properties.
     """
-    width = session.options.width
-    if not word and (not topic or (topic in LEVELS and topic != EVERYWHERE)):
-        return level_help(topic or session.level, width)
-    wanted, where = (word, topic) if word else (topic, session.level)
-    exact = exact_command(where, wanted)
-    if exact is not None:
-        return command_help(exact, width)
-    names = names_at(where, is_below=bool(word)) if where in LEVELS else {}
-    target = names.get(wanted)
-    if target is None:
-        return _of_another_level(wanted, where, names, width)
-    return level_help(target.level, width) if target.command is None else command_help(target.command, width)
+    if given := " ".join(words).split():
+        from hashell.grammar.lookup import help_for
 
+        return help_for(given, session, session.options.width)
+    from hashell.grammar.helptext import level_help
 
-def _of_another_level(wanted: str, where: str, names: Iterable[str], width: int) -> Outcome:
-    """The help of the command that is meant; a list if several levels have it."""
-    paths = elsewhere(wanted, where) or aliased(wanted)
-    if not paths:
-        hint = did_you_mean(wanted, names)
-        raise Usage(f"no help for '{wanted}'{f' ({hint})' if hint else ''}; try: help {where}".rstrip())
-    found = [exact_command(level, name) for level, _, name in (path.rpartition(" ") for path in paths)]
-    if len(found) == 1 and found[0] is not None:
-        return command_help(found[0], width)
-    rows = tuple((f"help {one.path}", one.summary) for one in found if one is not None)
-    return help_of((HelpPart(title=f"Several levels have a command '{wanted}'", rows=rows),), width)
+    return level_help(session.level, session.options.width)
 
 
 def _columns(names: list[str], width: int = 80) -> str:

@@ -11,6 +11,7 @@ from hashell.generate.markdown import code, example, page, sentence, table, text
 from hashell.generate.pcs import pcs_page
 from hashell.generate.tables import levels
 from hashell.grammar.bind import COMMON
+from hashell.grammar.daily import ways_text
 from hashell.grammar.helptext import continued, is_statement
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands_of
 from hashell.grammar.shells import GLOBAL_OPTIONS
@@ -68,7 +69,8 @@ only with blanks on both sides. In quotes, neither does.
 You can paste several lines, also a session from a guide with its prompts. If a line is wrong, it is at the prompt
 again, with the lines after it.
 
-[hashell-tour(7)](hashell-tour.7.md) shows the shell at work. `hashell help LEVEL COMMAND` explains one command.
+[hashell-tour(7)](hashell-tour.7.md) shows the shell at work. `help` lists the daily commands, and `help all` every
+command. `help LEVEL COMMAND` explains one, `help topics` lists short guides, and `help WORD` searches.
 """
 _CHANGES: Final = """
 Every command that changes something takes `--dry-run`. It then sends no change, writes no file and starts no program
@@ -328,6 +330,7 @@ def _explained(command: Command) -> Iterator[str]:
         yield code(_synopsis(command))
     yield text(command.summary)
     yield text(command.details)
+    yield text(ways_text(command.path))
     if command.aliases:
         yield f"Other names: {', '.join(map(code, command.aliases))}."
     if command.is_exact:

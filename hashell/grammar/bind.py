@@ -6,6 +6,7 @@ from typing import Final, cast
 
 import msgspec
 
+from hashell.grammar.elsewhere import argument_hint, topic_hint
 from hashell.grammar.elsewhere import hint as elsewhere_hint
 from hashell.grammar.kinds import BadWord
 from hashell.grammar.mistake import SHOWN_MAX, BadLine, Mistake, did_you_mean
@@ -30,6 +31,8 @@ DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
 _NEWER: Final = frozenset({"apply", "failback", "discard", "tree", "undo"})
 """These commands do not take away the abbreviations of older ones: `resource fail` stays `resource failcount`."""
+_NEWER_AT_TOP: Final = frozenset({"describe", "undo"})
+"""The same for commands of the top whose names a level had before: `describe` in `script` stays `script show`."""
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
 
 
@@ -81,6 +84,12 @@ def level_named(texts: list[str]) -> str | None:
     return target.level if target.command is None else None
 
 
+def own_or_top(word: str, level: str) -> Target | None:
+    """What a name or an alias stands for at a level. The names of the level go before those of the top."""
+    found = exact_command(level, word)
+    return names_at(level).get(word) if found is None else Target(level=level, command=found, used=1)
+
+
 def _step(line: str, word: Word, level: str, *, is_below: bool = False) -> Target:
     """Find one word: exact names first, then aliases, then unique abbreviations, at this level and at the top."""
     levels = () if is_below else (level, "")
@@ -88,7 +97,7 @@ def _step(line: str, word: Word, level: str, *, is_below: bool = False) -> Targe
         if not is_below and not place and word.text in LEVELS and word.text not in ("", EVERYWHERE):
             return Target(level=word.text, command=None, used=1)
         found = exact_command(place, word.text)
-        if found is not None:
+        if found is not None and (place == level or word.text not in _NEWER_AT_TOP):
             return Target(level=place, command=found, used=1)
     names = _names(level, is_below=is_below)
     # As in crmsh, the case of commands does not matter.
@@ -120,7 +129,7 @@ def names_at(level: str, *, is_below: bool = False) -> dict[str, Target]:
 
 def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) -> Target:
     begun = {name: target for name, target in names.items() if word.text and name.startswith(word.text)}
-    begun = {name: target for name, target in begun.items() if name not in _NEWER} or begun
+    begun = {name: target for name, target in begun.items() if not _is_newer(name, target)} or begun
     own = {name: target for name, target in begun.items() if target.level == level and target.command} or begun
     meant = {id(target.command) if target.command else target.level: target for target in own.values()}
     if len(meant) == 1:
@@ -133,8 +142,12 @@ def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) ->
         text = f"'{word.text}' is ambiguous: {', '.join(sorted(own))}"
         raise BadLine(line, [Mistake(text=text, start=word.start, end=word.end)])
     where = f" in {level}" if level else ""
-    hint = elsewhere_hint(word.text, level) or did_you_mean(word.text, names) or "see: help"
+    hint = elsewhere_hint(word.text, level) or did_you_mean(word.text, names) or topic_hint(word.text)
     raise BadLine(line, [Mistake(text=f"no command '{word.text}'{where}", start=word.start, end=word.end, hint=hint)])
+
+
+def _is_newer(name: str, target: Target) -> bool:
+    return name in _NEWER or (name in _NEWER_AT_TOP and not target.level)
 
 
 def bind(line: str, words: list[Word], target: Target, scope: Scope | None) -> Call:
@@ -283,7 +296,11 @@ class _Binder:
         try:
             value = kind.parse(text)
         except BadWord as bad:
-            self._wrong(word, f"{parameter.name}: {bad}")
+            self._wrong(
+                word,
+                f"{parameter.name}: {bad}",
+                argument_hint(self.command.path, text, (one.text for one in kind.words)),
+            )
             return text
         if kind.is_known_only and self.scope is not None:
             known = [one.text for one in kind.candidates(self.scope, tuple(self.texts))]

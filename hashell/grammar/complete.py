@@ -11,6 +11,7 @@ import msgspec
 from hashell.errors import HashellError
 from hashell.grammar import machine
 from hashell.grammar.bind import COMMON, WAIT, Target, names_at, resolve
+from hashell.grammar.daily import daily_words, usual_for
 from hashell.grammar.kinds import DURATIONS
 from hashell.grammar.lines import CLEAR, expected, last_command
 from hashell.grammar.offers import Files, Hint, Offers, OfNode, OfResource, Past, Stem
@@ -46,10 +47,10 @@ def choice_at(text: str, scope: Scope, level: str | None = None) -> Choice:
     before, partial = divide(text)
     try:
         if not before:
-            return narrowed(_names(names_at(level), partial, level), partial)
+            return narrowed(names_offered(names_at(level), partial, level), partial)
         target = resolve(text, before, level)
         if target.command is None:
-            return narrowed(_names(names_at(target.level, is_below=True), partial, target.level), partial)
+            return narrowed(names_offered(names_at(target.level, is_below=True), partial, target.level), partial)
         return _in_command(target.command, before[target.used :], partial, scope)
     except HashellError:
         return Choice(partial=partial)
@@ -201,27 +202,27 @@ def _of_parameter(
     return [*found, Hint(parameter.placeholder, kind.help)] if kind.is_free or not found else found
 
 
-def _names(names: dict[str, Target], partial: str, level: str) -> list[Candidate]:
-    """The commands of the level first, then those of every level, then levels and commands of the top.
-
-    Aliases are offered only if no name matches.
-    """
-    ranked: list[tuple[int, Candidate]] = []
+def names_offered(names: dict[str, Target], partial: str, level: str) -> list[Candidate]:
+    """The names in the order of `_rank`. Aliases are offered only if no name matches."""
+    first: list[Candidate] = []
     others: list[Candidate] = []
-    for name, target in names.items():
-        if target.command is None:
-            candidate, rank = Candidate(name, f"level: {LEVELS[target.level].help}"), 2 if level else 0
-            is_first = name == target.level
-        else:
-            candidate = Candidate(name, target.command.summary)
-            rank = 3 if target.command.level == EVERYWHERE else 1 if target.level == level else 4
-            is_first = name == target.command.name
-        if is_first:
-            ranked.append((rank, candidate))
-        else:
-            others.append(candidate)
-    first = [one for _rank, one in sorted(ranked, key=lambda pair: (pair[0], pair[1].text))]
+    for name, target in sorted(names.items(), key=lambda pair: _rank(pair[0], pair[1], level)):
+        found = target.command
+        candidate = Candidate(name, found.summary if found else f"level: {LEVELS[target.level].help}")
+        (first if name == (found.name if found else target.level) else others).append(candidate)
     return first if any(one.text.startswith(partial) for one in first) else [*first, *others]
+
+
+def _rank(name: str, target: Target, level: str) -> tuple[int, int, bool, str]:
+    """The level's own names, then the commands of every level, then the names of the top.
+
+    In each of these, the daily ones come first, and those for which another command is the usual way come last.
+    """
+    home = target.command.level if target.command else ""
+    daily = daily_words(level if home == EVERYWHERE else home)
+    place = 0 if home == level or (not level and name in daily) else 1 if home == EVERYWHERE else 2
+    is_other = target.command is not None and bool(usual_for(target.command.path))
+    return place, daily.index(name) if name in daily else len(daily), is_other, name
 
 
 def _options(command: Command, given: list[Word], texts: tuple[str, ...], scope: Scope) -> list[Candidate]:

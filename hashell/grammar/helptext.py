@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from hashell.grammar.bind import COMMON
-from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
+from hashell.grammar.daily import TASKS, daily_words, ways_text
+from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries, summary_of
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
 from hashell.grammar.words import split
 from hashell.outcomes import Help, HelpPart
@@ -15,6 +16,8 @@ from hashell.outcomes import Help, HelpPart
 WIDTH: Final = 80
 _COLUMN_MIN: Final = 40
 """The least width of a description beside a long name."""
+_NARROW: Final = 60
+"""With fewer columns, a task stands above its commands, and not beside them."""
 _CLAUSES: Final = frozenset({"params", "meta", "op", "network", "primitive"})
 """A long example is preferably broken before one of these words, or before an option."""
 
@@ -23,6 +26,7 @@ def command_help(command: Command, width: int = WIDTH) -> Help:
     """The help of a command: usage, description, words, options and examples."""
     parts = [HelpPart(text=_usage(command, width), is_typed=True), HelpPart(text=command.summary)]
     parts.extend(HelpPart(text=paragraph) for paragraph in command.details.split("\n\n"))
+    parts.append(HelpPart(text=ways_text(command.path)))
     words = [row for one in command.positionals for row in _explained(one)]
     parts.append(HelpPart(title="Words", rows=tuple(words_of(command.name) if is_statement(command) else words)))
     parts.append(HelpPart(title="Options", rows=tuple(row for one in command.options for row in _explained(one))))
@@ -36,12 +40,13 @@ def command_help(command: Command, width: int = WIDTH) -> Help:
 
 def help_of(parts: Iterable[HelpPart], width: int = WIDTH) -> Help:
     """The help of these parts, with its plain text. Empty parts are left out."""
-    filled = tuple(part for part in parts if part.text or part.rows)
+    filled = tuple(part for part in parts if part.text or part.rows or part.lines)
     return Help(text="\n\n".join(_plain(part, width) for part in filled), language="text", parts=filled)
 
 
 def _plain(part: HelpPart, width: int) -> str:
-    lines = aligned(part.rows, width) or [part.text if part.is_typed else _wrapped(part.text, width)]
+    lines = [*map("".join, part.lines)] or aligned(part.rows, width)
+    lines = lines or [part.text if part.is_typed else wrapped(part.text, width)]
     return "\n".join((f"{part.title}:", *lines) if part.title else lines)
 
 
@@ -51,13 +56,43 @@ def is_statement(command: Command) -> bool:
 
 
 def level_help(level: str, width: int = WIDTH) -> Help:
-    """The help of a level: its commands."""
+    """The help of a level, on one screen: its daily commands by task, and the names of the others."""
+    rows = [
+        ("" if at else task, name, summary_of(f"{level} {name}".lstrip()))
+        for task, names in TASKS.get(level, {}).items()
+        for at, name in enumerate(names)
+    ]
+    if level:
+        rest = sorted(summaries(level).keys() - set(daily_words(level)))
+        rows += [("Others", "", ", ".join(rest))] if rest else []
+        rows.append(("More", "", f"help {level} COMMAND{f', help {level} all' if rest else ''}; up leaves a level"))
+    else:
+        rows.append(("More", "", "help COMMAND, help LEVEL (as in: help node), help all, help topics"))
+        rows.append(("", "", "help WORD searches. Tab completes, and quit leaves."))
+    title = HelpPart(text=f"{level}: {LEVELS[level].help}" if level else "")
+    return help_of((title, HelpPart(lines=tuple(_by_task(rows, width)))), width)
+
+
+def _by_task(rows: Sequence[tuple[str, str, str]], width: int) -> Iterator[tuple[str, str, str]]:
+    """Lay out tasks, commands and texts in columns. A text without a command takes the command's column, too."""
+    is_narrow = width < _NARROW
+    left = 1 if is_narrow else max(len(task) for task, _name, _text in rows) + 2
+    longest = max(len(name) for _task, name, _text in rows) + 2
+    for task, name, text in rows:
+        if is_narrow and task:
+            yield task, "", ""
+        middle = longest if name else 0
+        first, *rest = wrapped(text, width - left - middle).split("\n")
+        yield ("" if is_narrow else task).ljust(left), name.ljust(middle), first
+        yield from (("", "", " " * (left + middle) + line) for line in rest)
+
+
+def all_help(levels: Iterable[str], width: int = WIDTH) -> Help:
+    """All commands of these levels, by the alphabet."""
+    titles = {"": "At the top", EVERYWHERE: "In every level"}
     parts = (
-        HelpPart(text=f"{level}: {LEVELS[level].help}" if level else "hashell: commands at the top"),
-        HelpPart(title="Levels", rows=() if level else _levels()),
-        HelpPart(title="Commands", rows=tuple(sorted(summaries(level).items()))),
-        HelpPart(title="Everywhere", rows=tuple(sorted(summaries(EVERYWHERE).items()))),
-        HelpPart(text="For details: help COMMAND, or help LEVEL COMMAND for a command of another level."),
+        HelpPart(title=titles.get(one, f"{one} ({LEVELS[one].help})"), rows=tuple(sorted(summaries(one).items())))
+        for one in levels
     )
     return help_of(parts, width)
 
@@ -94,11 +129,12 @@ def usage_help() -> Help:
     return help_of(
         (
             HelpPart(text="usage: hashell [OPTION …] [LEVEL COMMAND …]", is_typed=True),
-            HelpPart(text="Without a command, hashell starts its prompt."),
+            HelpPart(text="Without a command, hashell starts its prompt. To try it: hashell demo"),
+            HelpPart(title="Daily commands", rows=tuple((task, ", ".join(paths)) for task, paths in TASKS[""].items())),
             HelpPart(title="Options", rows=tuple(options)),
             HelpPart(title="Levels", rows=_levels()),
             HelpPart(title="Exit status", rows=tuple(status)),
-            HelpPart(text="List all commands: hashell help. Explain one: hashell help LEVEL COMMAND."),
+            HelpPart(text="More: hashell help, hashell help all, hashell help topics, hashell help WORD"),
         )
     )
 
@@ -113,7 +149,7 @@ def _usage(command: Command, width: int) -> str:
     return "\n".join(filled).replace("       ", "usage: ", 1)
 
 
-def _wrapped(text: str, width: int, first: str = "", rest: str = "") -> str:
+def wrapped(text: str, width: int, first: str = "", rest: str = "") -> str:
     """A paragraph in lines of at most `width` characters; `first` and `rest` are the beginnings of its lines."""
     return _filled(text.split(), first, rest, width)
 
@@ -153,4 +189,4 @@ def aligned(rows: Sequence[tuple[str, str]], width: int = WIDTH) -> list[str]:
     """Names with their descriptions, which are wrapped beside them."""
     column = max((len(name) for name, _ in rows), default=0)
     indent = " " * max(min(column + 4, width - _COLUMN_MIN), 4)
-    return [_wrapped(text, width, f"  {name:<{column}}  ", indent) if text else f"  {name}" for name, text in rows]
+    return [wrapped(text, width, f"  {name:<{column}}  ", indent) if text else f"  {name}" for name, text in rows]

@@ -14,6 +14,8 @@ ROWS: Final = r"""
   Check the cluster for a monitoring system.
 - demo hashell.commands.demo
   Try a cluster of three nodes on this machine.
+- describe hashell.commands.describe
+  Show all about one resource or node.
 - events hashell.commands.events
   Show the latest events, newest last.
 - failback hashell.commands.failback

@@ -41,6 +41,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.apply.command",
             "hashell.commands.verify",
             "hashell.commands.status",
+            "hashell.commands.describe",
             "hashell.commands.check",
             "hashell.commands.acknowledge",
             "hashell.commands.metrics",
@@ -57,7 +58,7 @@ LEVELS: Final[dict[str, Level]] = {
         ),
     ),
     "resource": Level(
-        help="start, stop, move and clean up what the cluster runs",
+        help="start, stop and move what the cluster runs",
         modules=(
             "hashell.commands.resource.start_stop",
             "hashell.commands.resource.restart",
@@ -73,7 +74,7 @@ LEVELS: Final[dict[str, Level]] = {
         aliases=("rsc",),
     ),
     "node": Level(
-        help="standby, maintenance, fencing and attributes of the machines",
+        help="standby, fencing and attributes of the machines",
         modules=(
             "hashell.commands.node.standby",
             "hashell.commands.node.show",
@@ -100,7 +101,7 @@ LEVELS: Final[dict[str, Level]] = {
         aliases=("cf", "cfg"),
     ),
     "cluster": Level(
-        help="set it up, start its daemons, quorum, run commands on all nodes",
+        help="set it up, check it, patch it, start its daemons",
         modules=(
             "hashell.commands.cluster.status",
             "hashell.commands.cluster.health",
@@ -122,15 +123,13 @@ LEVELS: Final[dict[str, Level]] = {
         ),
     ),
     "cib": Level(help="shadow configurations, to try changes", modules=("hashell.commands.cib",)),
-    "maintenance": Level(
-        help="let the cluster leave all or some resources alone", modules=("hashell.commands.maintenance",)
-    ),
+    "maintenance": Level(help="let the cluster leave resources alone", modules=("hashell.commands.maintenance",)),
     "history": Level(
         help="changes and their effects", modules=("hashell.commands.history", "hashell.commands.incidents")
     ),
     "ra": Level(help="resource agents and their parameters", modules=("hashell.commands.ra",)),
-    "script": Level(help="templates that create resources", modules=("hashell.commands.script",)),
-    "tools": Level(help="programs with the names of other clusters' commands", modules=("hashell.commands.tools",)),
+    "script": Level(help="recipes for services, addresses and fencing", modules=("hashell.commands.script",)),
+    "tools": Level(help="programs named like other clusters' commands", modules=("hashell.commands.tools",)),
     "options": Level(help="preferences of this user", modules=("hashell.commands.options",)),
     EVERYWHERE: Level(help="in every level", modules=("hashell.commands.everywhere",)),
 }
@@ -354,6 +353,12 @@ def exact_command(level: str, word: str) -> Command | None:
 def summaries(level: str) -> dict[str, str]:
     """The commands of a level (without those of every level), each with its summary."""
     return {name: summary for name, (_module, summary) in _rows(level).items()}
+
+
+def summary_of(path: str) -> str:
+    """The summary of a command, given as typed at the top. Its module is not imported."""
+    level, _, name = path.rpartition(" ")
+    return _rows(level)[name][1]
 
 
 @cache

@@ -88,6 +88,8 @@ class HelpPart(msgspec.Struct, frozen=True, kw_only=True):
     is_typed: bool = False
     """The text is a usage or examples, and its lines stay as they are."""
     rows: tuple[tuple[str, str], ...] = ()
+    lines: tuple[tuple[str, str, str], ...] = ()
+    """Lines that are laid out already. Each is a heading, a command and a text, which follow each other directly."""
 
 
 class Help(Listing, frozen=True, kw_only=True, tag="listing"):
@@ -478,6 +480,37 @@ class Checked(msgspec.Struct, frozen=True, kw_only=True, tag="check"):
     """The verdict of `cluster readiness`; empty without quorum, and if only a resource or node was checked."""
 
 
+class LastWords(msgspec.Struct, frozen=True, order=True):
+    """The reason that an agent gave for its newest failure."""
+
+    at_ms: int
+    resource: str
+    operation: str
+    node: str
+    text: str
+
+
+class Section(msgspec.Struct, frozen=True, kw_only=True):
+    """A part of a description: the answer of a command, or why it has none."""
+
+    title: str
+    command: str
+    answer: Outcome | None = None
+    error: str = ""
+
+
+class Description(msgspec.Struct, frozen=True, kw_only=True, tag="description"):
+    """All about one thing. Its `kind` is resource, node or object."""
+
+    kind: str
+    name: str
+    nodes: tuple[NodeLine, ...]
+    instances: tuple[Instance, ...]
+    findings: tuple[Finding, ...]
+    last_words: LastWords | None
+    sections: tuple[Section, ...]
+
+
 class Candidate(msgspec.Struct, frozen=True):
     """One completion: the text to insert, and a short description."""
 
@@ -494,6 +527,7 @@ Outcome = (
     | Planned
     | Why
     | Dependencies
+    | Description
     | Simulation
     | Readiness
     | FencingHealth

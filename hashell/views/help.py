@@ -25,14 +25,21 @@ def render_help(page: Help, theme: Theme) -> list[str]:
     """The parts of the help, with an empty line between them."""
     if not theme.has_colour:
         return page.text.split("\n")
-    from hashell.views.rich_text import drawn
-
     narrow = theme.with_width(min(theme.width, WIDTH_MAX))
     lines: list[str] = []
     for part in page.parts:
         lines += ["", theme.paint(f"{part.title}:", Style.HEADING)] if part.title else [""]
-        lines += drawn(narrow, _part(part, theme))
+        lines += _lines(part, narrow)
     return lines[1:]
+
+
+def _lines(part: HelpPart, theme: Theme) -> list[str]:
+    if part.lines:
+        styles = (Style.HEADING, Style.NAME, Style.PLAIN)
+        return ["".join(map(theme.paint, line, styles)) for line in part.lines]
+    from hashell.views.rich_text import drawn
+
+    return drawn(theme, _part(part, theme))
 
 
 def _part(part: HelpPart, theme: Theme) -> RenderableType:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from hashell.outcomes import (
     Checked,
     Dependencies,
+    Description,
     FencingHealth,
     Help,
     Incidents,
@@ -47,6 +48,7 @@ _VIEWS: Final = {
     Listing: ("hashell.views.listing", "render_listing"),
     Help: ("hashell.views.help", "render_help"),
     Dependencies: ("hashell.views.trees", "render_dependencies"),
+    Description: ("hashell.views.description", "render_description"),
     StatusReport: ("hashell.views.status", "render_status"),
     Planned: ("hashell.views.plan", "render_plan"),
     Why: ("hashell.views.why", "render_why"),

@@ -119,7 +119,7 @@ class Schemas:
         if origin is Literal:
             return {"enum": list(inside)}
         if origin in (Union, UnionType):
-            return {"anyOf": [self.of(one) for one in inside]}
+            return {"anyOf": [self.of(one) for one in inside if one is not Simulation]}  # It is printed file by file.
         if origin in (dict, Mapping):
             return {"type": "object", "additionalProperties": self.of(inside[1])}
         if origin is tuple and inside[-1] is not Ellipsis:

@@ -15,6 +15,7 @@ DIRECTORY: Final = "--dir {tmp}/etc"
 INIT: Final = f"cluster init node1=127.0.0.1 node2=127.0.0.2 --own node1 {DIRECTORY}"
 LINES: Final[dict[str, tuple[str, ...]]] = {
     "status": ("status full",),
+    "describe": ("describe node1", "describe web"),
     "check": ("check --ignore node",),
     "acknowledge": ("acknowledge outage web",),
     "apply": ("configure save {tmp}/a.crm", "apply {tmp}/a.crm"),

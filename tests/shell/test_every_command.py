@@ -16,6 +16,7 @@ from hashell.grammar.registry import EVERYWHERE, Command, all_commands
 from hashell.outcomes import (
     Checked,
     Dependencies,
+    Description,
     Incidents,
     Listing,
     Message,
@@ -45,6 +46,7 @@ TYPES: Final = {
     "plan": Planned,
     "why": Why,
     "tree": Dependencies,
+    "description": Description,
     "check": Checked,
     "readiness": Readiness,
     "incidents": Incidents,

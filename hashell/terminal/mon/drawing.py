@@ -7,12 +7,12 @@ from typing import Final
 
 from hashell.outcomes import StatusReport
 from hashell.planning.activity import under_way
-from hashell.terminal.mon.fitting import cut, rule, shown_width
 from hashell.terminal.mon.footer import footer_of
 from hashell.terminal.mon.panes import Kind, Pane, lines_of
 from hashell.terminal.mon.state import Monitor
 from hashell.views.events import line_of
 from hashell.views.findings import render_findings
+from hashell.views.fitting import cut, rule, shown_width
 from hashell.views.layout import one_line, pad, paragraph
 from hashell.views.status import head_lines
 from hashell.views.steps import fitting

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 from hashell.configuration.gate.sentences import losses
 from hashell.outcomes import Planned
-from hashell.terminal.mon.fitting import cut, shown_width
 from hashell.terminal.mon.keys import Proposal, changes_for
 from hashell.terminal.mon.panes import Kind, Pane
 from hashell.terminal.mon.state import Monitor
+from hashell.views.fitting import cut, shown_width
 from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.messages import fitted
 from hashell.views.theme import Style, Theme

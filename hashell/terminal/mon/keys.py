@@ -9,8 +9,8 @@ import msgspec
 
 from hashell.grammar.words import quote
 from hashell.outcomes import StatusReport
-from hashell.terminal.mon.rows import Item, Sort
 from hashell.views.layout import Cell, columns
+from hashell.views.rows import Item, Sort
 from hashell.views.theme import Style, Theme
 
 

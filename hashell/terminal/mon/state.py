@@ -14,8 +14,8 @@ from hashell.outcomes import NOTE, StatusReport
 from hashell.terminal.mon import jobs
 from hashell.terminal.mon.keys import CHANGES, Proposal, proposal_for
 from hashell.terminal.mon.panes import Kind, Pane, description_of, why_of
-from hashell.terminal.mon.rows import Item, Row, Sort, filtered, matches, nearest, rows_of
 from hashell.views.events import Event
+from hashell.views.rows import Item, Row, Sort, filtered, matches, nearest, rows_of
 from hashell.views.theme import Theme
 from hashelld.model.secrecy.texts import masked_command
 

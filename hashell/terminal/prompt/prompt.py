@@ -227,7 +227,10 @@ class Prompt:
             history=history,
             completer=MenuCompleter(self._scope),
             complete_in_thread=True,
-            complete_while_typing=True,
+            # The menu keeps rows free below the prompt. On an empty line, they would push output off the screen.
+            complete_while_typing=Condition(
+                lambda: self._prompt is not None and bool(self._prompt.default_buffer.text)
+            ),
             auto_suggest=AutoSuggestFromHistory(),
             input_processors=[Marks(self._check.remarks_on)],
             bottom_toolbar=self._toolbar,

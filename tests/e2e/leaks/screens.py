@@ -67,7 +67,7 @@ def type_at_the_prompt(judge: Judge) -> str:
     """Returns the history file. What is typed shows on the screen, so that mark is taken off the faults."""
     secret = judge.scene.marks.secret("a typed line")
     lines = (
-        *("status", "configure show", "history log", "resource why failing"),
+        *("status", "configure show", "history log", "resource why failing", "describe failing"),
         f"resource param web set password {secret}",
         f"configure primitive x ocf:test:Web params port=1 password={secret} --dry-run",
         f"pcs resource update web password={secret}",

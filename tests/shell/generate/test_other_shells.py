@@ -173,6 +173,9 @@ def test_tab_at_a_terminal(folder, shell):
             terminal.await_text(r"=node1\ node3\ node2 ^" if is_requoted else wanted)
         terminal.send(f"\x15{CONFIGURE} location l web rule 100: \t\t")
         terminal.await_text("#uname", "the name of the node")
+        terminal.send("\x05\x15hashell node \t\t")
+        terminal.await_text("standby", "online", "clearstate")
+        assert terminal.text().index("standby") < terminal.text().index("clearstate"), "the shell must not sort them"
         if shell != "fish":
             terminal.send(f"\x05\x15{CONFIGURE} primitive \t\t")
             terminal.await_text("ID: a name for the new resource")

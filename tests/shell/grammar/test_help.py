@@ -8,7 +8,7 @@ import pytest
 
 from hashell.errors import Usage
 from hashell.grammar.elsewhere import _OTHER_SHELLS
-from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of, exact_command
+from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
 from hashell.outcomes import Listing
 from hashell.run import run_line
@@ -27,8 +27,8 @@ def help_of(line: str, level: str = "", width: int = 80) -> str:
 @pytest.mark.parametrize(
     ("line", "told"),
     [
-        ("--help", "commands at the top"),
-        ("-h", "commands at the top"),
+        ("--help", "help topics"),
+        ("-h", "help topics"),
         ("configure --help", "configure: edit"),
         ("crm resource -h", "resource: start"),
         ("status --help", "usage: status"),
@@ -36,7 +36,7 @@ def help_of(line: str, level: str = "", width: int = 80) -> str:
         ("configure primitive -h", "usage: configure primitive ID AGENT"),
         ("configure primitive web ocf:hashell:Dummy --help", "usage: configure primitive ID AGENT"),
         ("help erase", "usage: configure erase"),
-        ("help resource create", "usage: configure primitive"),
+        ("help resource create", "help script run"),
         ("help commit", "help cib commit"),
         ("help collocation", "usage: configure colocation"),
     ],
@@ -47,7 +47,22 @@ def test_help_is_found_everywhere(line, told):
 
 @pytest.mark.parametrize(
     ("line", "hint"),
-    [("why web", "resource why"), ("resource create web", "configure primitive"), ("crm_mon", "'mon'")],
+    [
+        ("why web", "resource why"),
+        ("resource create web", "script run service, configure primitive"),
+        ("crm_mon", "'mon'"),
+        ("logs web", "history resource"),
+        ("get resources", "see: status"),
+        ("drain node1", "node standby"),
+        ("disable web", "resource stop"),
+        ("reset-failed web", "resource cleanup"),
+        ("resource describe web", "see: describe"),
+        ("status web", "see: describe"),
+        ("status nodes", "node show"),
+        ("status ful", "did you mean 'full'"),
+        ("stonith create", "help fencing"),
+        ("patching", "help patching"),
+    ],
 )
 def test_commands_of_other_levels_and_shells_are_named(line, hint):
     with pytest.raises(Usage, match=hint):
@@ -55,9 +70,8 @@ def test_commands_of_other_levels_and_shells_are_named(line, hint):
 
 
 def test_the_suggested_commands_exist():
-    for path in _OTHER_SHELLS.values():
-        level, _, name = path.rpartition(" ")
-        assert exact_command(level, name) is not None, path
+    for line in (line for lines in _OTHER_SHELLS.values() for line in lines):
+        assert "usage: " in help_of(f"{line} --help")
 
 
 def test_every_statement_has_a_syntax_and_two_examples():

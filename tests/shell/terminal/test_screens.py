@@ -139,6 +139,19 @@ def test_typing(terminal, folder, size, kind):
     assert (folder / "web.crm").read_text() == CONFIGURATION
 
 
+def test_all_of_help_is_in_sight_above_the_prompt_and_the_toolbar(folder):
+    screen = Terminal(None, (80, 24), "xterm-256color")
+    screen.start(folder, "--cib", "web.crm")
+    try:
+        screen.await_text("hashell(web.crm)#")
+        screen.send("help" + ENTER)
+        screen.await_text("Look    status", "quit leaves.\n|hashell(web.crm)#\n| ")
+        screen.send(TAB)
+        screen.await_text("status       Show problems", "failback     Move resources back to their home nodes.")
+    finally:
+        screen.close()
+
+
 @pytest.mark.parametrize(("size", "kind"), [*SIZES, *DUMB])
 def test_editing(terminal, folder, size, kind):
     """The editor opens again at the wrong line; leaving with a draft asks first."""

@@ -11,8 +11,8 @@ from hashell.migration.live.nodes import read_snapshot
 from hashell.migration.live.steps import refuse_booth, ticket_steps
 from hashell.outcomes import Checked, CheckState, Message, Planned
 from hashell.status.changes import Changes
-from hashell.terminal.mon.rows import rows_of
 from hashell.views.as_json import to_json
+from hashell.views.rows import rows_of
 from hashell.views.theme import Theme
 from hashell.web.pages.overview import overview
 from hashell.web.pages.why import why_page

@@ -7,10 +7,10 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from hashell.terminal.mon.fitting import shown_width
 from hashell.terminal.mon.jobs import Happened, Lost
 from hashell.views.events import Event
 from hashell.views.findings import render_findings
+from hashell.views.fitting import shown_width
 from hashell.views.theme import Theme
 from hashelld.model.ids import NodeId
 from hashelld.wire.work import UnderWay

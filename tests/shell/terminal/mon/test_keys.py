@@ -207,9 +207,9 @@ def test_a_typed_command_runs_at_once_and_long_output_scrolls():
     desk = Desk()
     assert "─ resource locate web ─" in desk.command("resource locate web")
     assert "Nodes" in desk.text()
-    assert "1-21 of" in desk.command("help")
+    assert "1-21 of" in desk.command("help all")
     assert "3-23 of" in desk.press("down", "down")
-    assert "For details" in desk.press("G")
+    assert "In every level" in desk.press("G")
     assert '"type":"table"' in desk.command("resource locate web --json")
     assert "error: " in desk.command("resource stpo web")
 

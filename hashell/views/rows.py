@@ -1,4 +1,4 @@
-"""The list of nodes and resources in `mon`: one line for each, in the words of `status`. These functions are pure."""
+"""The nodes and resources in `mon` and `describe`: one line for each, in the words of `status`."""
 
 from __future__ import annotations
 
@@ -54,6 +54,11 @@ def rows_of(report: StatusReport, theme: Theme, *, by_node: bool = False) -> lis
     return made.by_node() if by_node else made.apart()
 
 
+def state_lines(nodes: tuple[NodeLine, ...], instances: tuple[Instance, ...], theme: Theme) -> list[str]:
+    """The lines of some nodes and resources, without headings."""
+    return [row.text for row in _Rows(_Excerpt(nodes, instances), theme).apart() if row.item is not None]
+
+
 def filtered(rows: Sequence[Row], wanted: str) -> list[Row]:
     """The rows that match a filter, with their headings."""
     if not wanted:
@@ -85,8 +90,15 @@ def nearest(items: Sequence[Item], wanted: Item | None, at: int) -> int:
     return next(same, max(min(at, len(items) - 1), 0))
 
 
+class _Excerpt(msgspec.Struct, frozen=True):
+    nodes: tuple[NodeLine, ...]
+    instances: tuple[Instance, ...]
+    findings: tuple[()] = ()
+    tickets: tuple[()] = ()
+
+
 class _Rows:
-    def __init__(self, report: StatusReport, theme: Theme) -> None:
+    def __init__(self, report: StatusReport | _Excerpt, theme: Theme) -> None:
         self._report = report
         self._theme = theme
         self._rows: list[Row] = []

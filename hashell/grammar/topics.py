@@ -1,0 +1,239 @@
+"""The topics of `help`: how a task is done, on one screen. The examples use the names of the demo."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+
+class Topic(msgspec.Struct, frozen=True, kw_only=True):
+    """One topic. `steps` are sentences, each followed by the commands that it is about."""
+
+    name: str
+    summary: str
+    synonyms: str
+    """Other words that find it, with blanks between them."""
+    text: str
+    steps: tuple[tuple[str, ...], ...]
+    manual: str
+
+
+# fmt: off
+TOPICS: Final = (
+    Topic(
+        name="services",
+        summary="Put a service under the control of the cluster.",
+        synonyms="resources systemd unit recipe agent create",
+        text="A resource is what the cluster starts, monitors and moves. A recipe adds all resources of a service.",
+        steps=(
+            ("See the recipes, and what one of them needs", "script list", "script show service"),
+            ("Add a systemd unit with its own address", "script run service id=shop unit=nginx ip=192.0.2.10"),
+            ("Or read about an agent, and define a resource with it", "ra info ocf:hashell:Dummy",
+             "configure primitive test ocf:hashell:Dummy op monitor interval=10s"),
+            ("Look at it, and delete it", "describe test", "configure delete test"),
+        ),
+        manual="hashell-guide",
+    ),
+    Topic(
+        name="addresses",
+        summary="Add an IP address that moves with a service.",
+        synonyms="ip vip floating-ip floating-address ip-address",
+        text="A floating address is a resource. It is on one node at a time, and clients use it to reach the service.",
+        steps=(
+            ("Add the address", "script run virtual-ip id=web-ip ip=192.0.2.10 netmask=24"),
+            ("Keep it on the node of the service", "configure colocation ip-with-web inf: web-ip web"),
+            ("Change it", "resource param web-ip set ip 192.0.2.11"),
+            ("To change the addresses of the nodes themselves, see", "help cluster reconfigure"),
+        ),
+        manual="hashell-recipes",
+    ),
+    Topic(
+        name="constraints",
+        summary="Say where resources run, with what, and in which order.",
+        synonyms="placement prefer preference dependency dependencies affinity score location colocation order",
+        text="A resource runs on the node with the highest score. inf means always, and -inf never. Stickiness is a "
+        "score for staying, so a preference alone may not move a running resource; `failback` does.",
+        steps=(
+            ("Prefer one node, and forbid another", "configure location web-likes-node2 web 100: node2",
+             "configure location web-avoids-node3 web -inf: node3"),
+            ("Run web where apps runs, and start apps first", "configure colocation web-with-apps inf: web apps",
+             "configure order apps-first Mandatory: apps web"),
+            ("See the scores, and what depends on what", "resource why web", "resource tree"),
+            ("Delete a constraint", "configure delete web-avoids-node3"),
+        ),
+        manual="hashelld-policy",
+    ),
+    Topic(
+        name="rules",
+        summary="Let a constraint depend on node attributes or the time.",
+        synonyms="expression condition date schedule",
+        text="A rule gives its score to every node for which its condition holds. Compare with eq, ne, lt, lte, gt "
+        "or gte, test with defined or not_defined, and join conditions with `and` or `or`.",
+        steps=(
+            ("Prefer the nodes that have an attribute", "node attribute node2 set rack b",
+             "configure location in-rack-b web rule 50: rack eq b"),
+            ("Avoid these nodes until a date",
+             "configure location wait web rule -inf: rack eq b and date lt 2040-01-01"),
+            ("See what the rules add up to", "resource why web"),
+        ),
+        manual="hashell-configure",
+    ),
+    Topic(
+        name="fencing",
+        summary="Add a fencing device, test it, and fence a node.",
+        synonyms="stonith fence ipmi sbd watchdog split-brain unsafe",
+        text="Fencing (STONITH) powers a lost node off before others take over, so that nothing runs twice. "
+        "In the demo, `demo fencing on` adds a device.",
+        steps=(
+            ("Add a device for each node (other kinds: ra list stonith, help cluster sbd)",
+             "script run ipmi-fencing node=node2 ip=192.0.2.102 user=ha password=PASSWORD"),
+            ("Test the devices; this powers nothing off", "cluster health --fencing"),
+            ("Switch fencing on", "configure property stonith-enabled=true"),
+            ("Fence a node, and see how that went", "node fence node2", "history fencings"),
+            ("Only if no device works, and you know that the node is off", "node fence node2 --confirm"),
+        ),
+        manual="hashelld-fencing",
+    ),
+    Topic(
+        name="quorum",
+        summary="See which nodes may act when others are lost.",
+        synonyms="vote majority arbiter tie-breaker witness qdevice two-node partition",
+        text="Nodes that see each other have quorum if they have more than half of the votes. By default, nodes "
+        "without quorum stop their resources. Two nodes need fencing or a third vote to take over safely.",
+        steps=(
+            ("See the votes", "cluster quorum"),
+            ("See which losses the services would survive", "cluster readiness"),
+            ("To add an arbiter or a quorum disk, or to start without quorum, see", "help cluster quorum"),
+            ("To choose what nodes without quorum do, see", "help no-quorum-policy"),
+        ),
+        manual="hashelld-quorum",
+    ),
+    Topic(
+        name="failures",
+        summary="Find out why a resource is down, and bring it back.",
+        synonyms="failed troubleshooting problem error debug logs down broken",
+        text="By default the cluster restarts a failed resource. After a failed start, or too many failures, it avoids "
+        "that node until the failures are cleared.",
+        steps=(
+            ("See all problems", "status full"),
+            ("See why a resource is where it is, and what its agent said last", "describe web"),
+            ("See what happened, and who changed what", "history resource web", "history log"),
+            ("When the cause is repaired, let the cluster try again", "resource cleanup web"),
+            ("To collect the logs of all nodes, see", "help report"),
+        ),
+        manual="hashell-troubleshooting",
+    ),
+    Topic(
+        name="failback",
+        summary="Bring resources home after a fail-over.",
+        synonyms="failover home stickiness sticky switchover",
+        text="When a node is lost, its resources start on others. When it returns, stickiness keeps them where they "
+        "are, because a move interrupts them again.",
+        steps=(
+            ("See what the loss of a node would do", "simulate --node-fail node1"),
+            ("See what is away from home, then move it back", "failback --dry-run", "failback"),
+            ("Let the cluster do that by itself, at night", "resource failback web auto --between 02:00 04:00"),
+            ("Move a resource to any node", "resource move web node2"),
+        ),
+        manual="hashelld-operation",
+    ),
+    Topic(
+        name="patching",
+        summary="Update and reboot nodes while the services run.",
+        synonyms="reboot upgrade update kernel rolling drain",
+        text="Each node in turn hands its resources to the others, is patched, and comes back. A service is "
+        "interrupted while it moves.",
+        steps=(
+            ("See the order of the nodes and what would move, then do it",
+             "cluster rolling --reboot 'apt-get -y upgrade' --dry-run",
+             "cluster rolling --reboot 'apt-get -y upgrade'"),
+            ("Or by hand: empty one node", "node standby node1 --wait"),
+            ("Patch it, then bring it and its resources back", "node online node1", "failback"),
+        ),
+        manual="hashelld-operation",
+    ),
+    Topic(
+        name="maintenance",
+        summary="Work on a service while the cluster leaves it alone.",
+        synonyms="unmanaged hands-off freeze pause",
+        text="In maintenance, resources run on, but are not started, stopped or monitored.",
+        steps=(
+            ("Begin and end it for a resource; without a name, for the whole cluster", "maintenance on web",
+             "maintenance off web"),
+            ("To work on a machine, move its resources away instead", "node standby node1", "node online node1"),
+        ),
+        manual="hashelld-operation",
+    ),
+    Topic(
+        name="drafts",
+        summary="Make several changes, look at them, and commit once.",
+        synonyms="change configuration transaction",
+        text="At the top, a command changes the cluster at once. In the level configure, changes go into a draft, "
+        "and the cluster gets them at the commit.",
+        steps=(
+            ("Enter the level, and change something", "configure", "set web.meta.priority 10"),
+            ("See the difference, and what the cluster would do", "diff", "preview"),
+            ("Commit the draft (or drop it: discard), and leave the level", "commit", "up"),
+        ),
+        manual="hashell-tour",
+    ),
+    Topic(
+        name="undo",
+        summary="Take a change back.",
+        synonyms="take-back mistake revert rollback",
+        text="In the level configure, `undo` takes back the last change of the draft instead.",
+        steps=(
+            ("Take back your last command, after a preview", "undo"),
+            ("List all changes, and take back one of them; -1 is the newest", "history log", "configure revert -1"),
+            ("Go back to a whole earlier version; -2 is the one before this", "configure rollback -2"),
+        ),
+        manual="hashell",
+    ),
+    Topic(
+        name="setup",
+        summary="Create a cluster, or convert an existing one.",
+        synonyms="installation bootstrap getting-started tutorial",
+        text="Install hashell on every node first. One node can then set up the others by ssh.",
+        steps=(
+            ("Practise on this machine, without root", "demo"),
+            ("Create a cluster; it asks for what it needs", "cluster init"),
+            ("Or see how a running Pacemaker cluster would be moved", "cluster import pacemaker --dry-run"),
+            ("Add fencing and services", "help fencing", "help services"),
+            ("See what is still missing", "cluster health"),
+        ),
+        manual="hashell-guide",
+    ),
+    Topic(
+        name="scripting",
+        summary="Use hashell in scripts and from other programs.",
+        synonyms="automation automate json ansible batch exit-code exit-status",
+        text="Commands also work after `hashell` in a system shell. Exit codes: 0 done, 1 refused or failed, 2 wrong "
+        "command line, 3 no cluster answers, 4 timed out or unknown.",
+        steps=(
+            ("Get data instead of text", "status --json"),
+            ("Ask no questions, and wait until it is done", "resource stop web --yes --wait"),
+            ("Keep the configuration in a file; see what it would change, and apply it", "configure save cluster.crm",
+             "apply cluster.crm --dry-run", "apply cluster.crm"),
+        ),
+        manual="hashell-automation",
+    ),
+)
+# fmt: on
+
+
+def topic_of(word: str) -> Topic | None:
+    """The topic with this name or synonym, in any of its forms: `patch`, `patches`, `fail over`."""
+    wanted = stem(word)
+    return next((one for one in TOPICS if wanted in map(stem, (one.name, *one.synonyms.split()))), None)
+
+
+def stem(word: str) -> str:
+    """What the forms of an English word have in common: `fenc` for fence, fences, fenced and fencing."""
+    word = word.lower().replace("-", "").replace(" ", "")
+    if len(word) > 2 and not word.endswith("ss"):
+        word = word.removesuffix("s")
+    for ending in ("ing", "ed", "ie", "e", "y"):
+        if word.endswith(ending) and len(word) > len(ending) + 2:
+            return word.removesuffix(ending)
+    return word

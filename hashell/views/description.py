@@ -1,0 +1,60 @@
+"""The description of a resource or a node, as `describe` and `mon` show it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hashell.outcomes import Description, Incidents, LastWords, Message, Outcome, Planned, Section, Table
+from hashell.views.findings import render_findings
+from hashell.views.fitting import folded
+from hashell.views.layout import one_line, paragraph, width_of
+from hashell.views.render import WIDTH_DEFAULT, WIDTH_PIPE, render
+from hashell.views.rows import state_lines
+from hashell.views.theme import Style, Theme
+from hashell.views.times import local_time
+from hashelld.model.controls import clean
+
+
+def render_description(found: Description, theme: Theme) -> list[str]:
+    """The state with its findings, what the agent said last, and the sections."""
+    blocks = (
+        state_lines(found.nodes, found.instances, theme),
+        render_findings(found.findings, theme) if found.findings else [],
+        [*_last_words(found.last_words, theme)] if found.last_words else [],
+        *([*_section(one, theme)] for one in found.sections),
+    )
+    return [part for block in blocks if block for line in ("", *block) for part in folded(line, theme)][1:]
+
+
+def with_remarks(outcome: Outcome, theme: Theme) -> list[str]:
+    """The lines of an outcome, and below them the warnings and notes that would go to standard error."""
+    if not isinstance(outcome, Message | Planned):
+        return render(outcome, theme)
+    notes = outcome.notes if isinstance(outcome, Message) else ()
+    remarks = "\n".join((*(f"warning: {text}" for text in outcome.warnings), *notes))
+    return [*render(outcome, theme), *(theme.paint(line, Style.WARN) for line in clean(remarks).splitlines())]
+
+
+def _section(section: Section, theme: Theme) -> Iterator[str]:
+    """A part of a description, with the command that shows it. A part without rows is left out."""
+    answer = section.answer
+    if _is_empty(answer) and not section.error:
+        return
+    inner = theme.with_width(theme.width - 2)
+    width = WIDTH_DEFAULT if theme.width == WIDTH_PIPE else theme.width
+    gap = " " * max(width - width_of(section.title) - width_of(section.command), 2)
+    yield theme.paint(section.title, Style.HEADING) + gap + theme.paint(section.command, Style.DIM)
+    body = [theme.paint(one_line(section.error), Style.DIM)] if answer is None else with_remarks(answer, inner)
+    yield from (f"  {part}".rstrip() for text in body for part in folded(text, inner))
+
+
+def _is_empty(outcome: Outcome | None) -> bool:
+    table = outcome.table if isinstance(outcome, Incidents) else outcome
+    return table is None or (isinstance(table, Table) and not table.rows)
+
+
+def _last_words(said: LastWords, theme: Theme) -> Iterator[str]:
+    what = f"{said.operation} of {said.resource} on {said.node}"
+    when = ", ".join(filter(None, (what, local_time(said.at_ms))))
+    yield f"{theme.paint('Last words of the agent', Style.HEADING)}  {theme.paint(clean(when), Style.DIM)}"
+    yield from paragraph(theme, one_line(said.text), indent="  ")

@@ -1,0 +1,101 @@
+"""The daily commands and the usual ways come first, in help and at Tab."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashell.grammar.bind import call_at
+from hashell.grammar.complete import complete
+from hashell.grammar.daily import TASKS, WAYS, daily_words
+from hashell.grammar.helptext import command_help, usage_help
+from hashell.grammar.registry import EVERYWHERE, LEVELS, all_commands, summaries
+from hashell.views.render import render
+from hashell.views.theme import Theme
+from tests.shell.grammar.scene import session_of
+from tests.shell.memory import Shell
+
+
+ROWS = 22
+"""Of 24, the prompt and the toolbar take two."""
+DAILY = [path for paths in TASKS[""].values() for path in paths]
+REAL_LEVELS = sorted(LEVELS.keys() - {EVERYWHERE})
+
+
+def offered(line: str, level: str = "") -> list[str]:
+    return [one.text for one in complete(line, len(line), session_of(level=level))]
+
+
+def test_every_summary_fits_a_menu():
+    texts = [*(one.summary for one in all_commands()), *(f"level: {one.help}" for one in LEVELS.values())]
+    assert [text for text in texts if len(text) > 55 or "`" in text] == []
+
+
+@pytest.mark.parametrize("has_colour", [False, True])
+@pytest.mark.parametrize("level", REAL_LEVELS)
+def test_the_help_of_a_level_fits_one_screen(level, has_colour):
+    page = Shell().run(f"help {level}")
+    assert len(render(page, Theme(width=80, has_colour=has_colour))) <= ROWS
+    assert max(map(len, page.text.splitlines())) <= 80
+    assert not level or set(summaries(level)) <= set(page.text.replace(",", " ").split())
+
+
+def test_help_has_one_line_for_each_daily_command_by_task():
+    lines = Shell().run("help").text.splitlines()
+    assert [line[:8].strip() for line in lines if line[0] != " "] == ["Look", "Act", "Change", "Set up", "More"]
+    assert [line[8:].partition("  ")[0] for line in lines[:-2]] == DAILY
+    assert DAILY[0] == "status"
+    assert all(path in " ".join(usage_help().text.split()) for path in DAILY)
+
+
+def test_help_all_has_every_command():
+    text = " ".join(Shell().run("help all").text.split())
+    assert [one.path for one in all_commands() if f"{one.name} {one.summary}" not in text] == []
+    assert len(Shell().run("help node all").text.splitlines()) == 1 + len(summaries("node"))
+
+
+@pytest.mark.parametrize("level", REAL_LEVELS)
+def test_tab_offers_the_daily_commands_first_and_all_others_after_them(level):
+    daily = list(daily_words(level))
+    assert daily
+    for found in (offered("", level), offered(f"{level} ")):
+        assert found[: len(daily)] == daily
+        assert set(summaries(level)) <= set(found)
+
+
+def test_help_and_tab_agree_on_what_is_daily():
+    assert {path.split()[0] for path in DAILY} | {"help"} == set(daily_words(""))
+    assert all(name in daily_words(level) for level, _, name in (path.rpartition(" ") for path in DAILY))
+
+
+def test_the_smallest_menu_has_what_is_needed_most():
+    assert {"status", "mon", "failback"} <= set(offered("")[:5])
+    assert {"start", "stop", "why"} <= set(offered("resource ")[:5])
+
+
+@pytest.mark.parametrize("job", WAYS)
+def test_the_usual_way_leads_and_the_others_name_it(job):
+    usual, *others = WAYS[job]
+    leader = call_at(f"{usual} --help", "", None).command
+    assert next(path for path in DAILY if path in WAYS[job]) == usual
+    for other in others:
+        found = call_at(f"{other} --help", "", None).command
+        assert f"is `{usual}`." in command_help(found, 1000).text
+        assert f"`{other}`" in command_help(leader, 1000).text
+        names = offered(f"{found.level} ")
+        assert found.level != leader.level or names.index(leader.name) < names.index(found.name)
+
+
+@pytest.mark.parametrize(
+    ("line", "level", "path"),
+    [
+        ("de", "", "demo"),
+        ("desc web", "", "describe"),
+        ("describe web", "node", "describe"),
+        ("describe service", "script", "script show"),
+        ("de service", "script", "script show"),
+        ("u", "", "up"),
+        ("und", "configure", "configure undo"),
+    ],
+)
+def test_newer_commands_take_no_name_from_older_ones(line, level, path):
+    assert call_at(line, level, None).command.path == path
