@@ -229,11 +229,7 @@ def _properties(top: Tag, account: Account, *, has_fencing: bool) -> Object:
     for daemon in top.all("fence_daemon"):
         daemon.ignore("a node is fenced after deadtime, and at the start after initdead", "post_join_delay")
         if daemon.get("post_fail_delay") != "0":
-            daemon.notice(
-                "post_fail_delay",
-                "a lost node is fenced at once; to wait, give the devices pcmk_delay_base",
-                warns=False,
-            )
+            daemon.notice("post_fail_delay", "a lost node is fenced at once; to wait, give the devices pcmk_delay_base")
         daemon.ignore("a node is fenced after deadtime, and at the start after initdead", "post_fail_delay")
         daemon.ignore("it is switched off" if has_fencing else "there is no fencing", "clean_start")
         if has_fencing and daemon.take_switch("clean_start"):

@@ -330,9 +330,7 @@ def _recovery(service: Tag) -> Meta:
         service.take("recovery")
     elif recovery in ("disable", "restart-disable"):
         service.notice(
-            "recovery",
-            f"after a failure, {service.get('name')} stays stopped (on-fail=stop), not restarted",
-            warns=False,
+            "recovery", f"after a failure, {service.get('name')} stays stopped (on-fail=stop), not restarted"
         )
     if recovery == "restart":
         return _restarts(service, "max_restarts", "restart_expire_time")
