@@ -20,7 +20,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.options import Window
 from hashell.session.session import Session
-from hashell.status.entries import at_version, author_of, find, ids_of, in_words, told
+from hashell.status.entries import at_version, author_of, find, ids_of, in_words, listed_or_named, told
 from hashell.status.events import events, logged
 from hashell.status.results import answer_of, answer_told, operations_between
 from hashell.status.window import is_shown, matches, moment_of
@@ -171,7 +171,7 @@ def history_show(
 
     With ids, it prints only these objects. -2 is the second newest change.
     """
-    entries = all_entries(session)
+    entries = all_entries(session, version)
     cib, unknown = at_version(entries, find(entries, version), session.live.cib)
     wanted = frozenset(word for word in selection if word != "xml")
     missing = sorted(wanted - {o.id for o in cib.objects})
@@ -194,7 +194,7 @@ def history_diff(
     session: Session, version: VersionRef, other: VersionRef | None = None, *, show_secrets: ShowSecrets = False
 ) -> Outcome:
     """Show one change in full, or compare two versions."""
-    entries, now = all_entries(session), session.live.cib
+    entries, now = all_entries(session, version, other), session.live.cib
     at = find(entries, version)
     first, last = (at - 1, at) if other is None else (at, find(entries, other))
     (old, unknown), (new, _later) = at_version(entries, first, now), at_version(entries, last, now)
@@ -236,7 +236,7 @@ def history_transition(session: Session, version: VersionRef | None = None) -> O
 
     Each has its outcome. The default is the newest change that any followed.
     """
-    entries, status = all_entries(session), session.status()
+    entries, status = all_entries(session, version), session.status()
     at = _newest_with_operations(session, entries) if version is None else find(entries, version)
     if at < 0:
         return Message(text="No operation is known.", data={"operations": []})
@@ -324,9 +324,10 @@ def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome
     return Message(text=f"Hidden: {' '.join(hidden) or 'nothing'}.", data={"hidden": list(hidden)})
 
 
-def all_entries(session: Session) -> tuple[HistoryEntry, ...]:
-    """The log, with the commits of agents."""
-    return session.expect(GetHistory(ENTRIES_ASKED, with_agents=True), HistoryIs).entries
+def all_entries(session: Session, *versions: str | None) -> tuple[HistoryEntry, ...]:
+    """The log, with the commits of agents, and with these versions even if `history log` leaves them out."""
+    request = GetHistory(ENTRIES_ASKED, with_agents=True, with_commands=any(versions))
+    return listed_or_named(session.expect(request, HistoryIs).entries, *versions)
 
 
 def answer_with_incidents(session: Session) -> HistoryIs:

@@ -34,7 +34,7 @@ ROWS: Final = r"""
   Show what the cluster would do, now or after events.
 - status hashell.commands.status
   Show problems, nodes and resources.
-- undo hashell.commands.undo
+- undo hashell.commands.undo.command
   Take back your last command, after a preview.
 - verify hashell.commands.verify
   Check the configuration for mistakes.

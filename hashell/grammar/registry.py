@@ -47,7 +47,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.metrics",
             "hashell.commands.mon",
             "hashell.commands.failback",
-            "hashell.commands.undo",
+            "hashell.commands.undo.command",
             "hashell.commands.events",
             "hashell.web.command",
             "hashell.commands.simulate",

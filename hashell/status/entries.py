@@ -79,12 +79,21 @@ def read_version(text: str) -> Version | None:
     return found and Version(Epoch(int(found[1]), NodeId(found[2] or "")), int(found[3]))
 
 
+def listed_or_named(entries: tuple[HistoryEntry, ...], *named: str | None) -> tuple[HistoryEntry, ...]:
+    """Without the entries that only record a command for `undo`, unless they are named: `status` shows any version."""
+    return tuple(
+        one
+        for one in entries
+        if one.edits or one.mark is None or str(one.version) in named or str(one.version.serial) in named
+    )
+
+
 def find(entries: tuple[HistoryEntry, ...], wanted: str) -> int:
     """Where the entry of a version stands (`3.node1:17`, or its serial alone).
 
     -1 is the newest and -2 the one before, as `history log` shows them: without the commits of agents.
     """
-    counted = [at for at, entry in enumerate(entries) if not entry.agent]
+    counted = [at for at, entry in enumerate(entries) if not entry.agent and (entry.edits or entry.mark is None)]
     if re.fullmatch(r"-\d{1,18}", wanted) and -len(counted) <= int(wanted) < 0:
         return counted[int(wanted)]
     for at, entry in enumerate(entries):

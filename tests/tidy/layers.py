@@ -13,7 +13,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("compat",),
         ("demo",),
         ("run",),
-        ("migration", "undo"),
+        ("migration",),
         ("cluster",),
         ("status",),
         ("configuration",),

@@ -5,14 +5,14 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashell.commands.history import VersionRef, all_entries
+from hashell.commands.undo.reversal import known_at, read_log, reversed_in
+from hashell.commands.undo.steps import steps_of
 from hashell.configuration.changes import CONFIGURE, noted, replace_draft, with_agents_values, with_members
 from hashell.errors import Refused
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
 from hashell.session.session import Session
-from hashell.status.entries import at_version, find
-from hashell.undo.reversal import known_at, read_log, reversed_in
-from hashell.undo.steps import steps_of
+from hashell.status.entries import at_version, find, listed_or_named
 from hashelld.cib.edit import Put, apply, touched
 from hashelld.cib.procedures import SET_IDS
 from hashelld.model.wording import stated
@@ -33,7 +33,7 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     The nodes of the cluster stay. So does what agents have written, such as promotion scores: it tells which copy of
     the data is the newest. With --dry-run nothing is changed, and the differences and their effect are shown.
     """
-    entries = all_entries(session)
+    entries = all_entries(session, version)
     at = find(entries, version)
     then, unknown = at_version(entries, at, session.live.cib)
     written = {name for entry in entries[at + 1 :] if entry.agent for name in touched(entry.edits)}
@@ -89,7 +89,7 @@ def _before_newest(entries: tuple[HistoryEntry, ...], at: int, version: str) -> 
     last = next((one for one in reversed(steps_of(entries)) if one.commits and not one.is_automatic), None)
     if last is None or entries[at].version < last.commits[-1].version:
         return ""
-    back = 1 + sum(not one.agent and one.version >= last.version for one in entries)
+    back = 1 + sum(not one.agent and one.version >= last.version for one in listed_or_named(entries))
     return (
         f" {version} is the present configuration, after: {last.command}\n"
         f"For the one before that: configure rollback -{back}"

@@ -11,6 +11,7 @@ from hashell.client.port import Ended
 from hashell.client.shadow import shadows_of
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message, Planned, Table
+from hashell.session.intent import is_change
 from hashell.session.options import Options
 from hashelld.model.constraint import Location
 from hashelld.model.resource import Primitive, value_of
@@ -194,7 +195,7 @@ def test_a_standby_with_a_time_limit_ends() -> None:
 def test_a_standby_until_the_next_reboot() -> None:
     shell = Shell()
     shell.run("node standby node1 for reboot")
-    assert isinstance(shell.client.asked[-1], SetAttribute)
+    assert isinstance([*filter(is_change, shell.client.asked)][-1], SetAttribute)
     assert shell.client.entries == []
     assert states(shell)["node1"] == "standby"
     shell.run("node online node1")

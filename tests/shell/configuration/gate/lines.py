@@ -158,6 +158,7 @@ MOVING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "configure rename": (("configure rename web www",), "stop web on node1; start www on node1"),
     "configure erase": (("configure erase --yes",), "stop "),
     "script run": (("script run service id=www unit=nginx ip=10.0.0.9 --force",), "start www"),
+    "undo": (("resource stop web", "undo -1 --yes"), "start web on node1"),
     "pcs": (("pcs resource disable web",), "stop web on node1"),
 }
 """Lines of which the last one moves, starts or stops something without a question, and what it says about that."""

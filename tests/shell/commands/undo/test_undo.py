@@ -18,9 +18,9 @@ from hashelld.core.clients.earlier_nodes import COMMANDS_MAX
 from hashelld.core.log import COMPACT_AT
 from hashelld.wire import client as wire
 from hashelld.wire.features import COMMAND_RECORDS
+from tests.shell.commands.undo.site import Site, User
 from tests.shell.conftest import Run
 from tests.shell.memory import Shell
-from tests.shell.undo.site import Site, User
 from tests.sim.configuration import mark
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
 

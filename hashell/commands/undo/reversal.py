@@ -7,11 +7,12 @@ from typing import Final
 
 import msgspec
 
+from hashell.commands.history import ENTRIES_ASKED
+from hashell.commands.undo.steps import Step, standing, step_with, steps_of
 from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashell.status.entries import at_version, find
-from hashell.undo.steps import Step, standing, step_with, steps_of
 from hashelld.cib.diff import Conflict, difference, rebase, unified
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import apply, touched
@@ -21,7 +22,6 @@ from hashelld.model.wording import listed, stated
 from hashelld.wire.client import CibIs, GetCib, GetHistory, HistoryEntry, HistoryIs
 
 
-ENTRIES_ASKED: Final = 10_000
 _TOLD: Final = 3
 """So many later commands are named."""
 
@@ -38,8 +38,7 @@ class Log(msgspec.Struct, frozen=True):
 
     def named(self, version: str) -> Step:
         """The command that has made a version, which is counted as `history log` shows them."""
-        shown = tuple(one for one in self.entries if one.edits or one.mark is None)
-        return step_with(self.steps, shown[find(shown, version)])
+        return step_with(self.steps, self.entries[find(self.entries, version)])
 
     def after(self, step: Step) -> list[Step]:
         """The standing commands that have changed something since this one began."""

@@ -12,6 +12,10 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.commands.undo.choice import chosen, refusal
+from hashell.commands.undo.placement import WayBack, places_of, unmet, way_back, without_moves
+from hashell.commands.undo.reversal import Log, around, in_the_way, read_log, reversed_in
+from hashell.commands.undo.steps import Step, interrupted_undo
 from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_commit
 from hashell.configuration.failback import ended_later_by_signals
@@ -25,10 +29,6 @@ from hashell.planning.failback.way_home import explained
 from hashell.planning.wait import settle
 from hashell.session.intent import Intent
 from hashell.session.session import Session
-from hashell.undo.choice import chosen, refusal
-from hashell.undo.placement import WayBack, places_of, unmet, way_back, without_moves
-from hashell.undo.reversal import Log, around, in_the_way, read_log, reversed_in
-from hashell.undo.steps import Step, interrupted_undo
 from hashell.views.redaction.typed import without_secrets
 from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib

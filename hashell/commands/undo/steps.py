@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.status.entries import author_of, in_words
+from hashell.status.entries import author_of, in_words, told
 from hashell.views.times import local_time
 from hashelld.cib.agents_values import DRBD_BAN
 from hashelld.cib.edit import Delete, Put, touched
@@ -54,8 +54,9 @@ class Step(msgspec.Struct, frozen=True):
 
     @property
     def command(self) -> str:
-        """What it was, as `history log` says it."""
-        return in_words(next((one for one in self.entries if one.mark), self.entries[0]))
+        """What it was, as `history log` says it. What only the first of several commits has changed is left out."""
+        entry = next((one for one in self.entries if one.mark), self.entries[0])
+        return told(entry) if len(self.commits) > 1 else in_words(entry)
 
     @property
     def told(self) -> str:

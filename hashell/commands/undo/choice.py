@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.commands.undo.reversal import Log, around
+from hashell.commands.undo.steps import Step, own_steps, person_of, standing
 from hashell.errors import Refused
 from hashell.session.session import Session
-from hashell.undo.reversal import Log, around
-from hashell.undo.steps import Step, own_steps, person_of, standing
 from hashelld.cib.agents_values import usual_agent
 
 
@@ -39,7 +39,7 @@ def chosen(session: Session, log: Log, version: str | None) -> Step:
     if not step.mark.undoes and step not in standing(log.steps):
         raise Refused(f"This was taken back already: {step.told}")
     if step.is_procedure or (step.commits != step.entries and not step.mark.undoes):
-        why = f"It {'did more than' if step.commits else 'did not'} change the configuration."
+        why = "It has acted on the nodes or their state, and undo reverses only changes of the configuration."
         instead = [_INSTEAD[word] for word in step.command.split()[:2] if word in _INSTEAD]
         raise refusal(session, log, step, why, *instead[:1])
     return step

@@ -31,6 +31,6 @@ def undo(session: Session, version: VersionRef | None = None) -> Outcome:
     On Pacemaker, and while a node runs an older hashelld, the version has to be named. At the level `configure`, `undo`
     concerns only the draft.
     """
-    from hashell.undo.run import take_back
+    from hashell.commands.undo.run import take_back
 
     return take_back(session, version)

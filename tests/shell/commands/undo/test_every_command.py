@@ -13,8 +13,8 @@ from hashell.client.shadow import FileShadows
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.grammar.registry import all_commands
 from hashelld.model.ids import NodeId
+from tests.shell.commands.undo.site import Site, User
 from tests.shell.configuration.gate.lines import CHANGING, PROMOTABLE
-from tests.shell.undo.site import Site, User
 
 
 pytestmark = pytest.mark.seeds
