@@ -185,7 +185,7 @@ TOPICS: Final = (
         text="In the level configure, `undo` takes back the last change of the draft instead.",
         steps=(
             ("Take back your last command, after a preview", "undo"),
-            ("List all changes, and take back one of them; -1 is the newest", "history log", "configure revert -1"),
+            ("List all changes, and take one back by its version; -1 is the newest", "history log", "undo -1"),
             ("Go back to a whole earlier version; -2 is the one before this", "configure rollback -2"),
         ),
         manual="hashell",

@@ -40,7 +40,7 @@ def test_up_finds_the_last_line_that_begins_so(terminal):
     terminal.send("clear; !echo t''wo\r")
     terminal.await_text("two")
     terminal.send("resource b")
-    terminal.await_text("Ban a resource")
+    terminal.await_text("Keep a resource away")
     terminal.send(f"{UP}\x05^")
     terminal.await_text("resource ban web n1; !echo o''ne^")
 
