@@ -44,19 +44,24 @@ def _scripts(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return [] if before else [Candidate(name, summary_of(name, origin)) for name, origin in origins().items()]
 
 
-def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+def offered_values(scope: Scope, wanted: Wanted) -> Iterator[Candidate]:
+    """What a parameter of a recipe can be."""
     from hashell.grammar.values import by_name
 
-    def values(wanted: Wanted) -> Iterator[Candidate]:
-        yield from [Candidate(wanted.default, "default")] if wanted.default and "{" not in wanted.default else ()
-        if wanted.name == "unit":
-            units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))
-            yield from (Candidate(one.text.partition(":")[2], one.description) for one in units)
-        yield from resource_candidates(scope) if wanted.name in ("first", "second", "resource") else ()
-        yield from by_name(scope, wanted.name, wanted.default or "")
-        yield Hint("VALUE", wanted.help)
+    yield from [Candidate(wanted.default, "default")] if wanted.default and "{" not in wanted.default else ()
+    if wanted.name == "unit":
+        units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))
+        yield from (Candidate(one.text.partition(":")[2], one.description) for one in units)
+    yield from resource_candidates(scope) if wanted.name in ("first", "second", "resource") else ()
+    yield from by_name(scope, wanted.name, wanted.default or "")
+    yield Hint("VALUE", wanted.help)
 
-    found = (Stem(f"{one.name}=", one.help, rest=partial(values, one)) for one in find_recipe(before[0]).parameters)
+
+def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    found = (
+        Stem(f"{one.name}=", one.help, rest=partial(offered_values, scope, one))
+        for one in find_recipe(before[0]).parameters
+    )
     return unused(found, before[1:])
 
 
@@ -167,7 +172,8 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
     if recipe.preconditions and not checked.errors:
         if is_in_web:
-            points, told = check_without_login(recipe, values, cluster, masked_command(join([name, *words])))
+            arguments = Known(secrets_in(edits)).masked_free(masked_command(join([name, *words])))
+            points, told = check_without_login(recipe, values, cluster, arguments)
         else:
             surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).runner().read)
             points, told = surveyed.points, list(surveyed.diagnostics())

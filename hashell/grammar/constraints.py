@@ -62,7 +62,12 @@ def colocation(scope: Scope, typed: tuple[str, ...]) -> Offers:
     """`colocation ID SCORE: RESOURCE[:ROLE] RESOURCE[:ROLE]`, or with sets."""
     if len(typed) < 2:
         return SCORES if typed else _ID
-    options = (
+    return _related(scope, typed[2:], ("follows the other", "placed first"), ROLES, colocation_options(scope))
+
+
+def colocation_options(scope: Scope) -> tuple[Stem, ...]:
+    """What may follow the resources of a colocation."""
+    return (
         Stem(
             "node-attribute=",
             "together means: on nodes with the same value of this",
@@ -70,7 +75,6 @@ def colocation(scope: Scope, typed: tuple[str, ...]) -> Offers:
         ),
         pair("influence", "the other may move so that this one can run", values.BOOLEANS),
     )
-    return _related(scope, typed[2:], ("follows the other", "placed first"), ROLES, options)
 
 
 def order(scope: Scope, typed: tuple[str, ...]) -> Offers:

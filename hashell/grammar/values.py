@@ -58,6 +58,8 @@ _USUAL: Final = {
 }
 OF_CLONES: Final = re.compile(r"clone-|promot|notify|globally-|ordered|interleave")
 FIRST_OF_DEVICES: Final = ("ip", "username", "password", "pcmk_host_list", "pcmk_host_map")
+USUAL_PARAMETERS: Final = ("cidr_netmask", "nic", "port", "config", "configfile")
+"""Optional parameters that most users of an agent set."""
 SET_BY_CLUSTER: Final = frozenset({"action", "option", "plug", "port", "nodename"})
 """Parameters of fencing agents that the cluster sets for every call."""
 _NODE_LISTS: Final = re.compile(r"(pcmk_host_list|hostlist|node_?list|nodes)\Z")

@@ -49,10 +49,17 @@ def word_to_type(request: wire.Request, here: str) -> str:
 class ProxyClient:
     """Passes everything on to the cluster. The kinds below change what they have to."""
 
-    __slots__ = ("client",)
+    __slots__ = ("client", "user")
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, user: str = "") -> None:
         self.client = client
+        self.user: str = client.user if isinstance(client, ProxyClient) else user
+        """Who has signed in. A preview judges by this user's roles."""
+
+    @property
+    def daemon(self) -> object:
+        """The daemon's socket and the access token, if the cluster is hashelld."""
+        return getattr(self.client, "daemon", None)
 
     @property
     def name(self) -> str:

@@ -25,6 +25,8 @@ class Page(msgspec.Struct, frozen=True, kw_only=True):
     """The id of each piece, and its HTML."""
     status: int = 200
     """The status code of HTTP."""
+    follows: str = ""
+    """The address whose pieces the open page gets in place of its own: a form must not change under its user."""
 
 
 class Question(msgspec.Struct, frozen=True, kw_only=True):

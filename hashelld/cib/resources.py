@@ -139,6 +139,16 @@ def copies_of(cib: Cib) -> dict[str, tuple[int, bool]]:
     return found
 
 
+def inherited_meta(cib: Cib, resource: Resource) -> dict[str, str]:
+    """The meta attributes that a resource gets from the defaults, its containers and its template."""
+    sets = AttributeSets(cib)
+    template = template_of(cib, resource) if isinstance(resource, Primitive) else None
+    found = _default_meta(sets)
+    for source in (*reversed(parents_of(cib, resource.id)), *((template,) if template else ())):
+        found |= _own_meta(sets, source)
+    return found
+
+
 def _is_to_stop(resource: Resource) -> bool:
     return bool(resource.meta) and (value_of(resource.meta, "target-role") or "").lower() == "stopped"
 

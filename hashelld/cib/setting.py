@@ -142,6 +142,7 @@ def _properties_with(cib: Cib, name: str, kind: str) -> list[Properties]:
 
 
 def is_conditional(attribute_set: AttributeSet) -> bool:
+    """Do the values of a set depend on rules, or on another set?"""
     return bool(attribute_set.rules) or attribute_set.id_ref is not None
 
 

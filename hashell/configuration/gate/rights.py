@@ -33,19 +33,21 @@ def forbidden(session: Session, edits: tuple[Edit, ...]) -> tuple[str, ...]:
 
 
 def _account(session: Session) -> Account | None:
-    """The user of this process, as the daemon sees it. None if it is not restricted, or a token stands for another."""
+    """The user as the daemon sees it: that of this process, or the owner of a token. None if it is not restricted."""
     daemon = getattr(session.client, "daemon", None)
-    if not isinstance(daemon, DaemonSocket) or daemon.token:
+    if not isinstance(daemon, DaemonSocket):
         return None
     try:
-        user = pwd.getpwuid(os.geteuid())
+        user = pwd.getpwnam(getattr(session.client, "user", "")) if daemon.token else pwd.getpwuid(os.geteuid())
         is_free = user.pw_uid in (0, Path(daemon.path).stat().st_uid) or user.pw_name == _UNRESTRICTED
     except (KeyError, OSError):
         return None
-    return None if is_free else Account(user.pw_name, tuple(_groups(user)))
+    return (
+        None if is_free else Account(user.pw_name, tuple(_groups(user, user.pw_gid if daemon.token else os.getegid())))
+    )
 
 
-def _groups(user: pwd.struct_passwd) -> Iterator[str]:
-    for number in {os.getegid(), *os.getgrouplist(user.pw_name, user.pw_gid)}:
+def _groups(user: pwd.struct_passwd, group: int) -> Iterator[str]:
+    for number in {group, *os.getgrouplist(user.pw_name, user.pw_gid)}:
         with suppress(KeyError):
             yield grp.getgrgid(number).gr_name

@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+import re
+import shlex
 from typing import Final
 
 from hashell.grammar.words import split
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.values import Viewer
+from hashelld.model.secrecy.names import STARS
+from hashelld.model.wording import listed
 
 
 FORM: Final = "act"
 """The form that every button belongs to. It stands in the document, once, with the token of whoever looks at it."""
 
+_ANY: Final = "Run this command"
+_LITERAL: Final = re.compile(r"""(?:[\w@%+=:,./-]|'[^']*'|"[^"$`!\\]*")+""")
+"""A word that a POSIX shell reads as hashell does."""
 _BREAK: Final = "\n"
 _CONFIGURE: Final = "configure "
 _LABELS: Final = {
@@ -52,25 +59,36 @@ def label_of(command: str) -> str:
     if _BREAK in command:
         return f"Make these {command.count(_BREAK) + 1} changes"
     form, names = _form_of(command)
-    return _LABELS[form].format(*names) if form else "Run this command"
+    match [word.text for word in split(command) if not word.text.startswith("--")]:
+        case ["configure", "delete" | "ungroup" as verb, first, *more]:
+            return f"{verb.capitalize()} {listed((first, *more))}"
+        case _:
+            return _LABELS[form].format(*names) if form else _ANY
 
 
-def undo_label(command: str) -> str:
-    """What the button says that takes a command back."""
+def undo_label(command: str, verb: str = "") -> str:
+    """What the button says that takes a command back. `verb` is the button that has run it."""
+    if verb:
+        return f"Undo “{verb}”"
     if _BREAK in command:
         return f"Undo these {command.count(_BREAK) + 1} changes"
-    return f"Undo “{label_of(command) if _form_of(command)[0] else command}”"
+    return f"Undo “{command if label_of(command) == _ANY else label_of(command)}”"
 
 
 def in_shell(command: str) -> str:
     """What does the same at a command line. Several changes are a draft there, which is committed as a whole."""
     lines = command.split(_BREAK)
-    if len(lines) == 1:
-        return f"hashell {command}"
-    if any(not line.startswith(_CONFIGURE) for line in lines):
-        return "\n".join(f"hashell {line}" for line in lines)
+    has_escapes = "$'" in command  # Only the configure language reads them.
+    if (len(lines) == 1 and not has_escapes) or any(not line.startswith(_CONFIGURE) for line in lines):
+        return "\n".join(f"hashell {_quoted(line)}" for line in lines)
     statements = (line.removeprefix(_CONFIGURE) for line in lines)
     return "\n".join(("hashell -f - <<'END'", "configure", *statements, "commit", "END"))
+
+
+def _quoted(line: str) -> str:
+    """A line with quotes around what a shell would expand or leave out, such as `$HOME` or `#uname`."""
+    typed = ((line[word.start : word.end], word.text) for word in split(line))
+    return " ".join(raw if _LITERAL.fullmatch(raw.replace(STARS, "x")) else shlex.quote(text) for raw, text in typed)
 
 
 def button(viewer: Viewer, command: str, label: str = "") -> Html | None:

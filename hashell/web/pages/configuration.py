@@ -7,10 +7,11 @@ from collections.abc import Iterator
 from hashell.configuration.changes import CONFIGURE
 from hashell.grammar.classify import classify
 from hashell.session.session import Session
+from hashell.web.pages.editing import edit_link
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
-from hashell.web.pages.parts import Query, anchor, view_of
+from hashell.web.pages.parts import Query, anchor, search_form, view_of
 from hashell.web.values import Page, Viewer
-from hashelld.cib.document import Cib
+from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.format import statements
 from hashelld.model.secrecy.values import masked
 from hashelld.model.wording import counted
@@ -23,16 +24,16 @@ def configuration_page(session: Session, viewer: Viewer, query: Query) -> Page:
     """The page; with `q`, only the objects whose text contains it."""
     wanted = query.get("q", "").strip()
     answer = session.applied()
-    texts = [(found.id, text) for found, text in statements(masked(answer.cib), is_brief=True)]
-    shown = [(name, text) for name, text in texts if wanted.casefold() in text.casefold()]
+    texts = list(statements(masked(answer.cib), is_brief=True))
+    shown = [(found, text) for found, text in texts if wanted.casefold() in text.casefold()]
     pieces = {
         "view": view_of(session.status()),
         "change": _change() if viewer.may_act else joined(),
-        "search": _search(wanted),
+        "search": search_form(path("configuration"), wanted),
         "count": tag("p", _count(len(shown), len(texts), wanted), class_="dim", id="count"),
         "text": tag(
             "div",
-            [_object(name, text, is_edited=viewer.may_act) for name, text in shown],
+            [_object(found.id, text, _ways_to_edit(viewer, found)) for found, text in shown],
             class_="configuration",
             id="objects",
         ),
@@ -72,28 +73,18 @@ def _change() -> Html:
     )
 
 
-def _search(wanted: str) -> Html:
-    field = tag("input", type="search", id="q", name="q", value=wanted, autocomplete="off", spellcheck="false")
-    return tag(
-        "form",
-        tag("label", "Search", for_="q"),
-        field,
-        tag("button", "Search"),
-        method="get",
-        action=path("configuration"),
-        role="search",
-        class_="line-form",
-    )
-
-
 def _count(shown: int, total: int, wanted: str) -> str:
     objects = counted(total, "object")
     return f"{shown} of {objects} with “{wanted}”" if wanted else objects
 
 
-def _object(name: str, text: str, *, is_edited: bool = False) -> Html:
-    """A statement; its button puts it into the field for changes."""
-    edit = tag("button", f"Edit {name}", type="button", data_edit=True) if is_edited else None
+def _ways_to_edit(viewer: Viewer, found: Object) -> Html | None:
+    """The form of an object, and a button that puts its statement into the field for changes."""
+    as_text = tag("button", "As text", type="button", data_edit=True, aria_label=f"Edit {found.id} as text")
+    return tag("p", edit_link(viewer, found), as_text, class_="buttons") if viewer.may_act else None
+
+
+def _object(name: str, text: str, edit: Html | None = None) -> Html:
     written = tag("pre", tag("code", _highlighted(text)))
     return tag("div", written, edit, id=anchor(name) if name else None, class_="object")
 

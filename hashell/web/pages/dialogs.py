@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from hashell.web.pages.buttons import button, in_shell, label_of, undo_label
+from hashell.web.pages.form import EDITOR
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.plans import plan_of
 from hashell.web.values import Question, Result, Viewer
 from hashelld.model.secrecy.texts import masked_command
 
 
-def question(asked: Question, viewer: Viewer) -> str:
-    """What would happen, the same as a command of the shell, and the verb again to agree."""
-    verb = label_of(_shown(asked.command))
+def question(asked: Question, viewer: Viewer, form_verb: str = "") -> str:
+    """What would happen, the same as a command of the shell, and the verb again to agree.
+
+    With `form_verb`, the question comes from a form, and its button sends that form again.
+    """
+    verb = form_verb or label_of(_shown(asked.command))
     title = tag("h2", f"{verb}?", id="question-title")
     line = in_shell(_shown(asked.command))
     command = tag(
@@ -26,8 +30,19 @@ def question(asked: Question, viewer: Viewer) -> str:
         why = tag("pre" if is_drawn else "p", asked.refusal, class_="error", tabindex=0 if is_drawn else None)
         return str(joined(title, why, command if asked.is_for_shell else None, close))
     warnings = [tag("p", text, class_="warning") for text in asked.warnings]
-    plan = plan_of(asked.changes) if asked.changes is not None else None
-    return str(joined(title, warnings, plan, command, _agree(asked, viewer, verb)))
+    plan = (
+        plan_of(asked.changes, is_open=asked.command.startswith(("configure", "script")))
+        if asked.changes is not None
+        else None
+    )
+    agree = _send_form(asked, verb) if form_verb else _agree(asked, viewer, verb)
+    return str(joined(title, warnings, plan, command, agree))
+
+
+def _send_form(asked: Question, verb: str) -> Html:
+    run = path("form", "run")
+    agree = tag("button", verb, class_="main", form=EDITOR, formaction=run, name="version", value=asked.version)
+    return tag("p", agree, _cancel(is_first=True), class_="buttons")
 
 
 def _shown(command: str) -> str:
@@ -72,16 +87,18 @@ def _cancel(*, is_first: bool) -> Html:
     return tag("button", "Cancel", type="button", data_close=True, autofocus=is_first)
 
 
-def result(done: Result, viewer: Viewer) -> str:
-    """What became of a command. It stays until somebody has read it."""
+def result(done: Result, viewer: Viewer, form_verb: str = "", then: str = "") -> str:
+    """What became of a command. It stays until somebody has read it. After a success, the page `then` is opened."""
     words = "Done" if done.is_done else "Not done"
-    undo = button(viewer, done.undo, undo_label(_shown(done.command))) if done.undo else None
+    undo = button(viewer, done.undo, undo_label(_shown(done.command), form_verb)) if done.undo else None
+    line = tag("code", in_shell(_shown(done.command)), class_="command") if done.command else None
     return str(
         tag(
             "article",
-            tag("p", tag("strong", f"{words}: "), tag("code", in_shell(_shown(done.command)), class_="command")),
+            tag("p", tag("strong", f"{words}: "), line),
             tag("p", done.text, class_="text"),
             tag("p", undo, tag("button", "Close", type="button", data_dismiss=True), class_="buttons"),
             class_="result good" if done.is_done else "result bad",
+            data_then=then or None,
         )
     )

@@ -23,7 +23,9 @@ def document(page: Page, viewer: Viewer) -> str:
     """The document. Pieces are replaced by their ids while the page is open."""
     pieces = [tag("div", ready(text), id=f"piece-{name}", class_="piece") for name, text in page.pieces.items()]
     results = tag("section", id="results", aria_label="Results")
-    main = tag("main", tag("h1", page.title), results, pieces, id="main", tabindex=-1)
+    main = tag(
+        "main", tag("h1", page.title), results, pieces, id="main", tabindex=-1, data_follows=page.follows or None
+    )
     told = tag("p", id="told", class_="unseen", role="status")
     skip = tag("a", "Skip to the content", class_="skip", href="#main")
     body = tag("body", skip, _head(page, viewer), main, told, _acting(viewer))
@@ -43,7 +45,9 @@ def _about(page: Page, viewer: Viewer) -> Html:
         tag("title", f"{page.title} · {viewer.cluster or 'hashell'}"),
         tag("link", rel="icon", href="/static/icon.svg", type="image/svg+xml"),
         tag("link", rel="stylesheet", href="/static/style.css"),
+        tag("link", rel="stylesheet", href="/static/form.css"),
         tag("script", src="/static/page.js", defer=True),
+        tag("script", src="/static/form.js", defer=True) if viewer.may_act else None,
     )
 
 
@@ -52,7 +56,7 @@ def _head(page: Page, viewer: Viewer) -> Html:
         return tag("header", tag("span", _icon(), "hashell", class_="name"))
     links = [
         tag("li", tag("a", title, href=address, aria_current="page" if title == page.title else None))
-        for title, address in PAGES.items()
+        for title, address in (PAGES | ({"Add": path("add")} if viewer.may_act else {})).items()
     ]
     rights = "" if viewer.may_act else ", may only read"
     return tag(

@@ -66,6 +66,21 @@ def section(title: str, *inside: Inside, id_: str | None = None) -> Html:
     return tag("section", tag("h2", title), *inside, id=id_)
 
 
+def search_form(address: str, wanted: str) -> Html:
+    """Opens an address with the typed text as `q`."""
+    field = tag("input", type="search", id="q", name="q", value=wanted, autocomplete="off", spellcheck="false")
+    return tag(
+        "form",
+        tag("label", "Search", for_="q"),
+        field,
+        tag("button", "Search"),
+        method="get",
+        action=address,
+        role="search",
+        class_="line-form",
+    )
+
+
 def grid(columns: Iterable[str], rows: Iterable[Iterable[Inside]], *, label: str) -> Html:
     """A table with headings, which scrolls by itself where it is too wide."""
     head = tag("tr", [tag("th", name, scope="col") for name in columns])

@@ -9,8 +9,8 @@ from hashell.web.pages.markup import Html, Inside, joined, tag
 from hashell.web.pages.parts import grid
 
 
-def plan_of(planned: Planned) -> Html:
-    """The changes of resources and nodes, what cannot be done, and the difference of the configuration."""
+def plan_of(planned: Planned, *, is_open: bool = False) -> Html:
+    """The changes of resources and nodes, what cannot be done, and the difference; that may be folded."""
     rows = [_row(change) for change in planned.changes]
     more = beside(planned)
     if rows:
@@ -21,7 +21,7 @@ def plan_of(planned: Planned) -> Html:
         )
     else:
         told = tag("p", f"The cluster would do nothing{more}.")
-    return joined(told, _cannot(planned), _difference(planned))
+    return joined(told, _cannot(planned), _difference(planned, is_open=is_open))
 
 
 def _row(change: Change) -> tuple[Inside, ...]:
@@ -39,7 +39,7 @@ def _cannot(planned: Planned) -> Html | None:
     return joined(*parts) if parts else None
 
 
-def _difference(planned: Planned) -> Html | None:
+def _difference(planned: Planned, *, is_open: bool) -> Html | None:
     if not planned.diff:
         return None
-    return tag("details", tag("summary", "Change of the configuration"), difference(planned.diff))
+    return tag("details", tag("summary", "Change of the configuration"), difference(planned.diff), open=is_open)

@@ -10,8 +10,10 @@ from hashell.outcomes import Instance, OperationLine, StatusReport, Table
 from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.views.theme import Style
+from hashell.web.forms.addresses import CONSTRAINTS, address_of
 from hashell.web.pages.buttons import button, buttons
 from hashell.web.pages.configuration import text_of
+from hashell.web.pages.editing import delete_buttons, edit_link, form_link
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.matrix import node_state
 from hashell.web.pages.parts import (
@@ -47,10 +49,13 @@ def resource_page(session: Session, viewer: Viewer, _query: Query, name: str) ->
     pieces: dict[str, Html] = {
         "view": view_of(shown.status),
         "state": joined(
-            _problems(shown, within, viewer), _state(session, found, cib), _deeds(viewer, cib, found, shown, instances)
+            _problems(shown, within, viewer),
+            _state(session, found, cib),
+            _deeds(viewer, cib, found, shown, instances),
+            _editing(viewer, cib, found),
         ),
         "places": section("Where it runs", _places(viewer, found, shown, instances)),
-        "constraints": section("Constraints", _constraints(session, name)),
+        "constraints": section("Constraints", _constraints(session, viewer, name), _new_constraints(viewer, name)),
         "operations": section(
             "Operations", operation_table(one for one in shown.operations if without_number(one.resource) in within)
         ),
@@ -116,12 +121,25 @@ def _here(instances: tuple[Instance, ...], node: str) -> Iterator[Html]:
             yield tag("div", state("may run", Style.WARN), " ", one.resource)
 
 
-def _constraints(session: Session, name: str) -> Html:
+def _editing(viewer: Viewer, cib: Cib, resource: Resource) -> Html | None:
+    edit = form_link(viewer, f"Edit {resource.id}", *address_of(resource))
+    return tag("p", edit, delete_buttons(viewer, cib, resource.id), class_="buttons") if viewer.may_act else None
+
+
+def _new_constraints(viewer: Viewer, name: str) -> Html | None:
+    links = [form_link(viewer, f"Add {kind}", "add", kind, name) for kind in CONSTRAINTS]
+    return tag("p", links, class_="buttons") if viewer.may_act else None
+
+
+def _constraints(session: Session, viewer: Viewer, name: str) -> Html:
     table = resource_constraints(session, ResourceId(name))
     assert isinstance(table, Table)
     if not table.rows:
         return tag("p", table.note, class_="dim")
-    rows: list[tuple[Inside, ...]] = [(object_link(first), *rest) for first, *rest in table.rows]
+    rows: list[tuple[Inside, ...]] = [
+        (joined(object_link(first), " ", edit_link(viewer, session.cib().find(first))), *rest)
+        for first, *rest in table.rows
+    ]
     return grid(table.columns, rows, label="Constraints")
 
 

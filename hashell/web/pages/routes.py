@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Final
 from urllib.parse import unquote
 
 from hashell.errors import NoSuch
 from hashell.session.session import Session
+from hashell.web.pages.add import add_page, agents_page
 from hashell.web.pages.change import change_page
 from hashell.web.pages.configuration import configuration_page
 from hashell.web.pages.dependencies import dependencies_page
 from hashell.web.pages.document import error_page
+from hashell.web.pages.form import form_page
 from hashell.web.pages.health import health_page
 from hashell.web.pages.history import history_page
 from hashell.web.pages.node import node_page
@@ -32,6 +35,13 @@ _ROUTES: Final[tuple[tuple[str, Callable[..., Page]], ...]] = (
     ("dependencies", dependencies_page),
     ("health", health_page),
     ("configuration", configuration_page),
+    ("add", add_page),
+    ("add/resource", partial(agents_page, "resource")),
+    ("add/device", partial(agents_page, "device")),
+    ("add/*", partial(form_page, "add")),
+    ("add/*/*", partial(form_page, "add")),
+    ("edit/*", partial(form_page, "edit")),
+    ("settings/*", partial(form_page, "settings")),
 )
 """A star is a name; the function gets it after the session, the viewer and the query."""
 

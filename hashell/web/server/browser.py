@@ -14,6 +14,7 @@ from hashell.errors import HashellError, SignedOut
 from hashell.web.actions import lines_in
 from hashell.web.pages.dialogs import question, result
 from hashell.web.pages.document import error_page
+from hashell.web.pages.form import ONLY_READING
 from hashell.web.pages.sign_in import sign_in_page
 from hashell.web.server.context import ServerContext
 from hashell.web.server.event_queue import EventQueue
@@ -101,7 +102,7 @@ class Ask(Guarded):
             viewer = Viewer(user=session.person.user, cluster="", may_act=True, token=session.token)
             asked = Question(command=command, refusal=str(error))
         if not viewer.may_act:
-            asked = Question(command=command, refusal="Access rights permit you to read, and to change nothing.")
+            asked = Question(command=command, refusal=ONLY_READING)
         self.answer(masked_command(asked.command), question(asked, viewer), viewer)
 
 

@@ -23,7 +23,7 @@ from tornado.web import Application
 
 from hashell.errors import Refused, Usage
 from hashell.grammar.scope import AgentSource
-from hashell.web.server import api, browser
+from hashell.web.server import api, browser, forms
 from hashell.web.server.connections import LimitedServer
 from hashell.web.server.context import ServerAddress, ServerContext
 from hashell.web.server.openapi import API
@@ -102,6 +102,7 @@ def application(context: ServerContext) -> Application:
             ("/live", browser.Live, shared),
             ("/question", browser.Ask, shared),
             ("/run", browser.Run, shared),
+            ("/form/(check|question|run)", forms.Forms, shared),
             (r"/static/([a-z]+\.[a-z]+)", browser.Static, {**shared, "path": browser.static_folder()}),
             (f"{API}/openapi.json", api.Describing, shared),
             (f"{API}/events", api.Following, shared),

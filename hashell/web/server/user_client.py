@@ -7,12 +7,16 @@ from collections.abc import Callable, Mapping, Sequence
 from threading import Lock
 from typing import Final, TypeVar
 
+from msgspec.structs import replace
+
 from hashell.client.port import Client
-from hashell.errors import HashellError, SignedOut
+from hashell.errors import HashellError, Refused, SignedOut
 from hashell.grammar.scope import AgentSource
 from hashell.session.session import Session
 from hashell.web import actions
 from hashell.web.actions import Ran
+from hashell.web.forms.submission import Submission, submitted
+from hashell.web.pages.form import ONLY_READING
 from hashell.web.pages.routes import page
 from hashell.web.proxy_clients import ProxyClient
 from hashell.web.redaction import known_to, shown
@@ -72,7 +76,7 @@ class CachingClient(ProxyClient):
 
 
 class UserClient:
-    """Reads and acts for one user. Nothing that it returns or raises has a secret."""
+    """Reads and acts for one user. Nothing that it returns or raises for a browser has a secret."""
 
     __slots__ = ("_acting", "_agents", "_lock", "_reader", "_session", "_used_s", "person")
 
@@ -105,6 +109,21 @@ class UserClient:
             except HashellError as error:
                 shown(error, self._session.known_secrets())
                 raise
+
+    def submitted(self, answers: Mapping[str, str]) -> Submission:
+        """What a form stands for. Only the lines of its change keep their secrets, for `foretell` and `run`."""
+        lines: list[str] = []
+
+        def look(session: Session) -> Submission:
+            self._reader.forget()
+            if not session.status().may_change:
+                raise Refused(ONLY_READING)
+            found = submitted(session, answers)
+            lines.extend(found.change.lines)
+            return found
+
+        found = self.read(look)
+        return replace(found, change=replace(found.change, lines=tuple(lines)))
 
     def foretell(self, lines: Sequence[str]) -> Question:
         """What lines of the shell would do."""
@@ -150,7 +169,7 @@ class UserClient:
 
     def _with_client(self, lines: Sequence[str], act: Callable[[Client], A]) -> A:
         """Actions have a connection of their own: they may wait for the cluster while pages are read."""
-        client = self.person.connect()
+        client = ProxyClient(self.person.connect(), self.person.user)
         try:
             before = session_for(client, self._agents)
             before.begin(actions.told(lines))

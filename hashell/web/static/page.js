@@ -11,6 +11,7 @@
   let stream = null;
   let timer = 0;
   let asked = null; // The draft that the last question was about.
+  let then = null; // The page that is opened if the answer to the last question succeeds.
 
   // ---- Pieces. Elements that stay are kept, and with them focus, selection, scrolling and open details.
 
@@ -82,7 +83,7 @@
   function follow() {
     stop();
     if (document.hidden || !find("live")) return; // Who is signed out has nothing to follow.
-    const page = encodeURIComponent(location.pathname + location.search);
+    const page = encodeURIComponent(find("main").dataset.follows ?? location.pathname + location.search);
     stream = new EventSource(`/live?page=${page}`);
     stream.onopen = heard;
     stream.onerror = lost;
@@ -129,36 +130,63 @@
     }
   }
 
-  async function ask(fields) {
+  async function ask(address, fields) {
     dialog.textContent = "Asking the cluster what would happen …";
     dialog.showModal();
-    dialog.replaceChildren(await post("/question", fields));
-    (dialog.querySelector("[autofocus], input:not([type=hidden])") ?? dialog).focus();
+    dialog.replaceChildren(await post(address, fields));
+    (dialog.querySelector("[autofocus], input:not([type=hidden])") ?? dialog).focus({ preventScroll: true });
   }
 
-  async function run(fields) {
+  async function run(address, fields) {
     dialog.close();
-    const made = asked;
+    const [made, following] = [asked, then];
     const place = document.createElement("div");
     place.className = "running";
-    place.textContent = `Running: hashell ${fields.get("command").replace(/\n/g, "; ")} …`;
+    place.textContent = `Running: ${dialog.querySelector(".command").textContent} …`;
     results.prepend(place);
-    place.replaceChildren(await post("/run", fields));
+    place.scrollIntoView({ block: "nearest" });
+    place.replaceChildren(await post(address, fields));
     place.className = "";
     if (place.querySelector(".good") && made === sessionStorage.getItem(draft)) keep("");
     say(place.textContent);
+    const good = place.querySelector(".good");
+    const next = good && (good.dataset.then ?? following);
+    if (!next) return;
+    sessionStorage.setItem("result", place.innerHTML);
+    location.assign(next);
   }
 
-  document.addEventListener("submit", (event) => {
-    const address = event.target.getAttribute("action");
-    if (address === "/sign-out") sessionStorage.clear();
-    if (address !== "/question" && address !== "/run") return;
-    event.preventDefault();
-    const fields = new FormData(event.target);
-    if (event.submitter?.name) fields.set(event.submitter.name, event.submitter.value);
-    if (address === "/question") asked = event.target.contains(find("command")) ? find("command").value : null;
+  // The result of a form, or of a deletion, is shown on the page that follows it.
+  function showLastResult() {
+    const html = sessionStorage.getItem("result");
+    sessionStorage.removeItem("result");
+    if (!html || !find("act")) return;
+    results.appendChild(document.createElement("div")).append(parsed(html));
+    say(results.textContent);
+  }
+
+  function fieldsOf(form, button) {
+    const fields = new FormData(form);
+    if (button?.name) fields.set(button.name, button.value);
     if (!fields.has("_xsrf")) fields.set("_xsrf", find("act").elements._xsrf.value);
-    (address === "/run" ? run : ask)(fields);
+    return fields;
+  }
+
+  document.addEventListener("checked", ({ target }) => {
+    asked = then = null;
+    ask(target.getAttribute("action"), fieldsOf(target));
+  });
+
+  document.addEventListener("submit", (event) => {
+    const address = event.submitter?.getAttribute("formaction") ?? event.target.getAttribute("action");
+    if (address === "/sign-out") sessionStorage.clear();
+    if (!["/question", "/run", "/form/run"].includes(address)) return;
+    event.preventDefault();
+    if (address === "/question") {
+      asked = event.target.contains(find("command")) ? find("command").value : null;
+      then = event.submitter?.dataset.then;
+    }
+    (address === "/question" ? ask : run)(address, fieldsOf(event.target, event.submitter));
   });
 
   document.addEventListener("click", (event) => {
@@ -170,7 +198,7 @@
       find("main").focus({ preventScroll: true });
     }
     if (button.dataset.copy) copy(button);
-    if ("edit" in button.dataset) edit(button.previousElementSibling.textContent);
+    if ("edit" in button.dataset) edit(button.closest(".object").firstChild.textContent);
   });
 
   async function copy(button) {
@@ -205,6 +233,6 @@
   if (find("command")) keep(sessionStorage.getItem(draft) ?? "");
   document.addEventListener("visibilitychange", follow);
   window.addEventListener("pageshow", follow);
-  document.querySelector("nav [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+  showLastResult();
   name();
 })();

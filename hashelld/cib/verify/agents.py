@@ -194,12 +194,17 @@ def _check_missing(
     if any(s.id_ref is not None or any(p.id_ref is not None for p in s.pairs) for s in sets):
         return  # The missing parameter may be in the set to which this one refers.
     for parameter in metadata.parameters:
-        is_filled_in = agent.standard == "stonith" and parameter.name in (*_FILLED_IN, disks_parameter(agent.type, {}))
         is_given = parameter.name in given or (bool(parameter.obsoletes) and parameter.obsoletes in given)
         is_given = is_given or any(p.obsoletes == parameter.name and p.name in given for p in metadata.parameters)
-        if parameter.required and not is_given and not is_filled_in and not parameter.default:
+        if is_needed(agent, parameter) and not is_given:
             message = f"{primitive.id}: the required parameter '{parameter.name}' is missing"
             yield _diagnostic(Severity.OBJECTION, "missing-parameter", message, primitive, "", parameter.shortdesc)
+
+
+def is_needed(agent: Agent, parameter: Parameter) -> bool:
+    """Must the user give this parameter? Not if it has a default, or if the cluster sets it."""
+    is_filled_in = agent.standard == "stonith" and parameter.name in (*_FILLED_IN, disks_parameter(agent.type, {}))
+    return parameter.required and not is_filled_in and not parameter.default
 
 
 def _wanted(parameter: Parameter, value: str) -> str | None:

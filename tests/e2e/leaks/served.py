@@ -14,7 +14,9 @@ from typing import Final
 from urllib.parse import quote
 
 from hashell.grammar.registry import all_commands
+from hashell.web.forms.addresses import address_of
 from hashell.web.pages import routes
+from hashell.web.pages.markup import path
 from hashell.web.server.context import ServerContext
 from hashell.web.server.openapi import API
 from hashell.web.server.reads import READS
@@ -25,17 +27,29 @@ from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.scene import LIMIT_S
 from tests.labs.loopback import environment
 from tests.labs.waiting import wait_until
+from tests.web.forms.filling import Filling
 from tests.web.server.site import Answer, Browser
 
 
 ROUTES: Final = frozenset(
-    {"/sign-in", "/sign-out", "/live", "/question", "/run", r"/static/([a-z]+\.[a-z]+)", "/.*"}
+    {
+        "/sign-in",
+        "/sign-out",
+        "/live",
+        "/question",
+        "/run",
+        "/form/(check|question|run)",
+        r"/static/([a-z]+\.[a-z]+)",
+        "/.*",
+    }
     | {f"{API}/{name}" for name in ("openapi.json", "events", "preview", "run", "(.*)")}
 )
 """The routes of the server that are asked here."""
 _NAMES: Final = {
     "resource": ("web", "failing", "power", "x-plain", "x-group", "x-clone", "x-model"),
     "node": ("node1", "node2", "x-node"),
+    "add": ("group", "clone", "location", "colocation", "order"),
+    "settings": ("property", "rsc_defaults", "op_defaults", "fencing-levels"),
 }
 _QUERIES: Final = {"format": "format=xml", "limit": "limit=200"}
 _PAGE_QUERIES: Final = {"configuration": ("q=x-", "q=password"), "history": ("since=90d",)}
@@ -101,8 +115,14 @@ class Visit:
     def read_pages(self) -> None:
         serials = tuple(map(str, range(1, self._judge.scene.applied().version.serial + 1)))
         for pattern, _make in routes._ROUTES:
-            names = {**_NAMES, "history": serials[:8]}[pattern.partition("/")[0]] if "*" in pattern else ("",)
+            names = (
+                {**_NAMES, "history": serials[:8], "edit": _NAMES["resource"]}[pattern.partition("/")[0]]
+                if "*" in pattern
+                else ("",)
+            )
             addresses = [f"/{pattern.replace('*', name)}" for name in names]
+            if pattern == "add/*/*":
+                addresses = ["/add/resource/ocf:hashell:Dummy", "/add/recipe/ipmi-fencing", "/add/location/web"]
             self._get(f"/{pattern}", [*addresses, *(f"/{pattern}?{one}" for one in _PAGE_QUERIES.get(pattern, ()))])
             stream = self._browser.live(addresses[0])
             pieces = (data for _, _, data in takewhile(lambda event: event[1] != "beat", stream))
@@ -134,6 +154,21 @@ class Visit:
     def _post(self, verb: str, lines: list[str]) -> int:
         answer = self._browser.ask("POST", f"{API}/{verb}", json.dumps({"commands": lines}), self._headers)
         return self._search(f"{API}/{verb}", answer, repr(lines))
+
+    def fill_forms(self) -> None:
+        """Open the form of each object and preview a change. Then save a secret that the user types."""
+        scene = self._judge.scene
+        for address in {path(*found) for one in scene.applied().cib.objects if (found := address_of(one))}:
+            form = Filling(self._browser, address, {"description": "other", "score": "7", "option.priority": "7"})
+            form.errors()
+            form.preview()
+            self._judge.search("/form", f"the form {address}", form.seen)
+        typed = {"params.password": scene.marks.secret("a field of a form"), "force": "yes"}
+        form = Filling(self._browser, "/edit/web", typed)
+        form.errors()
+        form.save()
+        self._judge.search("/form", "a form with a new secret", form.seen)
+        scene.restore()
 
     def act(self) -> None:
         """Ask about each command that the service takes, and run those that name a secret."""

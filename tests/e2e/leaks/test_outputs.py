@@ -100,6 +100,7 @@ def test_pages_and_the_api(judge: Judge) -> None:
         visit.read_pages()
         visit.read_api()
         visit.read_events()
+        visit.fill_forms()
         visit.act()
     judge.conclude()
     stored = judge.scene.marks.shown_in(format_cib(judge.scene.cib))

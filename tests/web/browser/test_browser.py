@@ -6,8 +6,7 @@ import re
 import time
 
 import pytest
-from axe_playwright_python.sync_playwright import Axe
-from playwright.sync_api import Browser, Page
+from playwright.sync_api import Browser
 
 from hashell.configuration.objects import with_attribute
 from hashell.demo.cluster import Watcher
@@ -17,6 +16,7 @@ from hashell.web.server.context import Limits
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
+from tests.web.browser.accessibility import check_for_everybody
 from tests.web.browser.conftest import Window
 from tests.web.pages.scene import PAGES
 from tests.web.server.site import Site
@@ -24,24 +24,9 @@ from tests.web.server.site import Site
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("chromium")]
 
-RULES = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]
-COLOURS = {"type": "rule", "values": ["color-contrast", "link-in-text-block"]}
 EVIL = "<img src=x onerror=document.title='hacked'>"
 LIVE_S = 1.0
 TRIES = 5
-
-
-def check_for_everybody(page: Page) -> None:
-    """Screen readers, both colour schemes, and phones."""
-    page.emulate_media(color_scheme="light")
-    found = Axe().run(page, options={"runOnly": RULES})
-    assert found.violations_count == 0, found.generate_report()
-    page.emulate_media(color_scheme="dark")
-    assert page.evaluate("rules => axe.run({ runOnly: rules })", COLOURS)["violations"] == []
-    page.set_viewport_size({"width": 390, "height": 844})
-    width = page.evaluate("document.documentElement.scrollWidth")
-    page.set_viewport_size({"width": 1440, "height": 900})
-    assert width <= 390, "a phone would have to scroll sideways"
 
 
 @pytest.mark.parametrize("address", PAGES)

@@ -21,6 +21,7 @@ from msgspec.structs import replace
 
 from hashell.client.port import Client
 from hashell.errors import Unreachable
+from hashell.grammar.scope import AgentSource
 from hashell.web.server.context import Limits, ServerAddress, ServerContext
 from hashell.web.server.event_queue import EventQueue
 from hashell.web.server.serve import Place, Server, opened
@@ -217,10 +218,17 @@ class SignInMethod(OwnSignIn):
 class Site:
     """The server in a thread of its own, as it runs in `hashell web`."""
 
-    def __init__(self, cluster: Cluster | None = None, limits: Limits = QUICK) -> None:
+    def __init__(
+        self,
+        cluster: Cluster | None = None,
+        limits: Limits = QUICK,
+        agents: AgentSource | None = None,
+        person: Person | None = None,
+    ) -> None:
+        self.agents = agents or TestAgents()
         self.cluster = cluster or Cluster()
         self.limits = limits
-        self.person = Person(user="adam", connect=self.cluster.another)
+        self.person = person or Person(user="adam", connect=self.cluster.another)
         self.sign_in_method = SignInMethod(self.person)
         self.keys = 0
         self.streams: list[Stream] = []
@@ -250,7 +258,7 @@ class Site:
         self._loop, self._ended = asyncio.get_running_loop(), asyncio.Event()
         sockets = opened(Place(port=0, is_chosen=True))
         self.port = sockets[0].getsockname()[1]
-        context = ServerContext(self.sign_in_method, ServerAddress(port=self.port), TestAgents(), self.limits)
+        context = ServerContext(self.sign_in_method, ServerAddress(port=self.port), self.agents, self.limits)
         self.server = Server(context, self.person)
         self.server.start(sockets)
         self._started.set()

@@ -1,0 +1,43 @@
+"""Every agent that is installed on this machine has a form that works."""
+
+from __future__ import annotations
+
+from urllib.parse import unquote
+
+import pytest
+
+from hashell.client.agents import InstalledAgents
+from hashelld.model.metadata import Parameter
+from tests.web.forms.filling import Filling
+from tests.web.pages.scene import Reader
+from tests.web.server.site import Cluster, Site
+
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("pacemaker:Dummy", "fence_ipmilan")]
+
+
+def example(parameter: Parameter) -> str:
+    by_type = {"integer": "1", "second": "1", "boolean": "true"}.get(parameter.type, "192.0.2.1")
+    return parameter.values[0] if parameter.values else by_type
+
+
+@pytest.mark.parametrize("kind", ["resource", "device"])
+def test_the_form_adds_it_and_an_unchanged_edit_commits_nothing(kind: str) -> None:
+    agents = InstalledAgents()
+    with Site(Cluster("node node1\nproperty stonith-enabled=false\n"), agents=agents) as site:
+        browser = site.browser()
+        links = [one for one in Reader(browser.get(f"/add/{kind}").text).links if one.startswith("/add/resource/")]
+        assert len(links) > 50
+        for address in links:
+            form = Filling(browser, address, {"id": "new", "instance": "main", "option.target-role": "Stopped"})
+            metadata = agents.metadata(unquote(address.rpartition("/")[2]))
+            for one in metadata.parameters if metadata else ():
+                assert one.deprecated or f"params.{one.name}" in form.fields, address
+                form.fields |= {key: example(one) for key in form.required if key == f"params.{one.name}"}
+            if "meta-data cannot be read" in form.seen:
+                form.fields["force"] = "yes"
+            assert form.run().startswith("Done"), (address, form.errors())
+            before = site.cluster.serial
+            assert "Nothing to change" in Filling(browser, "/edit/new").run(), address
+            assert site.cluster.serial == before
+            assert "Done" in browser.post("/run", command="configure delete new").text
