@@ -39,13 +39,16 @@ def complain(session: Session, *unmet: str) -> None:
         raise error
 
 
-def shortfall(session: Session, heading: str, *unmet: str) -> Failed | None:
-    """The error that tells what the cluster has not done, and what is in the way. None if it has done all."""
+def shortfall(session: Session, heading: str, *unmet: str, about: str | None = None) -> Failed | None:
+    """The error that tells what the cluster has not done, and what is in the way. None if it has done all.
+
+    `about` is a resource whose state the heading tells already.
+    """
     found = _troubles(session) or dict.fromkeys(unmet, "")
     missed = missed_goals(session, [goal for goal in session.goals if not goal.is_optional])
     if not (found or missed):
         return None
-    cib, named = session.applied().cib, set(found.values())
+    cib, named = session.applied().cib, {*found.values(), about}
 
     def is_told(name: str) -> bool:
         return "" in named or not named.isdisjoint((name, *members_of(cib, name)))

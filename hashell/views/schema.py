@@ -14,6 +14,7 @@ from hashell.outcomes import Incidents, Listing, Outcome, Simulated, Simulation,
 from hashell.outcomes.deep_check import DeepCheck
 from hashell.outcomes.fencing import LastFenced, PowerAnswer
 from hashell.outcomes.objects import ObjectData
+from hashell.outcomes.obstacles import Obstacle
 from hashell.outcomes.readiness import Loss
 from hashell.problems import Problem
 from hashell.views.as_json import SCHEMA, SIMULATED
@@ -45,6 +46,7 @@ _NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, L
     "LastFenced": LastFenced,
     "NodeId": NodeId,
     "ObjectData": ObjectData,
+    "Obstacle": Obstacle,
     "PowerAnswer": PowerAnswer,
 }
 """What `hashell.outcomes` names without importing it."""

@@ -29,6 +29,7 @@ FENCING: Final = "stonith-enabled"
 FENCING_TIMEOUT: Final = "stonith-timeout"
 RECHECK: Final = "cluster-recheck-interval"
 MAINTENANCE: Final = "maintenance-mode"
+STOP_REMOVED: Final = "stop-orphan-resources"
 STOP_ALL: Final = "stop-all-resources"
 NO_QUORUM_POLICY: Final = "no-quorum-policy"
 WATCHDOG_TIMEOUT: Final = "stonith-watchdog-timeout"
@@ -195,7 +196,7 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         is_symmetric=_flag(values, "symmetric-cluster"),
         is_in_maintenance=_flag(values, MAINTENANCE),
         stops_everything=_flag(values, STOP_ALL),
-        stops_removed=_flag(values, "stop-orphan-resources"),
+        stops_removed=_flag(values, STOP_REMOVED),
         cancels_removed=_flag(values, "stop-orphan-actions"),
         start_failure_is_fatal=_flag(values, "start-failure-is-fatal"),
         forgets_after_stop=_flag(values, "remove-after-stop"),

@@ -197,7 +197,7 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
         from hashell.status.unmet_changes import shortfall
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
-        raise shortfall(session, text, *fresh_failures(session)) or Failed(text)
+        raise shortfall(session, text, *fresh_failures(session), about=moved.resource) or Failed(text)
     gone = (Delete(constraint),)
     from hashell.planning.preview import foresee
 

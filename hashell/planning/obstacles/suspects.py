@@ -23,7 +23,7 @@ from hashelld.cib.change import set_property
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.moves import is_ban, is_move, moves_of, node_of
-from hashelld.cib.properties import MAINTENANCE, STOP_ALL, properties
+from hashelld.cib.properties import MAINTENANCE, STOP_ALL, STOP_REMOVED, properties
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Colocation, Location
@@ -117,7 +117,7 @@ def _of_cluster(cib: Cib, goal: Goal) -> Iterator[Suspect]:
     if settings.stops_everything and goal.want in _NEEDS_NODE:
         yield _option("stopped", "All resources are kept stopped", PROPERTY, STOP_ALL, "false")
     if not settings.stops_removed and goal.want in (Want.STOPPED, Want.NODE_EMPTY):
-        yield _option("unmanaged", "Deleted resources are left running", PROPERTY, "stop-orphan-resources", "true")
+        yield _option("unmanaged", "Deleted resources are left running", PROPERTY, STOP_REMOVED, "true")
     managed, maintained = (cib.property_value(name, RSC_DEFAULTS) or "" for name in ("is-managed", "maintenance"))
     if parse_boolean(managed) is False or not settings.is_managed_by_default:
         yield _option("unmanaged", "Resources are not managed by default", RSC_DEFAULTS, "is-managed", "true")

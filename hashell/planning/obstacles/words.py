@@ -47,7 +47,7 @@ def in_message(said: Message, missed: Sequence[Missed]) -> Message:
         return replace(said, text=told(missed))
     if any(_is_promised(one.goal) for one in missed):
         return replace(said, text=f"{told(missed)}\n{_STORED}")
-    return replace(said, effect=f"{told(missed)}\n{said.effect}".strip())
+    return replace(said, effect=f"{said.effect}\n{told(missed)}".strip())
 
 
 def in_preview(planned: Planned, missed: Sequence[Missed]) -> Planned:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -17,13 +19,16 @@ PAIRS = [pytest.param(row, name, id=f"{row.line}: {name}") for row in ROWS for n
 
 
 @pytest.fixture
-def recipes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def recipes(tmp_path: Path) -> Iterator[Path]:
     """The user's folder of recipes. The one in it is also a file for `apply`."""
-    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    before = dict(os.environ)
+    os.environ["XDG_CONFIG_HOME"] = str(tmp_path)
     folder = tmp_path / "hashell" / "scripts"
     folder.mkdir(parents=True)
     (folder / "new.crm").write_text("#: A new resource\nprimitive new ocf:test:Dummy\n")
-    return folder
+    yield folder
+    del os.environ["XDG_CONFIG_HOME"]
+    os.environ.update(before)
 
 
 def answer(site: Site, line: str) -> tuple[int, list[str]]:
