@@ -12,8 +12,8 @@ from hashell.grammar.topics import TOPICS, topic_of
 from hashell.run import run_line
 from hashell.views.render import render
 from hashell.views.theme import Theme
+from tests.shell.commands.undo.site import Site, User
 from tests.shell.memory import Shell
-from tests.shell.undo.site import Site, User
 from tests.tidy.sources import ROOT
 
 
@@ -52,12 +52,13 @@ def test_a_topic_fits_one_screen_and_is_found(topic):
 
 
 @each_topic
-def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
+def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
     # Only daemons record who has run which command.
     shell = User(Site(), ask=lambda _question: True) if topic.name == "undo" else Shell(LIKE_THE_DEMO, answers=True)
     shell.run("resource meta web set priority 1")
-    for line in (line for _sentence, *lines in topic.steps for line in lines):
+    for line in (
+        line.replace("cluster.crm", f"{tmp_path}/a.crm") for _sentence, *lines in topic.steps for line in lines
+    ):
         if line.startswith(NEED_MACHINES):
             assert call_of(line, shell.session)
         else:  # The cluster in memory has other agents.
