@@ -79,7 +79,7 @@ def _check(session: Session) -> None:
     if session.shadow:
         raise Refused("A shadow has no log of commands. To start it again: cib reset. To leave it: cib use")
     if not session.client.has_cluster:
-        raise Refused("undo needs the log of a running cluster, which a file or a set of changes does not have.")
+        raise Refused("undo needs a running cluster: a file or a set of changes has no log of commands.")
     if session.is_dirty:
         raise Refused("The draft has uncommitted changes: commit or discard them, or use configure undo.")
 

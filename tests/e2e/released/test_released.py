@@ -78,7 +78,7 @@ TO_NEWER_ONLY = frozenset(
         "self-check",
         "self-check-heard",
     )
-)
+) | {"Envelope.8<forward>.2<record-command>"}
 """Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
 OF_ALL_NODES = frozenset(f"Envelope.8<append>.2[].change<{kind.__struct_config__.tag}>" for kind in NEWER_CHANGES)
 """Entries that are refused until all nodes can read them. Released daemons refuse a store with one."""

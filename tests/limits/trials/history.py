@@ -20,7 +20,7 @@ from hashelld.io.store import Store
 from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Version
 from hashelld.model.incident import Incident
 from hashelld.model.resource import Agent, Template
-from hashelld.wire.client import AskCommit, Committed, GetHistory, HistoryEntry
+from hashelld.wire.client import AskCommit, Committed, GetCib, GetHistory, HistoryEntry
 from hashelld.wire.log import Barrier, Commit, Entry
 from tests.core.alone import N1, ROOT, Alone
 from tests.limits.trial import trial
@@ -84,6 +84,15 @@ def commit_ids(amount: int, _folder: Path) -> str:
         node.commit_edits(ROOT, put(str(at)))
     answer = node.ask(ROOT, AskCommit("root-1"))
     return "" if isinstance(answer, Committed) else answer.text
+
+
+@trial("hashelld.core.clients.earlier_nodes.COMMANDS_MAX", place=FORGOTTEN, is_refusal=False)
+def placements(amount: int, _folder: Path) -> str:
+    node = Alone()
+    before = node.ask(ROOT, GetCib()).version.serial
+    for at in range(amount):
+        node.commit_edits(ROOT, put(str(at)))
+    return unless(bool(node.ask(ROOT, GetCib(before, with_nodes=True)).nodes))
 
 
 @trial("hashelld.wire.log.COMMAND_LENGTH_MAX", place=CUT, is_refusal=False)

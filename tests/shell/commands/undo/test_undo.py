@@ -321,8 +321,15 @@ def test_the_undo_of_the_draft_and_of_crm_never_change_the_cluster(site: Site, a
 
 
 def test_a_file_and_a_shadow_have_no_commands(run: Run, tmp_path: Path) -> None:
-    assert "needs the log of a running cluster" in run("undo", "--yes")[2]
+    assert "needs a running cluster" in run("undo", "--yes")[2]
     shell = Shell(shadows=FileShadows(tmp_path / "shadows"))
     shell.run("cib new s")
     with pytest.raises(Refused, match="cib reset"):
         shell.run("undo --yes")
+
+
+def test_the_daemon_refuses_a_record_without_a_mark_or_a_right_to_write(site: Site, anna: User) -> None:
+    assert isinstance(anna.client.ask(wire.RecordCommand("resource cleanup", "no mark")), wire.Refused)
+    lines = ("configure role r read xpath:/cib", "configure acl_target anna r", "configure property enable-acl=true")
+    User(site, "root").run(*lines)
+    assert isinstance(anna.client.ask(wire.RecordCommand("resource cleanup", ":a:0::0:")), wire.Refused)
