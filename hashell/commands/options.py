@@ -156,10 +156,12 @@ def _set(session: Session, name: str, value: str) -> Message:
     if name == "wait":
         session.lasting_options.wait = value == "on"
     if session.level == LEVEL:
-        return Message(text=f"{name} is {value}; save keeps it.", data={"name": name, "value": value, "saved": False})
+        return Message(
+            text=f"{name} is {value or 'empty'}; save keeps it.", data={"name": name, "value": value, "saved": False}
+        )
     path = _path()
     write_settings(path, {**read_settings(path), name: value})
-    return Message(text=f"{name} is {value}.", data={"name": name, "value": value, "saved": True})
+    return Message(text=f"{name} is {value or 'empty'}.", data={"name": name, "value": value, "saved": True})
 
 
 def _path() -> str:

@@ -67,6 +67,11 @@ def script(name: str, text: str) -> Iterator[tuple[int, str]]:
         raise Refused(f"{name}:{refused.line}: {refused}", code="joined-lines", file=name, line=refused.line) from None
 
 
+def may_begin_continuation(word: str) -> bool:
+    """Can a continued line begin with this word? Not if it would be read as a comment, a prompt or a new statement."""
+    return not (word.startswith(("#", ">")) or _PROMPT.match(word) or _BEGINS.match(word) or _BEGINS.match(f"{word} x"))
+
+
 def _refuse_swallowed(first: str, line: str, number: int) -> None:
     """Refuse a new statement that a backslash at the end of the line before would join with it."""
     if _BEGINS.match(line) and not (first.split()[:1] == ["bundle"] and line.split()[0] == "primitive"):

@@ -108,11 +108,11 @@ def _nodes(before: StatusReport, after: StatusReport) -> Iterator[Event]:
     old = {node.node: node.state for node in before.nodes}
     new = {node.node: node.state for node in after.nodes}
     unheard = {link.node for link in after.status.links if link.presence in ("silent", "lost")}
-    left = {link.node for link in after.status.links if link.presence in ("left", "alive")}
+    departed = {link.node for link in after.status.links if link.presence in ("left", "alive")}
     for name, state in new.items():
         if old.get(name) != state:
             told = "does not answer" if state == "pending" and name in unheard else _STATES.get(state, f"is {state}")
-            has_left = name in left and old.get(name) != "UNCLEAN"  # To Pacemaker, a fenced node has left, too.
+            has_left = name in departed and old.get(name) != "UNCLEAN"  # Pacemaker says "left" after a fencing.
             is_bad = state == "UNCLEAN" or (state == "offline" and not has_left)
             yield _event("node", name, f"{name} is {state}", f"{name} {told}", is_bad=is_bad)
     for name in old:

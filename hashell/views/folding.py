@@ -27,9 +27,12 @@ def folded_statement(line: str, columns: int) -> list[str]:
     body = line.strip().rstrip("\\")
     first = line[: len(line) - len(line.lstrip())]
     indent = first + _DEEPER if first else "\t"
-    words = []
+    from hashell.grammar.pasted import may_begin_continuation
+
+    words: list[str] = []
     for word in _WORD.findall(body):
-        words += [word] if _width(indent + word) < columns else _PIECE.findall(word)
+        for piece in [word] if _width(indent + word) < columns else _PIECE.findall(word):
+            words.append(piece if not words or may_begin_continuation(piece) else words.pop() + piece)
     *continued, last = _filled(words, first, indent, columns - 1)
     return [*(f"{one}\\" for one in continued), last + line.strip().removeprefix(body)]
 

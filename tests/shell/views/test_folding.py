@@ -7,6 +7,7 @@ from importlib.resources import files
 
 import pytest
 
+from hashell.grammar.pasted import as_typed, statements
 from hashell.outcomes import Listing
 from hashell.views.render import show, written
 from hashell.views.theme import Theme
@@ -17,7 +18,7 @@ from tests.shell.memory import Shell
 TEXT = r"""
 property stonith-enabled=false
 primitive web ocf:test:Dummy params a=/srv/www/first b="two  blanks, a \"quote\", it's; a | b > c # and \\ more" \
-    c=$'tab\there it\'s\n' d="日本語 日本語 日本語 日本語" e=last op monitor interval=10s timeout=20s on-fail=restart
+    c=$'tab\there it\'s\n' d="日本語 日本語 日本語 日本語" e="put the group in order at the end "  op monitor interval=10s timeout=20s on-fail=restart
 location somewhere web rule 100: #uname eq node1 or #uname eq node2 or #uname eq node3 or #kind eq remote
 """
 RECIPES = sorted(
@@ -39,11 +40,16 @@ def meaning(text: str) -> list[object]:
     return [(line.comments, [word.text for word in line.words]) for line in lines]
 
 
+def pasted(text: str) -> list[str]:
+    return [line for _, line in statements(as_typed(text).splitlines())]
+
+
 def test_a_configuration_fits_and_means_the_same_at_every_width() -> None:
     whole = listing("configure show")
     for width in range(1, 130):
         shown = written(whole, Theme(width=width))
         assert meaning(shown) == meaning(whole.text)
+        assert pasted(shown) == pasted(whole.text)
         assert width < 40 or max(map(len, shown.expandtabs().splitlines())) <= width
 
 
