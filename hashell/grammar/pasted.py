@@ -9,6 +9,7 @@ from typing import Final
 from hashell.errors import Refused
 from hashell.grammar.registry import EVERYWHERE, LEVELS, summaries
 from hashell.grammar.words import glue, is_continued
+from hashell.views.continuation import NEW_STATEMENT
 
 
 _LEVELS: Final = "|".join(name for name in LEVELS if name not in ("", EVERYWHERE))
@@ -28,11 +29,6 @@ _MORE: Final = re.compile(r"\A\s*>\s+")
 _HERE: Final = re.compile(
     r"""(?:cat)?(?P<before>[^<]*)<<-?\s*(?P<quote>['"]?)(?P<end>\w+)(?P=quote)\s*(?:\|\s*(?P<after>.*))?$"""
 )
-_BEGINS: Final = re.compile(
-    r"\s*(?:(?:commit|quit|exit|bye|end|up|verify)\s*$"
-    r"|(?:primitive|group|clone|ms|colocation|location|order|property|rsc_defaults|op_defaults|fencing_topology)\s+\S)"
-)
-"""Lines that only a new statement can have. A primitive also stands in a bundle."""
 
 
 def statements(lines: Iterable[str]) -> Iterator[tuple[int, str]]:
@@ -67,14 +63,9 @@ def script(name: str, text: str) -> Iterator[tuple[int, str]]:
         raise Refused(f"{name}:{refused.line}: {refused}", code="joined-lines", file=name, line=refused.line) from None
 
 
-def may_begin_continuation(word: str) -> bool:
-    """Can a continued line begin with this word? Not if it would be read as a comment, a prompt or a new statement."""
-    return not (word.startswith(("#", ">")) or _PROMPT.match(word) or _BEGINS.match(word) or _BEGINS.match(f"{word} x"))
-
-
 def _refuse_swallowed(first: str, line: str, number: int) -> None:
     """Refuse a new statement that a backslash at the end of the line before would join with it."""
-    if _BEGINS.match(line) and not (first.split()[:1] == ["bundle"] and line.split()[0] == "primitive"):
+    if NEW_STATEMENT.match(line) and not (first.split()[:1] == ["bundle"] and line.split()[0] == "primitive"):
         word = line.split()[0]
         raise Refused(
             f"line {number - 1} ends with a backslash, but line {number} begins a new statement: {word}. "

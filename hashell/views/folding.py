@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from hashell.views.continuation import may_begin_continuation
 from hashell.views.layout import width_of
 from hashelld.model.pattern import pattern
 
@@ -27,8 +28,6 @@ def folded_statement(line: str, columns: int) -> list[str]:
     body = line.strip().rstrip("\\")
     first = line[: len(line) - len(line.lstrip())]
     indent = first + _DEEPER if first else "\t"
-    from hashell.grammar.pasted import may_begin_continuation
-
     words: list[str] = []
     for word in _WORD.findall(body):
         for piece in [word] if _width(indent + word) < columns else _PIECE.findall(word):

@@ -18,7 +18,8 @@ from tests.shell.memory import Shell
 TEXT = r"""
 property stonith-enabled=false
 primitive web ocf:test:Dummy params a=/srv/www/first b="two  blanks, a \"quote\", it's; a | b > c # and \\ more" \
-    c=$'tab\there it\'s\n' d="日本語 日本語 日本語 日本語" e="put the group in order at the end "  op monitor interval=10s timeout=20s on-fail=restart
+    c=$'tab\there it\'s\n' d="日本語 日本語 日本語 日本語" \
+    e="put the group in order at the end "  op monitor interval=10s timeout=20s on-fail=restart
 location somewhere web rule 100: #uname eq node1 or #uname eq node2 or #uname eq node3 or #kind eq remote
 """
 RECIPES = sorted(
