@@ -41,7 +41,7 @@ def ticket_sentence(one: TicketLine) -> str:
 
 
 def heading_of(said: Said) -> str:
-    """`monitor of db on node1, Dec 26 12:31:07`."""
+    """`monitor of db on node1, 2026-12-26 12:31:07`."""
     operation = "probe" if said.operation == "monitor" and not said.interval_ms else said.operation
     return f"{operation} of {said.resource} on {said.node}, {local_time(said.ended_ms)}"
 

@@ -72,6 +72,7 @@ def restart_the_dc(cluster: LoopbackCluster) -> None:
 def work(cluster: LoopbackCluster) -> None:
     node = cluster["node1"]
     restart_the_dc(cluster)
+    run(node, "failback --wait")
     run(node, "maintenance on --wait")
     restart_the_dc(cluster)
     for number in (signal.SIGINT, signal.SIGKILL):
@@ -81,6 +82,7 @@ def work(cluster: LoopbackCluster) -> None:
         "resource stop shop",
         "resource start shop",
         "resource move shop node3",
+        "undo --yes",
         "resource meta db set priority 5",
         "node standby node1",
         "node online node1",
@@ -97,6 +99,7 @@ def test_nothing_warns_after_ordinary_work(cluster: LoopbackCluster) -> None:
     outages = run(node, "history outages")
     assert "failback by " in outages
     assert "move by " in outages
+    assert "undo by " in outages
     assert run(node, "resource locate shop --nodes") == "node1\n"
     run(node, "check")
     assert "no errors, no warnings" in run(node, "verify")

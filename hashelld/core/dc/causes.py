@@ -31,6 +31,7 @@ from hashelld.wire.log import Commit
 
 
 _SET_BY_USERS: Final = frozenset({"standby", "maintenance"})
+_MOVING_COMMANDS: Final = frozenset({"move", "ban", "failback", "restart", "undo", "revert", "rollback"})
 
 
 class Cause(msgspec.Struct, frozen=True):
@@ -102,13 +103,16 @@ def commands_of(cib: Cib, commit: Commit) -> dict[str, str]:
     """
     made = (edit.object for edit in commit.edits if isinstance(edit, Put))
     return {
-        _outermost(cib, one.resource): f"{_command(one)} by {commit.agent or commit.author.user}"
+        _outermost(cib, one.resource): f"{_command(commit, one)} by {commit.agent or commit.author.user}"
         for one in made
         if isinstance(one, Location) and one.resource is not None and is_move(one.id)
     }
 
 
-def _command(location: Location) -> str:
+def _command(commit: Commit, location: Location) -> str:
+    """The command's name, never its arguments. If it was abbreviated or is another tool's, the constraint tells."""
+    if typed := next((word for word in commit.author.command.split() if word in _MOVING_COMMANDS), ""):
+        return typed
     if location.id.startswith(tuple(f"{prefix}{FAILBACK}{location.resource}-" for prefix in (PREFER, BAN))):
         return "failback"
     return "ban" if is_ban(location) else "move"
