@@ -7,6 +7,7 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
+from hashell.grammar.secrecy import unmasked
 from hashell.grammar.words import glue, quote
 from hashell.web.forms.form import Change
 from hashelld.cib.document import Cib, Object
@@ -15,23 +16,29 @@ from hashelld.cib.lang.attributes import META, PARAMS
 from hashelld.cib.lang.format import format_object
 from hashelld.cib.path import set_path, unset_path
 from hashelld.model.resource import Primitive, Resource, Template, pairs_of
+from hashelld.model.secrecy.values import masked
 
 
 def change_of(cib: Cib, old: Object | None, new: Object, ending: str = "") -> Change:
     """The change that makes `new` of `old`, or adds it."""
     if new == old:
         return Change()
-    text = statement_of(new)
-    line = text if old is None else _by_path(cib, old, new) or f"update {text}"
+    text, starred = _statement(new), _statement(masked(new))
+    line, shown = text, starred
+    if old is not None and (short := _by_path(cib, old, new)):
+        line = shown = short
+    elif old is not None:  # Stars keep a stored secret, which then cannot get into the log.
+        line, shown = f"update {starred if unmasked(masked(new), old) == new else text}", f"update {starred}"
     return Change(
         lines=(f"configure {line}{ending}",),
+        shown=(f"configure {shown}{ending}",),
         statements=text,
         verb=f"{'Add' if old is None else 'Save'} {new.id}",
         resource=new.id if isinstance(new, Resource) else "",
     )
 
 
-def statement_of(item: Object) -> str:
+def _statement(item: Object) -> str:
     """An object on one line. `configure update` keeps the comments by itself."""
     return glue(format_object(replace(item, comments=())).split("\n"))
 

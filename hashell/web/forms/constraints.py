@@ -22,6 +22,7 @@ from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Tag
 from hashelld.model.rule import Rule
 from hashelld.model.score import format_score, parse_score
+from hashelld.model.secrecy.values import masked
 
 
 _NEW: Final = ConstraintId("")
@@ -64,7 +65,7 @@ def _ask_rules(form: Form, rules: tuple[Rule, ...], score: str | None) -> tuple[
     help_ = "A rule is a score and a condition, such as “100: rack eq b” or “-inf: date spec hours=9-16”."
     found: list[Rule] = []
     for prefix, old in form.rows(Section(title="Rules", help=help_, row_name="rule", is_folded=not rules), rules):
-        before = format_rule(old, Ids(frozenset())).removeprefix("rule ") if old else ""
+        before = format_rule(masked(old), Ids(frozenset())).removeprefix("rule ") if old else ""
         text = form.ask(Field(key=f"{prefix}.text", label="text", value=before))
         if old is not None and text == before:
             found.append(old)

@@ -14,6 +14,7 @@ from hashelld.cib.attribute_sets import ranked
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import touched
 from hashelld.cib.lang.quoting import quote_value
+from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, MAINTENANCE, NO_QUORUM_POLICY, WRITTEN_BY_CLUSTER
 from hashelld.cib.setting import is_conditional, set_property
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.wording import listed
@@ -25,15 +26,13 @@ HELPS: Final = {
     RSC_DEFAULTS: "Stickiness and other options, for resources that do not set their own.",
     OP_DEFAULTS: "The timeout and other options, for operations that do not set their own.",
 }
-_REPORTED: Final = ("dc-version", "cluster-infrastructure", "have-watchdog", "last-lrm-refresh")
-"""The cluster writes these itself."""
 _TABLES: Final = {
-    PROPERTY: tuple(one for one in CLUSTER_PROPERTIES if one.name not in _REPORTED),
+    PROPERTY: tuple(one for one in CLUSTER_PROPERTIES if one.name not in WRITTEN_BY_CLUSTER),
     RSC_DEFAULTS: META_ATTRIBUTES,
     OP_DEFAULTS: OPERATION_ATTRIBUTES,
 }
 _USUAL: Final = (
-    *("stonith-enabled", "stonith-action", "stonith-timeout", "no-quorum-policy", "maintenance-mode"),
+    *(FENCING, FENCING_TIMEOUT, NO_QUORUM_POLICY, MAINTENANCE),
     *("resource-stickiness", "migration-threshold", "failure-timeout", "timeout"),
 )
 

@@ -43,7 +43,7 @@ def new_primitive(form: Form, session: Session, name: str) -> Change:
     new = Primitive(id=id_, agent=_ask_instance(form, agent), operations=operations)
     container = "" if is_device else _ask_container(form, session, new.id)
     change = change_of(session.cib(), None, _ask_primitive(form, session, new, agent, is_new=True), ask_force(form))
-    return replace(change, lines=(*change.lines, container)) if container else change
+    return replace(change, lines=(*change.lines, container), shown=(*change.shown, container)) if container else change
 
 
 def can_be_added(session: Session, agent: Agent) -> bool:

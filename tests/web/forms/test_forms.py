@@ -39,6 +39,7 @@ primitive odd ocf:test:Web description=$'two\\nlines' params $id=night rule date
 rsc_template model ocf:test:Web params port=83
 primitive made @model
 location by-rule odd rule $id=in-rack 50: rack eq b
+location by-secret odd rule 5: db_password eq ordinary
 location by-pattern /^odd/ 5: node2
 colocation near 10: odd web
 order chain Optional: odd ( web made )
@@ -113,7 +114,7 @@ def lines_of(command: str) -> list[str]:
         ("/edit/made", {"params.port": "84"}, "configure set made.params.port 84"),
         ("/edit/model", {"params.port": "84"}, "configure set model.params.port 84"),
         ("/edit/pings", {"option.clone-max": ""}, "configure unset pings.meta.clone-max"),
-        ("/edit/pdu", {"params.ip": "a", "description": "b"}, "ip=a password=******"),
+        ("/edit/pdu", {"params.ip": "a", "description": "b"}, 'ip=a password="******"'),
         ("/edit/odd", {"params.page": "a", "option.owner": "b"}, "description=$'two\\nlines'"),
         ("/edit/apps", {"member.1.resource": "", "member.3.resource": "cache"}, "update group apps queue cache"),
         ("/edit/web-prefers-node1", {"score": "7"}, "update location web-prefers-node1 web 7: node1"),
@@ -236,6 +237,15 @@ def test_a_typed_secret_is_stored_and_never_sent_back(site: Site, typed: str, mo
     seen = form.seen + Filling(form.browser, "/edit/pdu").seen + form.browser.get("/history").text
     assert "zebra" not in seen
     assert SECRET not in seen
+
+
+@pytest.mark.parametrize("answers", [{"role": "Started"}, {"rule.1.text": "6: db_password eq ******"}])
+def test_a_secret_in_a_rule_is_kept_and_not_shown(site: Site, answers: dict[str, str]) -> None:
+    form = Filling(site.browser(), "/edit/by-secret", answers)
+    form.command()
+    form.save()
+    assert "ordinary" not in form.seen + form.browser.get("/history").text
+    assert "db_password eq ordinary" in format_cib(site.cluster.cib)
 
 
 def test_a_recipe_may_give_a_password_any_name() -> None:

@@ -43,7 +43,7 @@ def test_a_form_shows_and_changes_only_what_the_role_permits(tmp_path: Path) -> 
             assert own.fields["option.priority"] == ""
             own.save()
             for address in ("/edit/theirs", "/add/resource/ocf:hashell:Dummy", "/settings/property"):
-                answers = {"id": "new", "description": "forbidden", "option.cluster-name": "forbidden"}
+                answers = {"id": "new", "description": "forbidden", "option.batch-limit": "3"}
                 form = Filling(browser, address, answers)
                 assert "not permitted" in form.run(), address
             # A preview can only tell if nothing is hidden from the user.
