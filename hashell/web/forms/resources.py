@@ -41,7 +41,7 @@ def new_primitive(form: Form, session: Session, name: str) -> Change:
     form.section(what.capitalize())
     id_, operations = ResourceId(ask_id(form, session, what)), advised_operations(agent, session.agents.metadata(agent))
     new = Primitive(id=id_, agent=_ask_instance(form, agent), operations=operations)
-    container = "" if is_device else _ask_container(form, session, new.id)
+    container = "" if is_device else _ask_container(form, session, new.id, agent)
     change = change_of(session.cib(), None, _ask_primitive(form, session, new, agent, is_new=True), ask_force(form))
     return replace(change, lines=(*change.lines, container), shown=(*change.shown, container)) if container else change
 
@@ -64,14 +64,17 @@ def _ask_instance(form: Form, agent: Agent) -> Agent:
     return agent if flaw else replace(agent, type=unit)
 
 
-def _ask_container(form: Form, session: Session, name: str) -> str:
+def _ask_container(form: Form, session: Session, name: str, agent: Agent) -> str:
     """The command that puts a new resource into a group or clone in the same commit, before it starts anywhere."""
     groups = (one.id for one in session.cib().resources if isinstance(one, Group))
+    metadata = session.agents.metadata(agent)
+    # The agents of DRBD and of databases do not start without notifications.
+    meta = " meta notify=true" if metadata and any(one.name == "notify" for one in metadata.actions) else ""
     commands = {
         "by itself": "",
         **{f"in the group {one}": f"configure modgroup {one} add {name}" for one in groups},
         "as a clone": f"configure clone {name}-clone {name}",
-        "as a promotable clone": f"configure promotable {name}-clone {name}",
+        "as a promotable clone": f"configure promotable {name}-clone {name}{meta}",
     }
     help_ = "In a group, it starts last, on the node of the other members. A clone runs on every node."
     field = choice("container", "Run it", "by itself", words(*commands), help_, is_required=True)

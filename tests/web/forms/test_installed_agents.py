@@ -41,3 +41,13 @@ def test_the_form_adds_it_and_an_unchanged_edit_commits_nothing(kind: str) -> No
             assert "Nothing to change" in Filling(browser, "/edit/new").run(), address
             assert site.cluster.serial == before
             assert "Done" in browser.post("/run", command="configure delete new").text
+
+
+def test_a_promotable_clone_gets_a_monitor_for_each_role_and_notifications() -> None:
+    with Site(agents=InstalledAgents()) as site:
+        answers = {"id": "db", "container": "as a promotable clone"}
+        form = Filling(site.browser(), "/add/resource/ocf:pacemaker:Stateful", answers)
+        assert "promotable db-clone db meta notify=true" in form.command()
+        form.save()
+        roles = {one.option("role") for one in site.cluster.cib.find("db").operations if one.interval_ms}
+        assert roles == {None, "Promoted"}
