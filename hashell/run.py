@@ -78,7 +78,9 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
         mask_error(session, error)
         raise
     except Unplannable as failure:
-        raise (Refused if session.committed is None else Failed)(report_of(failure)) from failure
+        raise (Refused if session.committed is None and not session.has_waited else Failed)(
+            report_of(failure)
+        ) from failure
     finally:
         session.needs_file = outer
 

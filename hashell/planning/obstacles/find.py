@@ -23,13 +23,18 @@ if TYPE_CHECKING:
 
 
 def missed_goals(session: Session, goals: Sequence[Goal], found: Forecast | None = None) -> tuple[Missed, ...]:
-    """The goals that are not reached after a forecast, or else by the cluster as it is. Empty if that is not known."""
+    """The goals that are not reached after a forecast, or else by the cluster as it is.
+
+    If that cannot be found out, a command that has waited fails; any other has promised nothing yet.
+    """
     if not goals or not session.client.has_cluster:
         return ()
     try:
         view = session.applied_view() if found is None else found.after
         return briefly(view, lambda: _missed(session, goals, view, found))
-    except (HashellError, Unplannable):  # The change is made. The gate and the wait tell what is wrong.
+    except (HashellError, Unplannable):
+        if session.has_waited:
+            raise  # To return would say that the goals are reached.
         return ()
 
 

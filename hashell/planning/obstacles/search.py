@@ -7,7 +7,7 @@ that is named is needed, and together they are enough. No rule of the engine is 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 import msgspec
@@ -31,7 +31,7 @@ from hashelld.wire.client import SetAttribute, StatusIs
 
 
 BUDGET_S: Final = 2.0
-"""After so much processor time, the obstacles to no further goal are looked for."""
+"""After so much processor time, no further goal is searched, and the suspects that are left count as obstacles."""
 _CHANGING: Final = frozenset({"start", "stop", "promote", "demote"})
 
 
@@ -53,31 +53,45 @@ class Search:
         self._planner = Planner()
         self._view = _with_promotion_scores(_with_operations_done(view))
         self._idle = self._without(())
+        self._end_s = time.thread_time() + BUDGET_S
 
     def missed(self, goals: Iterable[Goal]) -> Iterator[Missed]:
         """The goals that the cluster does not reach. Goals that the same commands help share one search."""
         solved: list[tuple[list[Suspect], State]] = []
-        end_s = time.thread_time() + BUDGET_S
         for goal in goals:
             if not (text := self._idle.lack(goal)):
                 continue
-            has_time = time.thread_time() < end_s
             found = next((ended for ended, state in solved if not state.lack(goal)), [])
-            if not found and has_time and (found := self._obstacles(goal)):
+            if not found and self._has_time() and (found := self._obstacles(goal)):
                 solved.append((found, self._without(found)))
             # An agent that starts may set the attribute that a rule asks for, as ping does.
             certain = tuple(one.obstacle for one in found if not (self._has_started and one.obstacle.kind == RULE))
             if certain:
                 yield Missed(goal, text, certain)
             elif not found and not goal.is_implied:
-                yield Missed(goal, text, (self._other(goal, has_time=has_time),), is_explained=False)
+                yield Missed(goal, text, (self._other(goal),), is_explained=False)
+
+    def _has_time(self) -> bool:
+        return time.thread_time() < self._end_s
 
     def _obstacles(self, goal: Goal) -> list[Suspect]:
-        def is_enough(ended: Sequence[Suspect]) -> bool:
-            return not self._without(ended).lack(goal)
-
         suspects = suspects_of(self._idle, goal)
-        return _fewest([], suspects, is_enough) if suspects and is_enough(suspects) else []
+        return self._fewest(goal, [], suspects) if suspects and self._is_enough(goal, suspects) else []
+
+    def _fewest(self, goal: Goal, ended: list[Suspect], rest: list[Suspect]) -> list[Suspect]:
+        """Those of `rest` that are needed beside `ended`, preferably early ones. `ended` alone is not enough; both are.
+
+        This is Junker's QuickXplain: for each obstacle, the plans grow with the logarithm of the number of suspects.
+        """
+        if len(rest) == 1 or not self._has_time():
+            return rest
+        early, late = rest[: len(rest) // 2], rest[len(rest) // 2 :]
+        late = [] if self._is_enough(goal, ended + early) else self._fewest(goal, ended + early, late)
+        is_spare = late and self._has_time() and self._is_enough(goal, ended + late)
+        return late if is_spare else self._fewest(goal, ended + late, early) + late
+
+    def _is_enough(self, goal: Goal, ended: Iterable[Suspect]) -> bool:
+        return not self._without(ended).lack(goal)
 
     def _without(self, suspects: Iterable[Suspect]) -> State:
         view = self._view
@@ -86,7 +100,7 @@ class Search:
         transition, idle = until_idle(view, (), self._planner, self._status)
         return State(observed(idle), {without_number(one.resource) for one in transition.blocked})
 
-    def _other(self, goal: Goal, *, has_time: bool) -> Obstacle:
+    def _other(self, goal: Goal) -> Obstacle:
         """The engine's own words, and the command that tells more."""
         view, name = self._idle.situation.view, goal.resource
         if not view.has_quorum:
@@ -94,24 +108,11 @@ class Search:
         if view.cib.find(name) is None:
             return Obstacle("other", name or goal.node, "To see why", "status")
         reason = ""
-        if has_time:
+        if self._has_time():
             told = explain(view, ResourceId(name))
             why = next((one.why_not for one in told.scores if one.node == goal.node), "")
             reason = f"Not on {goal.node}: {why}. " if why else f"{name} {told.summary}. "
         return Obstacle("other", name, f"{reason}To see why", f"resource why {name} {goal.node}".strip())
-
-
-def _fewest(ended: list[Suspect], rest: list[Suspect], is_enough: Callable[[list[Suspect]], bool]) -> list[Suspect]:
-    """Those of `rest` that are needed beside `ended`, preferably early ones. `ended` alone is not enough; both are.
-
-    This is Junker's QuickXplain: the number of plans grows with the logarithm of the number of suspects.
-    """
-    if len(rest) == 1:
-        return rest
-    early, late = rest[: len(rest) // 2], rest[len(rest) // 2 :]
-    late = [] if is_enough(ended + early) else _fewest(ended + early, late, is_enough)
-    early = [] if late and is_enough(ended + late) else _fewest(ended + late, early, is_enough)
-    return early + late
 
 
 def _with_operations_done(view: ClusterView) -> ClusterView:

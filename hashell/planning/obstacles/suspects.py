@@ -56,7 +56,7 @@ class Suspect(msgspec.Struct, frozen=True):
 def suspects_of(state: State, goal: Goal) -> list[Suspect]:
     """In the order in which to end them. Where one of two would do, the earlier one is the better advice."""
     view = state.situation.view
-    related = _related(view.cib, goal)
+    related = _related(state, goal)
     configured = list(_configured(view.cib, goal, related))
     if goal.before is not None:
         old = {one.obstacle for one in _configured(goal.before, goal, related)}
@@ -77,15 +77,19 @@ def why_unmanaged(cib: Cib, name: str) -> Obstacle | None:
     return next((one.obstacle for one in suspects), None)
 
 
-def _related(cib: Cib, goal: Goal) -> Collection[str]:
-    """The resources that groups, clones and constraints connect with that of the goal."""
-    if cib.find(goal.resource) is None:
-        return {goal.resource, *(one.id for one in cib.resources)}
+def _related(state: State, goal: Goal) -> Collection[str]:
+    """The resources that groups, clones and constraints connect with those of the goal."""
+    cib = state.situation.cib
+    if not goal.resource and goal.want is not Want.NODE_EMPTY:
+        return {one.id for one in cib.resources}
     near: dict[str, list[str]] = {}
     for need in needs_of(cib):
         near.setdefault(need.resource, []).append(need.needed)
         near.setdefault(need.needed, []).append(need.resource)
-    found, waiting = set[str](), [goal.resource]
+    found = set[str]()
+    waiting = (
+        [goal.resource] if goal.resource else [one.id for one in cib.resources if goal.node in state.nodes(one.id)]
+    )
     while waiting:
         if (name := waiting.pop()) not in found:
             found.add(name)

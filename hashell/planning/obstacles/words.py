@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from hashell.planning.obstacles.search import Missed
 
 
-NAMED_MAX: Final = 4
+NAMED_MAX: Final = 8
 _STORED: Final = "The change is stored, and takes effect as soon as nothing hinders it."
 
 
@@ -29,8 +29,12 @@ def obstacles_of(missed: Sequence[Missed]) -> tuple[Obstacle, ...]:
 def told(missed: Sequence[Missed]) -> str:
     """What does not happen, and a line for each obstacle."""
     texts = [*dict.fromkeys(f"{one.text}." for one in missed if one.text)]
-    more = [f"There are {len(texts)} such cases."] if len(texts) > NAMED_MAX else []
-    return "\n".join((*texts[:NAMED_MAX], *more, *(f"  {one}" for one in obstacles_of(missed))))
+    return "\n".join((*_first(texts, ""), *_first([str(one) for one in obstacles_of(missed)], "  ")))
+
+
+def _first(lines: Sequence[str], indent: str) -> list[str]:
+    more = [f"And {len(lines) - NAMED_MAX} more."] if len(lines) > NAMED_MAX else []
+    return [f"{indent}{line}" for line in (*lines[:NAMED_MAX], *more)]
 
 
 def problems_of(missed: Sequence[Missed]) -> tuple[Problem, ...]:

@@ -7,7 +7,7 @@ import pytest
 from hashell.errors import Failed, Refused
 from hashell.run import run_line
 from hashell.web import actions
-from tests.shell.memory import TestAgents
+from tests.shell.memory import Shell, TestAgents
 from tests.sim.obstacles.site import NODES, Site
 from tests.sim.scenarios.steps import leave, switch_off_all_but
 
@@ -158,3 +158,13 @@ def test_a_goal_that_is_reached_costs_no_plan(site: Site) -> None:
     session = site.session()
     assert run_line(session, "resource start lone").outcome.text == "Nothing to change."
     assert not session.has_planned
+
+
+def test_of_many_obstacles_the_first_are_told_and_programs_get_all() -> None:
+    names = [f"r{number}" for number in range(12)]
+    primitives = "".join(f"primitive {name} ocf:test:Dummy\n" for name in names)
+    shell = Shell(f"property stonith-enabled=false\n{primitives}", nodes=("node1",))
+    shell.run(f"resource unmanage {' '.join(names)}")
+    said = shell.run("node standby node1")
+    assert [one.object for one in said.data["obstacles"]] == names
+    assert said.effect.endswith("resource manage r7\n  And 4 more.")
