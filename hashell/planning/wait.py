@@ -49,19 +49,22 @@ def settle(
     """
     limit_ms = session.options.wait_ms if timeout_ms is None else timeout_ms
     clock = EventClock(session.client)
-    busy_at = begun_at = clock.now()
+    busy_at = begun_at = checked_at = clock.now()
     awaits_quorum = version is None and bool(session.goals)
     before = session.before
     seen_ms: dict[str, int] = {}
 
     def look() -> StatusIs | NotYet:
-        nonlocal awaits_quorum, busy_at, before, seen_ms
+        nonlocal awaits_quorum, busy_at, checked_at, before, seen_ms
         session.forget()
         status, now = session.status(), clock.now()
         _refuse_unplanned(status, version)
         awaits_quorum = awaits_quorum and not (status.dc or status.quorum.has_quorum or status.is_restricted)
         if awaits_quorum and now - begun_at >= session.patience.limit_s:  # A commit would be refused by now, too.
             _refuse_without_quorum()
+        if session.goals and now - checked_at >= session.patience.limit_s and any(one.unclean for one in status.nodes):
+            _refuse_unfenceable(session)
+            checked_at = clock.now()
         timed = _with_times(session)
         before = before or status
         seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(timed)}
@@ -88,6 +91,18 @@ def _refuse_without_quorum() -> NoReturn:
     from hashell.planning.obstacles.suspects import NO_QUORUM
 
     raise Failed(f"The cluster cannot act.\n  {NO_QUORUM}", code="no-quorum")
+
+
+def _refuse_unfenceable(session: Session) -> None:
+    """Raise `Failed` if a goal waits for a lost node that nothing can fence: the DC would never become idle."""
+    from hashell.planning.obstacles.find import missed_goals
+    from hashell.planning.obstacles.suspects import LOST
+    from hashell.planning.obstacles.words import obstacles_of, problems_of, told
+
+    missed = missed_goals(session, [goal for goal in session.goals if not goal.is_optional])
+    if any(one.kind == LOST for one in obstacles_of(missed)):
+        heading = "" if session.committed is None else "The change was made, but:\n"
+        raise Failed(f"{heading}{told(missed)}", problems=problems_of(missed))
 
 
 def _refuse_unplanned(status: StatusIs, version: Version | None) -> None:

@@ -35,7 +35,9 @@ def complain(session: Session, *unmet: str) -> None:
 
     `unmet` is what the command has noticed itself. It is told if nothing more exact is known.
     """
-    if (error := shortfall(session, "The change was made, but:", *unmet)) is not None:
+    is_changed = session.before is not None and session.before.version != session.status().version
+    heading = "The change was made, but:" if is_changed else "The cluster has not done what was asked for:"
+    if (error := shortfall(session, heading, *unmet)) is not None:
         raise error
 
 

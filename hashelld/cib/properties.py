@@ -29,6 +29,7 @@ FENCING: Final = "stonith-enabled"
 FENCING_TIMEOUT: Final = "stonith-timeout"
 RECHECK: Final = "cluster-recheck-interval"
 MAINTENANCE: Final = "maintenance-mode"
+MANAGED_BY_DEFAULT: Final = "is-managed-default"
 STOP_REMOVED: Final = "stop-orphan-resources"
 STOP_ALL: Final = "stop-all-resources"
 NO_QUORUM_POLICY: Final = "no-quorum-policy"
@@ -230,7 +231,7 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         failure_timeout=values.given("default-resource-failure-timeout"),
         migration_threshold=values.given("default-migration-threshold"),
         action_timeout_ms=_span_ms(values, "default-action-timeout"),
-        is_managed_by_default=_flag(values, "is-managed-default"),
+        is_managed_by_default=_flag(values, MANAGED_BY_DEFAULT),
     )
 
 

@@ -27,6 +27,7 @@ class State:
     def __init__(self, situation: Situation, blocked: Collection[str] = ()) -> None:
         self.situation = situation
         self.blocked = blocked
+        self.lost = [one for one in situation.nodes if one.view is not None and one.view.unclean and not one.is_online]
         self._parts: dict[str, list[Item]] = {}
         for item in situation.items:
             self._parts.setdefault(without_number(item.base_id), []).extend(item.primitives())
@@ -66,7 +67,8 @@ def _enabled(parts: Iterable[Item]) -> Iterable[Item]:
 def _running(state: State, goal: Goal) -> str:
     """One instance of a clone or bundle is enough."""
     parts = state.parts(goal.resource)
-    active = {one.base_id for one in parts if one.active}
+    lost = {one.index for one in state.lost}
+    active = {one.base_id for one in parts if not lost.issuperset(one.active)}
     wanted = dict.fromkeys(one.base_id for one in (_enabled(parts) if goal.is_implied else parts))
     missing = [name for name in wanted if name not in active]
     if not missing or (active and parts[0].top.kind is Kind.BUNDLE):
@@ -78,6 +80,15 @@ def _running(state: State, goal: Goal) -> str:
 
 def _stopped(state: State, goal: Goal) -> str:
     nodes = state.nodes(goal.resource)
+    parts = state.parts(goal.resource)
+    lost = [
+        node.id
+        for node in state.lost
+        if (node.id in nodes or not any(node.index in one.known for one in parts))
+        and not all(map(node.is_cut_from, parts))
+    ]
+    if lost and set(nodes) <= set(lost):
+        return f"{goal.resource} may still run on {listed(lost)}"
     return f"{goal.resource} keeps running on {listed(nodes)}" if nodes else ""
 
 

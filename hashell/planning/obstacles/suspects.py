@@ -19,11 +19,10 @@ from hashell.planning.tickets import ticket_lines
 from hashell.session.goals import Goal, Want
 from hashell.session.intent import Event, Intent
 from hashell.views.graphs.dependencies import needs_of
-from hashelld.cib.change import set_property
-from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib
+from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.moves import is_ban, is_move, moves_of, node_of
-from hashelld.cib.properties import MAINTENANCE, STOP_ALL, STOP_REMOVED, properties
+from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, STOP_ALL, STOP_REMOVED
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Colocation, Location
@@ -34,15 +33,25 @@ from hashelld.model.score import INFINITY, parse_score
 from hashelld.model.wording import listed
 from hashelld.policy import whatif
 from hashelld.policy.state.stages import STAGES, Stage
-from hashelld.wire.client import Cleanup, Request, SetAttribute, SetTicket
+from hashelld.wire.client import Cleanup, FenceNode, Request, SetAttribute, SetTicket
 
 
 NO_QUORUM: Final = Obstacle("no-quorum", "", "The cluster has no quorum", "cluster start --all")
+LOST: Final = "lost"
 RULE: Final = "rule"
 _NEEDS_NODE: Final = frozenset({Want.RUNNING, Want.PROMOTED, Want.ON_NODE, Want.NODE_USABLE})
 """These goals need a node that takes a resource. For the others, the cluster only has to be free to act."""
 _LAST: Final = {"location": 1, RULE: 2, "colocation": 3, "stickiness": 4}
 """To delete a constraint is the last resort; and a failback works only when nothing else is in the way."""
+_OPTIONS: Final[dict[tuple[str, str, bool | None], tuple[str, str]]] = {
+    (PROPERTY, MAINTENANCE, True): ("maintenance", "The cluster is in maintenance"),
+    (PROPERTY, STOP_ALL, True): ("stopped", "All resources are kept stopped"),
+    (PROPERTY, STOP_REMOVED, False): ("unmanaged", "Deleted resources are left running"),
+    (PROPERTY, MANAGED_BY_DEFAULT, False): ("unmanaged", "Resources are not managed by default"),
+    (RSC_DEFAULTS, "is-managed", False): ("unmanaged", "Resources are not managed by default"),
+    (RSC_DEFAULTS, "maintenance", True): ("maintenance", "Resources are in maintenance by default"),
+}
+_ONLY_FOR: Final = {STOP_ALL: _NEEDS_NODE, STOP_REMOVED: frozenset({Want.STOPPED, Want.NODE_EMPTY})}
 _ROLE: Final = "target-role"
 
 
@@ -87,7 +96,7 @@ def _related(state: State, goal: Goal) -> Collection[str]:
         near.setdefault(need.resource, []).append(need.needed)
         near.setdefault(need.needed, []).append(need.resource)
     found = set[str]()
-    waiting = (
+    waiting: list[str] = (
         [goal.resource] if goal.resource else [one.id for one in cib.resources if goal.node in state.nodes(one.id)]
     )
     while waiting:
@@ -117,25 +126,18 @@ def _configured(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Susp
 
 
 def _of_cluster(cib: Cib, goal: Goal) -> Iterator[Suspect]:
-    settings = properties(cib)
-    if settings.stops_everything and goal.want in _NEEDS_NODE:
-        yield _option("stopped", "All resources are kept stopped", PROPERTY, STOP_ALL, "false")
-    if not settings.stops_removed and goal.want in (Want.STOPPED, Want.NODE_EMPTY):
-        yield _option("unmanaged", "Deleted resources are left running", PROPERTY, STOP_REMOVED, "true")
-    managed, maintained = (cib.property_value(name, RSC_DEFAULTS) or "" for name in ("is-managed", "maintenance"))
-    if parse_boolean(managed) is False or not settings.is_managed_by_default:
-        yield _option("unmanaged", "Resources are not managed by default", RSC_DEFAULTS, "is-managed", "true")
-    if parse_boolean(maintained):
-        yield _option("maintenance", "Resources are in maintenance by default", RSC_DEFAULTS, "maintenance", "false")
-    if settings.is_in_maintenance:
-        obstacle = Obstacle("maintenance", "", "The cluster is in maintenance", "maintenance off")
-        yield Suspect(obstacle, _with_option(PROPERTY, MAINTENANCE, "false"))
-
-
-def _option(kind: str, text: str, section: str, name: str, value: str) -> Suspect:
-    return Suspect(
-        Obstacle(kind, name, text, f"configure {section} {name}={value}"), _with_option(section, name, value)
-    )
+    """A set with rules cannot be changed by naming an option; `maintenance off` removes its own from every set."""
+    for holder in (one for one in cib.objects if isinstance(one, Properties)):
+        for pair in holder.set.pairs:
+            is_on = parse_boolean(pair.value or "")
+            name = pair.name.replace("_", "-")
+            kind, text = _OPTIONS.get((holder.kind, name, is_on), ("", ""))
+            if not kind or goal.want not in _ONLY_FOR.get(name, Want):
+                continue
+            value = "false" if is_on else "true"
+            command = f"configure edit {holder.id}" if holder.set.rules else f"configure {holder.kind} {name}={value}"
+            about, command = ("", "maintenance off") if name == MAINTENANCE else (name, command)
+            yield Suspect(Obstacle(kind, about, text, command), _with_option(holder.id, pair.name, value))
 
 
 def _of_resource(cib: Cib, resource: Resource, goal: Goal, subject: str) -> Iterator[Suspect]:
@@ -225,7 +227,11 @@ def _failures(state: State, goal: Goal, related: Collection[str]) -> Iterator[Su
 def _nodes(state: State, goal: Goal) -> Iterator[Suspect]:
     for node in state.situation.nodes:
         name, is_needed = node.id, goal.want in _NEEDS_NODE
-        if is_needed and node.is_full and not (node.is_online or node.is_pending):
+        if node in state.lost:
+            text = f"{name} is lost, and cannot be fenced. Only if you have made sure that it is powered off"
+            obstacle = Obstacle(LOST, name, text, f"node fence {name} --confirm")
+            yield Suspect(obstacle, _after(FenceNode(node=name, confirm=True)))
+        if is_needed and node.is_full and not (node.is_online or node.is_pending or node.is_unclean):
             is_own = state.situation.view.is_of_hashelld
             command = f"cluster start {name}" if is_own else f"on {name}: systemctl start pacemaker"
             yield Suspect(Obstacle("offline", name, f"{name} is offline", command), _started(name))
@@ -265,8 +271,12 @@ def _edited(edit: Callable[[Cib], Collection[Put | Delete]]) -> Event:
     return lambda view: replace(view, cib=apply(view.cib, tuple(edit(view.cib))))
 
 
-def _with_option(section: str, name: str, value: str) -> Event:
-    return _edited(lambda cib: set_property(cib, name, value, section))
+def _with_option(holder: str, name: str, value: str) -> Event:
+    def edits(cib: Cib) -> list[Put]:
+        sets = (one for one in cib.objects if isinstance(one, Properties) and one.id == holder)
+        return [Put(replace(one, set=with_value((one.set,), name, value)[0])) for one in sets]
+
+    return _edited(edits)
 
 
 def _with_meta(names: Collection[str], option: str, value: str | None) -> Event:

@@ -7,7 +7,10 @@ import pytest
 from hashell.errors import Failed, Refused
 from hashell.run import run_line
 from hashell.web import actions
+from hashelld.cib.edit import Put
+from hashelld.model.ids import NodeId
 from tests.shell.memory import Shell, TestAgents
+from tests.sim.configuration import device
 from tests.sim.obstacles.site import NODES, Site
 from tests.sim.scenarios.steps import leave, switch_off_all_but
 
@@ -168,3 +171,34 @@ def test_of_many_obstacles_the_first_are_told_and_programs_get_all() -> None:
     said = shell.run("node standby node1")
     assert [one.object for one in said.data["obstacles"]] == names
     assert said.effect.endswith("resource manage r7\n  And 4 more.")
+
+
+def test_a_repeated_command_claims_no_change(site: Site) -> None:
+    site.do("resource unmanage lone")
+    for heading in ("The change was made, but:", "The cluster has not done what was asked for:"):
+        with pytest.raises(Failed, match=f"^{heading}"):
+            site.run("resource stop lone --wait")
+
+
+@pytest.mark.parametrize(
+    ("section", "pair", "command"),
+    [
+        ("property", "maintenance-mode=true", "maintenance off"),
+        ("rsc_defaults", "is-managed=false", "configure edit frozen"),
+    ],
+)
+def test_an_obstacle_in_a_set_with_a_rule_is_named(site: Site, section: str, pair: str, command: str) -> None:
+    site.do(f"configure {section} frozen: rule date lt 2999-01-01 {pair}")
+    assert [one.command for one in site.run("resource stop lone").data["obstacles"]] == [command]
+
+
+@pytest.mark.parametrize("line", ["resource stop lone", "resource start lone", "resource move lone n1 --keep"])
+def test_a_lost_node_that_nothing_can_fence_is_named(site: Site, line: str) -> None:
+    site.world.committed("n1", Put(device([NodeId("n1")])))
+    site.do("configure property stonith-enabled=true --force")
+    site.world.host("n2").is_wanted = False
+    site.world.host("n2").power_cut()
+    site.world.run(30_000)
+    assert [one.command for one in site.run(line).data["obstacles"]] == ["node fence n2 --confirm"]
+    with pytest.raises(Failed, match="node fence n2 --confirm"):
+        site.run(f"{line} --wait")
