@@ -147,7 +147,8 @@ class Example(msgspec.Struct, frozen=True):
             files = {path.name: path.stat().st_size for path in Path().iterdir()}
         requests = (one for one in cluster.asked if not isinstance(one, _QUESTIONS))
         deeds = (one.edits if isinstance(one, wire.MakeCommit) else one for one in requests)
-        return Result(error, said, cluster.cib, (*deeds, *programs.ran), files)
+        ran = sorted(programs.ran)  # Threads reach the nodes in any order.
+        return Result(error, said, cluster.cib, (*deeds, *ran), files)
 
 
 def _said(session: Session, line: str) -> tuple[str, str]:
