@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
-from hashell.client.agents import InstalledAgents
-from hashell.web.access.passwords import token_from
-from hashell.web.server.token_sign_in import TokenSignIn
+from hashell.client.one_shot import OneShotClient
+from hashelld.wire.access_tokens import MakeToken
 from tests.e2e.rights.own_files import with_files
-from tests.labs.loopback import LoopbackCluster
+from tests.labs.loopback import Daemon, LoopbackCluster, environment
+from tests.labs.waiting import wait_until
 from tests.web.forms.filling import Filling
-from tests.web.server.site import Site
+from tests.web.server.site import Browser
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root")]
@@ -28,15 +33,29 @@ property stonith-enabled=false enable-acl=true
 """
 
 
+@contextmanager
+def signed_in(node: Daemon, user: str) -> Iterator[Browser]:
+    """The web service, and a browser that has opened the link of a user."""
+    words = ["--socket", str(node.socket), "web", "service", "--listen", "127.0.0.1:0"]
+    address, variables = node.folder / "address", environment(RUNTIME_DIRECTORY=str(node.folder))
+    with subprocess.Popen([sys.executable, "-m", "hashell", *words], env=variables) as service:
+        try:
+            wait_until(lambda: address.exists() and address.read_text(), 120, "the service listens")
+            browser = Browser(urlsplit(address.read_text().strip()).port)
+            with closing(OneShotClient(str(node.socket))) as client:
+                assert browser.sign_in(client.ask(MakeToken(user=user, is_link=True)).token).status == 303
+            yield browser
+        finally:
+            service.terminate()
+
+
 def test_a_form_shows_and_changes_only_what_the_role_permits(tmp_path: Path) -> None:
     with LoopbackCluster(tmp_path, names=("node1",)) as cluster:
         node = cluster["node1"]
         node.prefix = with_files(tmp_path / "etc", FILES)
         cluster.start()
         node.shell("--force", "apply", "-", text=CONFIGURATION).ok()
-        user = TokenSignIn(str(node.socket)).bearer(token_from(str(node.socket), "daemon"))
-        with Site(agents=InstalledAgents(), person=user) as site:
-            browser = site.browser()
+        with signed_in(node, "daemon") as browser:
             assert browser.get("/edit/payroll").status == 404
             assert Filling(browser, "/add/clone").options["child"] == ["", "mine", "theirs"]
             own = Filling(browser, "/edit/mine", {"description": "permitted", "option.migration-threshold": "2"})

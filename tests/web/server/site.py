@@ -219,16 +219,12 @@ class Site:
     """The server in a thread of its own, as it runs in `hashell web`."""
 
     def __init__(
-        self,
-        cluster: Cluster | None = None,
-        limits: Limits = QUICK,
-        agents: AgentSource | None = None,
-        person: Person | None = None,
+        self, cluster: Cluster | None = None, limits: Limits = QUICK, agents: AgentSource | None = None
     ) -> None:
         self.agents = agents or TestAgents()
         self.cluster = cluster or Cluster()
         self.limits = limits
-        self.person = person or Person(user="adam", connect=self.cluster.another)
+        self.person = Person(user="adam", connect=self.cluster.another)
         self.sign_in_method = SignInMethod(self.person)
         self.keys = 0
         self.streams: list[Stream] = []
