@@ -26,6 +26,7 @@ from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import RevokeToken, UseToken
+from hashelld.wire.marks import Mark
 from tests.e2e.leaks import commands, screens, served
 from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.places import places_of
@@ -233,6 +234,7 @@ def test_requests_logs_and_alerts(judge: Judge) -> None:
         *(wire.Cleanup(), wire.FenceNode(NodeId("node3")), wire.Acknowledge(()), wire.SetTicket(ticket="site")),
         *(wire.SetAttribute(node=node, name="other", value="1"), wire.AgentAsk(("crm_node",)), wire.ChangeQuorum()),
         *(wire.ForceStart(is_question=True), served.MakeToken(), UseToken(""), RevokeToken("")),
+        wire.RecordCommand("resource cleanup", str(Mark(step="some"))),
     )
     by_class = {type(one): one for one in samples}
     for place in places_of(wire.Request, made.marks):

@@ -94,9 +94,9 @@ def test_init_sets_sbd_up(lab: NewMachines):
 
 
 def test_a_restart_of_the_daemons_and_a_second_set_up_leave_sbd_alone(lab: NewMachines):
-    before = [pid_of_sbd(lab, name) for name in PAIR], started(lab, "node2"), lab.status("node1").version
+    before = [pid_of_sbd(lab, name) for name in PAIR], started(lab, "node2"), answer(lab, "node1", "history", "log")
     lab.shell("node2", "cluster", "sbd", "setup").ok()
-    assert lab.status("node1").version == before[2]
+    assert answer(lab, "node1", "history", "log") == before[2]
     sh(lab, "node1", "systemctl restart hashelld")
     await_safe(lab)
     assert ([pid_of_sbd(lab, name) for name in PAIR], started(lab, "node2")) == before[:2]
