@@ -83,7 +83,7 @@ def test_a_resource_that_does_not_start_is_named(cluster, daemons):
     with pytest.raises(Failed) as failed:
         cluster.apply(f"primitive bad ocf:hashell:Tick params file={daemons.folder}/none/ticks", wait=LIMIT_S)
     cluster.run("configure delete bad --force")
-    assert [(one.code, one.object) for one in failed.value.problems] == [("failed", "bad")]
+    assert [(one.code, one.object) for one in failed.value.problems] == [("failed", "bad"), ("obstacle", "bad")]
 
 
 def test_a_refusal_of_the_daemon_has_code_object_and_line(cluster, daemons):
