@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
+from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch
 from hashell.session.session import Session
 from hashell.web.forms.constraints import colocation_form, location_form, order_form
@@ -29,8 +30,8 @@ _FORMS: Final[dict[type[Object], Callable[..., Change]]] = {
     Colocation: colocation_form,
     Order: order_form,
 }
-_CONTAINERS: Final = {"group": _FORMS[Group], "clone": _FORMS[Clone]}
 CONSTRAINTS: Final = {"location": _FORMS[Location], "colocation": _FORMS[Colocation], "order": _FORMS[Order]}
+_NEW: Final = {"group": _FORMS[Group], "clone": _FORMS[Clone], **CONSTRAINTS}
 
 
 def filled(session: Session, address: Sequence[str], answers: Mapping[str, str]) -> tuple[Form, Change]:
@@ -43,10 +44,10 @@ def filled(session: Session, address: Sequence[str], answers: Mapping[str, str])
             change = new_primitive(form, session, agent)
         case ["add", "recipe", name]:
             change = recipe_form(form, session, name)
-        case ["add", kind] if kind in _CONTAINERS:
-            change = _CONTAINERS[kind](form, session)
-        case ["add", kind, *resource] if kind in CONSTRAINTS:
-            change = CONSTRAINTS[kind](form, session, None, *resource[:1])
+        case ["add", kind] if kind in _NEW:
+            change = _NEW[kind](form, session)
+        case ["add", kind, name] if kind in CONSTRAINTS:
+            change = CONSTRAINTS[kind](form, session, None, resource_of(session.cib(), name).id)
         case ["settings", kind]:
             change = levels_form(form, session) if kind == LEVELS else properties_form(form, session, kind)
         case ["edit", name]:

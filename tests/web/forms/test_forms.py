@@ -324,6 +324,7 @@ def test_an_address_that_names_nothing_is_not_found(site: Site) -> None:
     browser = site.browser()
     names = (
         "add/x",
+        "add/colocation/web%20--force",
         "add/recipe/..%2Fx",
         "add/resource/ocf:a:b",
         "add/resource/lsb:..%2Fx",
