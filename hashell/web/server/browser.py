@@ -78,7 +78,8 @@ async def deliver(handler: Guarded, queue: EventQueue) -> None:
     try:
         while not queue.is_closed and not handler.is_gone:
             handler.write(queue.take())
-            await asyncio.wait_for(handler.flush(), limits.slow_s)
+            async with asyncio.timeout(limits.slow_s):
+                await handler.flush()
             await queue.wait(limits.beat_s)
     except (StreamClosedError, TimeoutError):
         handler.drop()

@@ -56,7 +56,8 @@ class EventQueue:
     async def wait(self, timeout_s: float) -> None:
         """Return when there is something to send, or after this time."""
         try:
-            await asyncio.wait_for(self._ready.wait(), timeout_s)
+            async with asyncio.timeout(timeout_s):
+                await self._ready.wait()
         except TimeoutError:
             return
         self._ready.clear()

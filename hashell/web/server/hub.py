@@ -163,7 +163,8 @@ class Hub:
         """Renew the open pages after every change, until this task is cancelled."""
         while True:
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._dirty.wait(), REFRESH_S)
+                async with asyncio.timeout(REFRESH_S):  # In Python 3.11, wait_for can lose a cancellation.
+                    await self._dirty.wait()
             self._dirty.clear()
             for audience in list(self._audiences.values()):
                 try:
