@@ -13,8 +13,6 @@ from hashell.session.session import Session
 from hashell.web.forms.addresses import LEVELS
 from hashell.web.forms.properties import HELPS, TITLES
 from hashell.web.forms.resources import can_be_added
-from hashell.web.pages.document import error_page
-from hashell.web.pages.form import ONLY_READING
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.parts import Query, search_form, section, view_of
 from hashell.web.values import Page, Viewer
@@ -50,20 +48,16 @@ _HEADINGS: Final = {
 }
 
 
-def add_page(session: Session, viewer: Viewer, _query: Query) -> Page:
+def add_page(session: Session, _viewer: Viewer, _query: Query) -> Page:
     """Links to all forms."""
-    if not viewer.may_act:
-        return error_page("Not permitted", ONLY_READING, viewer, status=403)
     recipes = sorted(web_recipes().values(), key=lambda one: bool(one.preconditions))  # The simple ones come first.
     parts = {**_FORMS, "Recipes": tuple((one.name, one.summary, path("add", "recipe", one.name)) for one in recipes)}
     choices = joined(section(title, _links(links), id_=title.lower()) for title, links in parts.items())
     return Page(title="Add", pieces={"view": str(view_of(session.status())), "choices": str(choices)})
 
 
-def agents_page(kind: str, session: Session, viewer: Viewer, query: Query) -> Page:
+def agents_page(kind: str, session: Session, _viewer: Viewer, query: Query) -> Page:
     """The installed agents for a `resource` or a `device`; with `q`, those whose name or title contains it."""
-    if not viewer.may_act:
-        return error_page("Not permitted", ONLY_READING, viewer, status=403)
     wanted, is_device = query.get("q", "").strip(), kind == "device"
     agents = [
         one

@@ -27,7 +27,7 @@ def edit_link(viewer: Viewer, found: Object | None) -> Html | None:
 
 def delete_buttons(viewer: Viewer, cib: Cib, name: str) -> list[Html]:
     """Delete an object with what refers to it. The resources in a group or clone can be deleted with it, or stay."""
-    inside = [one for one in members_of(cib, name) if one != name]
+    inside = members_of(cib, name)
     ways = {f"Delete {name}": [name]}
     if inside:
         verb = "Ungroup" if isinstance(cib.find(name), Group) else "Dissolve"

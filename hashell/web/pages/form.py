@@ -10,7 +10,6 @@ from hashell.session.session import Session
 from hashell.web.forms.addresses import filled
 from hashell.web.forms.form import REMOVE, Field, Form, Section
 from hashell.web.forms.submission import ADDRESS, STAMP, stamp_of
-from hashell.web.pages.document import error_page
 from hashell.web.pages.editing import delete_buttons
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, view_of
@@ -25,8 +24,6 @@ ONLY_READING: Final = "Access rights permit you to read, and to change nothing."
 
 def form_page(first: str, session: Session, viewer: Viewer, _query: Query, *rest: str) -> Page:
     """The page of the form whose address has these parts."""
-    if not viewer.may_act:
-        return error_page("Not permitted", ONLY_READING, viewer, status=403)
     form, _change = filled(session, (first, *rest), {})
     hidden = {ADDRESS: path(first, *rest), STAMP: stamp_of(form)}
     editor = tag(

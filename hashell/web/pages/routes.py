@@ -14,7 +14,7 @@ from hashell.web.pages.change import change_page
 from hashell.web.pages.configuration import configuration_page
 from hashell.web.pages.dependencies import dependencies_page
 from hashell.web.pages.document import error_page
-from hashell.web.pages.form import form_page
+from hashell.web.pages.form import ONLY_READING, form_page
 from hashell.web.pages.health import health_page
 from hashell.web.pages.history import history_page
 from hashell.web.pages.node import node_page
@@ -44,6 +44,8 @@ _ROUTES: Final[tuple[tuple[str, Callable[..., Page]], ...]] = (
     ("settings/*", partial(form_page, "settings")),
 )
 """A star is a name; the function gets it after the session, the viewer and the query."""
+_FOR_CHANGES: Final = frozenset({"add", "edit", "settings"})
+"""A user who may only read gets no page whose address begins with one of these."""
 
 
 def page(session: Session, path: str, query: Query, viewer: Viewer) -> Page:
@@ -53,6 +55,8 @@ def page(session: Session, path: str, query: Query, viewer: Viewer) -> Page:
     for pattern, make in _ROUTES:
         names = _names(pattern.split("/"), words)
         if names is not None:
+            if words[0] in _FOR_CHANGES and not viewer.may_act:
+                return error_page("Not permitted", ONLY_READING, viewer, status=403)
             try:
                 return make(session, viewer, query, *names)
             except NoSuch as error:
