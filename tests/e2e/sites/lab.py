@@ -87,13 +87,13 @@ class Sites(Hashelld):
         """Run a program on a host, with the host's own agents."""
         return super().run(node, "env", "-u", "OCF_ROOT", *words, text=text, limit_s=limit_s)
 
-    def address(self, site: str) -> str:
-        """The address of a site in booth.conf."""
-        return FLOATING if site == A else self[site].address
+    def address(self, node: str) -> str:
+        """The address of a node's site in booth.conf."""
+        return FLOATING if node in (A, SECOND) else self[node].address
 
-    def booth(self, site: str, action: str, *words: str) -> Ran:
-        """Run booth's client at a site."""
-        return self.run(site, "booth", action, "-s", self.address(site), *words)
+    def booth(self, node: str, action: str, *words: str) -> Ran:
+        """Run booth's client on a node, for that node's site."""
+        return self.run(node, "booth", action, "-s", self.address(node), *words)
 
     def json(self, site: str, *words: str) -> Any:
         """The answer of `hashell --json WORDS…`."""

@@ -119,9 +119,12 @@ def test_each_loss_policy_does_what_the_simulation_said(tmp_path: Path):
 
 
 def revoked(sites: Sites, node: str, ticket: str) -> set[str]:
-    """Let booth revoke a ticket. Returns what `simulate` said would follow."""
+    """Let booth revoke a ticket. Returns what `simulate` said would follow.
+
+    The client runs on `node`, which must survive the revocation: fencing can be faster than the client's exit.
+    """
     sites.await_idle(A, SECOND)
     said = sites.json(node, "simulate", "--ticket-revoke", ticket)
-    sites.booth(A, "revoke", "-w", ticket).ok()
+    sites.booth(node, "revoke", "-w", ticket).ok()
     wait_until(lambda: not sites.ticket(node, ticket).is_granted, LIMIT_S, f"{ticket} is revoked", LOOK_S)
     return {action.partition("@")[0] for action in said["actions"]}
