@@ -30,6 +30,7 @@ LONGEST: Final = (
     *("tests/e2e/leaks/", "tests/install/", "tests/e2e/logins/", "tests/e2e/released/", "tests/e2e/arbiters/"),
     *("tests/pacemaker/", "tests/vrrp/", "tests/compare/", "tests/e2e/sbd/", "tests/e2e/rolling/", "tests/stacks/"),
     *("tests/procedures/", "tests/machines/", "tests/databases/", "tests/e2e/test_faultrun.py", "tests/e2e/"),
+    "tests/web/browser/",
 )
 """The slow tests that start first, in this order, so that the run does not end with one worker busy."""
 

@@ -17,7 +17,7 @@ from hashell.demo.nodes import DemoCluster, program
 PATIENCE_MS = 30_000
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def cluster() -> Iterator[DemoCluster]:
     with DemoCluster() as founded:
         founded.start()
@@ -28,14 +28,14 @@ def cluster() -> Iterator[DemoCluster]:
         yield founded
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def watcher(cluster: DemoCluster) -> Iterator[Watcher]:
     """Another administrator, at a shell."""
     with Watcher(cluster, cluster.nodes[1]) as other:
         yield other
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def link(cluster: DemoCluster) -> Iterator[str]:
     """What `hashell web` prints."""
     command = program("hashell", "--socket", cluster.nodes[0].socket, "web", "--listen", "127.0.0.1:0", "--json")
@@ -45,8 +45,9 @@ def link(cluster: DemoCluster) -> Iterator[str]:
         web.terminate()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def chromium() -> Iterator[Browser]:
+    """It ends with this package: Playwright keeps an event loop running, and `asyncio.run` refuses to run in one."""
     with sync_playwright() as driver:
         browser = driver.chromium.launch(executable_path=shutil.which("chromium"))
         yield browser
@@ -87,7 +88,7 @@ class Window:
         return self.page.locator(".result").first.inner_text()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def window(chromium: Browser, link: str) -> Iterator[Window]:
     context = chromium.new_context(viewport={"width": 1440, "height": 900})
     yield Window(context.new_page(), link)
