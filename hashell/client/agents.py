@@ -115,6 +115,7 @@ class InstalledAgents:
     def __init__(self, places: Places | None = None) -> None:
         self._places = default_places() if places is None else places
         self._metadata: dict[Agent, Metadata | None] = {}
+        self._titles: dict[Agent, str] = {}
 
     def standards(self) -> tuple[str, ...]:
         """The classes of agents that hashell supports."""
@@ -185,7 +186,9 @@ class InstalledAgents:
         """The full names of the agents to choose from, each with its title if that is known without running it."""
         for agent in self.agents():
             if not self._is_part_of_system(agent):
-                yield str(agent), self._title(agent)
+                if self._metadata.get(agent) is not None or not self._titles.get(agent):
+                    self._titles[agent] = self._title(agent)
+                yield str(agent), self._titles[agent]
 
     def _is_part_of_system(self, agent: Agent) -> bool:
         """Is it a mount, target or the like that only a package provides? It is accepted, but nobody looks for it."""

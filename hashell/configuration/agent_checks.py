@@ -38,7 +38,7 @@ def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str
     def installed() -> Iterator[str]:
         yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
 
-    return [d for d in verify_agents(cib, metadata_of, installed()) if d.object in concerned or d.object in clones]
+    return verify_agents(cib, metadata_of, installed(), concerned | clones)
 
 
 def _pretended(session: Session, agent: Agent) -> Metadata | None:

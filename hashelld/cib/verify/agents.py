@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from functools import cache
 from typing import Final
 
@@ -58,12 +58,20 @@ _PROMOTING: Final = frozenset({"promote", "demote"})
 _DEFAULT_TIMEOUT: Final = "20s"
 
 
-def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str] = ()) -> list[Diagnostic]:
+def verify_agents(
+    cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str] = (), wanted: Container[str] | None = None
+) -> list[Diagnostic]:
     """Find unknown or missing parameters, unknown operations and short timeouts, according to the agents' meta-data.
 
     `metadata_of` returns None if an agent is not installed, or fails; `known_agents` tell which, and give suggestions.
+    With `wanted`, only the diagnostics of these objects are returned.
     """
     names = cache(lambda: tuple(known_agents))  # To list them takes time, and is rarely needed.
+
+    def unknown(user: Primitive | Template) -> list[Diagnostic]:
+        is_wanted = wanted is None or user.id in wanted
+        return [_unknown_agent(user, user.agent, names())] if is_wanted and user.agent is not None else []
+
     default_timeout = cib.property_value("timeout", OP_DEFAULTS) or _DEFAULT_TIMEOUT
     found: list[Diagnostic] = []
     unique: dict[tuple[Agent, str, str], str] = {}
@@ -71,7 +79,7 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
     for template in templates.values():
         metadata = metadata_of(template.agent)
         if metadata is None:
-            found.append(_unknown_agent(template, template.agent, names()))
+            found.extend(unknown(template))
         else:
             found.extend(_check_parameters(template, template.agent, metadata))
     for primitive in cib.objects:
@@ -83,8 +91,7 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
             continue  # The missing template is reported by verify.
         metadata = metadata_of(agent)
         if metadata is None:
-            if primitive.agent is not None:
-                found.append(_unknown_agent(primitive, agent, names()))
+            found.extend(unknown(primitive))
             continue
         found.extend(_check_test_device(primitive, agent))
         sets = (*primitive.params, *(inherited.params if inherited is not None else ()))
@@ -98,7 +105,7 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
     for clone in cib.objects:
         if isinstance(clone, Clone):
             found.extend(_check_promotable(cib, inner, clone, metadata_of))
-    return found
+    return [one for one in found if wanted is None or one.object in wanted]
 
 
 def _check_promotable(

@@ -133,6 +133,17 @@ def agents_checked(text):
     return [(d.severity.value, d.code, d.hint) for d in found]
 
 
+def test_the_installed_agents_are_listed_only_for_a_resource_that_is_asked_about():
+    cib, known = read_cib("primitive v IPaddr2 ip=1 new=1\nprimitive w systemd:ngnix")[0], iter(["systemd:nginx"])
+
+    def hints(*wanted):
+        found = verify_agents(cib, lambda agent: METADATA if agent.type == "IPaddr2" else None, known, wanted)
+        return [one.hint for one in found]
+
+    assert hints("v") == []
+    assert hints("w") == ["did you mean 'systemd:nginx'?"], "the first check has left the list unread"
+
+
 @pytest.mark.parametrize(
     ("text", "expected"),
     [
