@@ -15,16 +15,14 @@ from hashelld.config import instances
 from hashelld.config.file import DEFAULT_PATH, load, to_settings
 from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.values import DaemonConfig
+from hashelld.core.effects import Level
 from hashelld.core.settings import NOWAYOUT, SUPERVISOR
 from hashelld.io import keys
 from hashelld.io.agents.sbd import SbdWatch
-from hashelld.io.clients import SocketTaken
-from hashelld.io.daemon import FORMS, LEVELS, run_node
 from hashelld.io.keys import KeyFileError
-from hashelld.io.store import StoreUnusable
+from hashelld.io.logs import Form
 from hashelld.io.systemd import config_exit_code, template_text, unit_text
 from hashelld.io.watchdog import has_nowayout
-from hashelld.io.world import StartFailed
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import counted
 
@@ -32,7 +30,8 @@ from hashelld.model.wording import counted
 _DONE, _FAILED = 0, 1
 _EPILOG: Final = "exit codes: 0 success, or the node left the cluster cleanly; 1 failure; 2 wrong usage"
 _WRONG_PATH: Final = (errno.ENOENT, errno.EACCES, errno.EISDIR, errno.ENOTDIR, errno.ELOOP, errno.ENAMETOOLONG)
-_FAILURES: Final = (ConfigError, KeyFileError, SocketTaken, StartFailed, StoreUnusable)
+_FORMS: Final = tuple(form.value for form in Form)
+_LEVELS: Final = tuple(level.value for level in Level)
 
 
 def entry() -> None:
@@ -45,10 +44,14 @@ def main(arguments: Sequence[str]) -> int:
     options = _parser().parse_args(arguments)
     try:
         return _COMMANDS[options.command](options)
-    except _FAILURES as failure:
-        for line in str(failure).splitlines():
-            sys.stderr.write(f"hashelld: {line}\n")
-        return config_exit_code(_FAILED) if _is_mistake(failure) else _FAILED
+    except (ConfigError, KeyFileError) as failure:
+        return _report(failure)
+
+
+def _report(failure: Exception) -> int:
+    for line in str(failure).splitlines():
+        sys.stderr.write(f"hashelld: {line}\n")
+    return config_exit_code(_FAILED) if _is_mistake(failure) else _FAILED
 
 
 def _is_mistake(failure: Exception) -> bool:
@@ -59,7 +62,16 @@ def _is_mistake(failure: Exception) -> bool:
 
 
 def _run(options: argparse.Namespace) -> int:
-    return run_node(load(options.config), form=options.log, level=options.level)
+    return _serve(load(options.config), options)
+
+
+def _serve(config: DaemonConfig, options: argparse.Namespace, instance: str = "") -> int:
+    from hashelld.io.daemon import CANNOT_START, run_node  # The other commands need little of the daemon.
+
+    try:
+        return run_node(config, form=options.log, level=options.level, instance=instance)
+    except CANNOT_START as failure:
+        return _report(failure)
 
 
 def _arbiter(options: argparse.Namespace) -> int:
@@ -73,7 +85,7 @@ def _arbiter(options: argparse.Namespace) -> int:
         raise ConfigError(path, (Problem(0, f"this node, '{config.node}', is not an arbiter: {advice}"),))
     if instance and (shared := tuple(Problem(0, text) for text in instances.collisions(config, instance))):
         raise ConfigError(path, shared)
-    return run_node(config, form=options.log, level=options.level, instance=instance)
+    return _serve(config, options, instance)
 
 
 def _instance(name: str) -> str:
@@ -148,8 +160,8 @@ def _parser() -> argparse.ArgumentParser:
         group.add_argument("--config", default=DEFAULT_PATH, metavar="PATH", help="default: %(default)s")
     which.add_argument("--instance", type=_instance, metavar="NAME", help="one of several: /etc/hashell/NAME.toml")
     for command in (run_command, arbiter):
-        command.add_argument("--log", choices=FORMS, default=FORMS[0], help="default: %(default)s")
-        command.add_argument("--level", choices=LEVELS, default="info", help="default: %(default)s")
+        command.add_argument("--log", choices=_FORMS, default=_FORMS[0], help="default: %(default)s")
+        command.add_argument("--level", choices=_LEVELS, default="info", help="default: %(default)s")
     keygen = commands.add_parser("keygen", help="write a new cluster key that only its owner can read")
     keygen.add_argument("path", metavar="PATH", type=os.path.abspath)
     check = commands.add_parser("check", help="check a hashelld.toml and its cluster key")

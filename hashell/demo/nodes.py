@@ -38,7 +38,8 @@ _START: Final = (
     "runpy.run_module(sys.argv.pop(1), run_name='__main__', alter_sys=True)"
 )
 _READY: Final = (
-    "import os, sys; sys.path.insert(0, sys.argv[1]); import hashelld.cli; os.write(0, b'.'); os.read(0, 1); "
+    "import os, sys; sys.path.insert(0, sys.argv[1]); import hashelld.cli, hashelld.io.daemon; "
+    "os.write(0, b'.'); os.read(0, 1); "
 )
 """Before `_START`: load the daemon's code, say so on the socket that is standard input, and wait for its end."""
 

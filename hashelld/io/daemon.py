@@ -14,19 +14,21 @@ from hashelld.core.node import Node
 from hashelld.core.settings import DEVICE
 from hashelld.io import preload  # noqa: F401 - see there
 from hashelld.io.agents.files import read_file
+from hashelld.io.clients import SocketTaken
 from hashelld.io.clock import Clock
 from hashelld.io.journald import Journald, leads_to_journal
 from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Form, Log
 from hashelld.io.loop import run
 from hashelld.io.plans.child import BoundedPlanning, patience_for
+from hashelld.io.store import StoreUnusable
 from hashelld.io.supervisor import supervised
 from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog, has_nowayout
+from hashelld.io.world import StartFailed
 
 
 STDERR: Final = 2
-FORMS: Final = tuple(form.value for form in Form)
-LEVELS: Final = tuple(level.value for level in Level)
+CANNOT_START: Final = (SocketTaken, StartFailed, StoreUnusable)
 
 
 def run_node(

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import errno
+import struct
 from typing import Final
 
 import zmq
-from zmq.utils.monitor import recv_monitor_message
 
 from hashelld.config.limits import HANDSHAKE_MS
 from hashelld.model.ids import Millis
@@ -25,6 +25,15 @@ EVENTS_PER_TURN_MAX: Final = 1_000
 _SLACK_MS: Final = 1_000
 """So long after its time is up, a handshake has either succeeded or failed."""
 HUNG_UP: Final = frozenset({errno.EPIPE, errno.ECONNRESET})
+
+
+def next_event(monitor: zmq.Socket[bytes]) -> tuple[int, int]:
+    """The number and the value of the next event of a socket monitor. Raises `zmq.Again` if there is none.
+
+    pyzmq's function for this would load asyncio and ssl into the daemon.
+    """
+    event, value = struct.unpack("=Hi", monitor.recv_multipart(zmq.NOBLOCK)[0])
+    return event, value
 
 
 class Handshakes:
@@ -69,11 +78,10 @@ class Handshakes:
         changes: list[tuple[int, bool]] = []
         for _ in range(EVENTS_PER_TURN_MAX):
             try:
-                event = recv_monitor_message(self._monitor, zmq.NOBLOCK)
+                event, handle = next_event(self._monitor)
             except zmq.Again:
                 break
-            handle = int(event["value"])
-            match event["event"]:
+            match event:
                 case zmq.EVENT_ACCEPTED:
                     self._accepted += 1
                     self._begun_ms.pop(handle, None)

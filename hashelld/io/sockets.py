@@ -11,7 +11,6 @@ from typing import Final
 
 import zmq
 from zmq.utils import z85
-from zmq.utils.monitor import recv_monitor_message
 
 from hashelld.config.limits import (
     FLUSH_MS,
@@ -28,7 +27,7 @@ from hashelld.config.limits import (
 )
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import pace_factor
-from hashelld.io.handshakes import HUNG_UP, MONITORED, Handshakes
+from hashelld.io.handshakes import HUNG_UP, MONITORED, Handshakes, next_event
 from hashelld.io.keys import ClusterKey
 from hashelld.io.own_addresses import OwnAddresses, Sources, is_same, source_to
 from hashelld.model.ids import Millis, NodeId
@@ -200,11 +199,10 @@ class _Link:
         """Set the TCP options of new connections, and count those that the peer does not accept."""
         while True:
             try:
-                event = recv_monitor_message(self._monitor, zmq.NOBLOCK)
+                event, value = next_event(self._monitor)
             except zmq.Again:
                 return
-            value = int(event["value"])
-            match event["event"]:
+            match event:
                 case zmq.EVENT_CONNECTED:
                     persist(value)
                     self._used = _source_of(value)

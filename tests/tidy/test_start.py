@@ -17,6 +17,7 @@ from tests.tidy.layers import ONLY_FOR_THE_SHELL
 from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules, nodes_of
 
 
+DAEMON = ("hashelld.cli", "hashelld.io.daemon")
 HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", "sqlite3", "xml.etree.ElementTree")
 PROGRAMS = {"hashelld.__main__", "hashelld.io.addresses.program", "hashelld.io.agents.asking"}
 """Modules that run in a process of their own."""
@@ -74,7 +75,7 @@ def test_reading_a_file_loads_no_slow_modules():
 
 def test_the_daemon_loads_all_its_code_when_it_starts():
     """It runs on while its files are updated: a later import would mix two versions."""
-    loaded = loaded_after("hashelld.cli")
+    loaded = loaded_after(*DAEMON)
     late = [
         module.at(imported.line, f"imports {imported.name}; add it to hashelld/io/preload.py")
         for module in modules("hashelld")
@@ -85,12 +86,21 @@ def test_the_daemon_loads_all_its_code_when_it_starts():
     assert not late, "\n".join(late)
 
 
+def test_the_daemon_loads_no_large_library_that_it_does_not_use():
+    assert loaded_after(*DAEMON) & {"asyncio", "ssl"} == set()
+
+
+def test_the_other_commands_of_hashelld_do_not_load_the_daemon():
+    """Procedures run `hashelld check` on every node."""
+    assert loaded_after("hashelld.cli") & {"hashelld.core.node", "hashelld.policy.plan", "sqlite3"} == set()
+
+
 def test_the_daemon_loads_nothing_that_only_the_shell_needs():
     """Each module takes memory on every node, and can fail there."""
     names = {module.name for module in modules("hashelld")}
     listed = {name for name in names if any(is_within(name, part) for part in ONLY_FOR_THE_SHELL)}
     assert set(ONLY_FOR_THE_SHELL) <= names
-    assert names - loaded_after("hashelld.cli") - PROGRAMS == listed
+    assert names - loaded_after(*DAEMON) - PROGRAMS == listed
 
 
 @pytest.fixture(scope="module")

@@ -11,7 +11,7 @@ from typing import Any
 from hashelld.cib.view import ClusterView
 from hashelld.config.file import load
 from hashelld.core.planning import Job
-from hashelld.io.daemon import FORMS, run_node
+from hashelld.io.daemon import run_node
 from hashelld.io.plans.child import PATIENCE_MS, BoundedPlanning
 from hashelld.model.ids import Millis
 from tests.labs.waiting import let_pass
@@ -43,4 +43,4 @@ class _Planning(BoundedPlanning):
 
 
 if __name__ == "__main__":
-    sys.exit(run_node(load(sys.argv[-1]), form=FORMS[0], level="info", planning=_Planning(CPU_MS)))
+    sys.exit(run_node(load(sys.argv[-1]), form="logfmt", level="info", planning=_Planning(CPU_MS)))
