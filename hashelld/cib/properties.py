@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from enum import Enum
+from functools import lru_cache
 from typing import Final
 
 import msgspec
@@ -188,7 +189,12 @@ def with_property(holder: Properties, name: str, value: str | None) -> Propertie
 
 def read_properties(written: Mapping[str, str]) -> ClusterProperties:
     """Parse the merged values of the sets that apply."""
-    values = Values(written)
+    return _parsed(tuple(written.items()))
+
+
+@lru_cache(maxsize=8)  # Each plan and each commit reads them, and they rarely change.
+def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
+    values = Values(dict(written))
     policy = _word(values, NO_QUORUM_POLICY)
     return ClusterProperties(
         values=values,

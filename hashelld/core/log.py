@@ -177,6 +177,8 @@ class Log:
         self.acknowledged = base.version if base is not None else NO_VERSION
         self.applied = base
         """The state after everything acknowledged: what may be shown, planned with and applied."""
+        self._empty = Cib()
+        """Always the same object, which keeps what is derived from it."""
         self._names: tuple[Checkpoint | None, Checkpoint | None, tuple[NodeId, ...]] = (None, None, ())
         """With the states that they were computed from."""
         self._documents: tuple[Earlier | None, dict[int, Cib]] = (None, {})
@@ -199,7 +201,7 @@ class Log:
     @property
     def cib(self) -> Cib:
         """The applied document."""
-        return self.applied.cib if self.applied is not None else Cib()
+        return self.applied.cib if self.applied is not None else self._empty
 
     @property
     def tickets(self) -> Mapping[str, Ticket]:

@@ -168,6 +168,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         A repeat voids nothing, so this need not follow long timers. With those, a large cluster waits longer: the
         answers to repeats could come faster than a DC reads them.
         """
+        if self.deadtime_ms <= AGAIN_MAX_MS:
+            return self.deadtime_ms
         return min(self.deadtime_ms, AGAIN_MAX_MS * pace_factor(len(self.names)))
 
     def patience_ms(self, least_ms: Millis) -> Millis:
