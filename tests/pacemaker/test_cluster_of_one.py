@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import signal
 import sys
 from collections.abc import Iterator
 
@@ -182,7 +184,12 @@ def test_a_running_resource_is_renamed(cluster: PacemakerCluster):
 
 
 def test_an_operation_under_way_has_its_beginning_and_its_timeout(cluster: PacemakerCluster):
-    cluster.shell(HERE, "configure", "primitive", "slow", DUMMY, "op_sleep=2", "op", "start", "timeout=77s").ok()
+    """The start sleeps until the test has seen it, however slow the shell is."""
+    cluster.shell(HERE, *f"configure primitive slow {DUMMY} op start timeout=77s op_params op_sleep=70".split()).ok()
+
+    def wake_agent() -> None:
+        (pid,) = wait_until(lambda: cluster[HERE].pids_of("sleep"), LIMIT_S, "the agent sleeps")
+        os.kill(pid, signal.SIGTERM)
 
     def starting() -> tuple[int, int] | None:
         status = cluster.json(HERE, "status")["status"]
@@ -191,7 +198,11 @@ def test_an_operation_under_way_has_its_beginning_and_its_timeout(cluster: Pacem
 
     elapsed_ms, timeout_ms = wait_until(starting, LIMIT_S, "slow is being started", 0.1)
     assert 0 <= elapsed_ms < timeout_ms == 77_000
-    cluster.shell(HERE, "--wait", "resource", "stop", "slow").ok()
+    wake_agent()
+    cluster.await_ready()
+    cluster.shell(HERE, "resource", "stop", "slow").ok()
+    wake_agent()  # Pacemaker stops a resource with the parameters of its start.
+    cluster.await_ready()
     cluster.shell(HERE, "--wait", "configure", "delete", "slow").ok()
 
 
