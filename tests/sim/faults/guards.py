@@ -343,17 +343,24 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),
     Guard.HELD_WRITES: ((OwnAttributes, "write_late", _silent),),
 }
+REMOVED: list[Guard] = []
+"""The guards that are removed now."""
 
 
 @contextmanager
 def without(guard: Guard | None) -> Iterator[None]:
     """Remove a guard from all nodes of this process for a while."""
-    replaced = REPLACED[guard] if guard is not None else ()
+    if guard is None:
+        yield
+        return
+    replaced = REPLACED[guard]
     kept = [(owner, name, owner.__dict__[name]) for owner, name, _ in replaced]
     for owner, name, method in replaced:
         setattr(owner, name, method)
+    REMOVED.append(guard)
     try:
         yield
     finally:
+        REMOVED.remove(guard)
         for owner, name, method in kept:
             setattr(owner, name, method)

@@ -13,6 +13,7 @@ from hashell.grammar.registry import all_commands
 from hashell.outcomes import Planned
 from tests.sim.obstacles.rows import OBSTACLES, ROWS, WITHOUT_ROW, Row
 from tests.sim.obstacles.site import Site
+from tests.sim.snapshots import built_once
 
 
 PAIRS = [pytest.param(row, name, id=f"{row.line}: {name}") for row in ROWS for name in row.obstacles or OBSTACLES]
@@ -29,6 +30,13 @@ def recipes(tmp_path: Path) -> Iterator[Path]:
     yield folder
     del os.environ["XDG_CONFIG_HOME"]
     os.environ.update(before)
+
+
+@built_once
+def site_after(*lines: str) -> Site:
+    site = site_after(*lines[:-1]) if lines else Site()
+    site.do(*lines[-1:])
+    return site
 
 
 def answer(site: Site, line: str) -> tuple[int, list[str]]:
@@ -50,9 +58,9 @@ def answer(site: Site, line: str) -> tuple[int, list[str]]:
 @pytest.mark.seeds
 @pytest.mark.parametrize(("row", "obstacle"), PAIRS)
 def test_a_command_has_its_effect_or_names_what_brings_it_about(row: Row, obstacle: str, recipes: Path) -> None:
-    site, line = Site(), row.line.format(folder=recipes)
+    line = row.line.format(folder=recipes)
     part, whole = ("db", "dbs") if "dbs" in line else ("web", "shop")
-    site.do(*(one.format(part=part, whole=whole) for one in (*row.before, *OBSTACLES[obstacle])))
+    site = site_after(*(one.format(part=part, whole=whole) for one in (*row.before, *OBSTACLES[obstacle])))
     since_ms = site.world.timeline.now
 
     _, foretold = answer(site, f"{line} --dry-run")

@@ -16,6 +16,7 @@ from hashelld.model.resource import Clone
 from tests.build import configuration
 from tests.sim.configuration import device
 from tests.sim.machines.agents import Agents, Process, Running
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -143,6 +144,7 @@ class Trial:
         return [f"{action} {target}" for _, _, target, action in self.world.checkers.fencings]
 
 
+@built_once
 def _booted(nodes: int, seed: int, watchdog: Watchdog | None) -> SimWorld:
     world = SimWorld(nodes, seed, watchdog=watchdog)
     world.boot()

@@ -6,6 +6,7 @@ from hashelld.cib.edit import Put
 from tests.build import configuration
 from tests.sim.machines.agents import Process
 from tests.sim.scenarios.steps import settled, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -29,6 +30,7 @@ def rest(world: SimWorld) -> None:
     world.until(lambda: len(world.dcs()) == 1 and status_of(world, world.dc()).phase == "idle", 60_000, "an idle DC")
 
 
+@built_once
 def cluster(text: str, nodes: int = 3) -> SimWorld:
     """An idle cluster that runs these resources, among which `db` is cloned."""
     world = settled(nodes)

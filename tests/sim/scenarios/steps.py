@@ -17,6 +17,7 @@ from tests.sim.faults.settings import NO_FAULTS, Faults
 from tests.sim.machines.clients import Asked
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -32,6 +33,7 @@ START_MS: Millis = 40_000
 END_MS: Millis = 60_000
 
 
+@built_once
 def settled(
     nodes: int,
     *,

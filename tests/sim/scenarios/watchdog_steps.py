@@ -7,6 +7,7 @@ from hashelld.model.ids import Millis
 from tests.sim.configuration import properties, watched
 from tests.sim.modes import Mode
 from tests.sim.scenarios.steps import settled
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -16,6 +17,7 @@ ENDED_MS: Millis = 8_800
 LIMIT_MS = 30_000
 
 
+@built_once
 def made(nodes: int = 3, *, stonith: bool = True, seed: int = 1, **values: str) -> SimWorld:
     """A settled cluster without a fencing device; `values` are properties to add."""
     world = settled(

@@ -28,6 +28,7 @@ from hashelld.wire import client as wire
 from tests.sim.checks.witness import SimClient
 from tests.sim.scenarios.role_steps import add_database, promote
 from tests.sim.scenarios.steps import settled, shown_by, status_of, switch_off_all_but
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -84,24 +85,31 @@ def prepare(folder: Path) -> None:
         agent.chmod(0o755)
 
 
+@built_once
+def _cluster() -> SimWorld:
+    world = settled(3)
+    world.checkers.excused.add(NodeId("n3"))  # The lines have it fenced.
+    for node, name in (("n2", "alpha"), ("n3", "beta")):
+        world.host(node).agents.let_die(name)
+    world.until(lambda: bool(world.active_on("alpha") and world.active_on("beta")), what="both are recovered")
+    add_database(world)
+    promote(world, "n2", 10)
+    world.committed(world.dc(), *(Put(found) for found in read_cib(MORE)[0].objects))
+    for line in ("-n rack -U now", "-n rack -U there -N n2", "-n master-gamma -U 7", "-n standby -U no"):
+        told = world.answer(HERE, wire.AgentAsk(("attrd_updater", *line.split())))
+        assert isinstance(told, wire.Done), told
+    world.run(700)
+    return world
+
+
 class Scene:
     """The cluster, and a folder for files. In a command line, `{files}` stands for this folder."""
 
     def __init__(self, folder: Path) -> None:
         self.files = folder / "files"
-        self.world = world = settled(3)
-        world.checkers.excused.add(NodeId("n3"))  # The lines have it fenced.
-        for node, name in (("n2", "alpha"), ("n3", "beta")):
-            world.host(node).agents.let_die(name)
-        world.until(lambda: bool(world.active_on("alpha") and world.active_on("beta")), what="both are recovered")
-        add_database(world)
-        promote(world, "n2", 10)
-        world.committed(world.dc(), *(Put(found) for found in read_cib(MORE)[0].objects))
-        for line in ("-n rack -U now", "-n rack -U there -N n2", "-n master-gamma -U 7", "-n standby -U no"):
-            self.call(f"attrd_updater {line}")
-        world.run(700)
+        self.world = _cluster()
         self._has_written = False
-        self._first = (world.timeline.now, self.state())
+        self._first = (self.world.timeline.now, self.state())
 
     @property
     def is_untouched(self) -> bool:

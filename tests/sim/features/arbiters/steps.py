@@ -11,6 +11,7 @@ from tests.sim.machines.qdisk import Path
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import START_MS, status_of
+from tests.sim.snapshots import built_once
 
 
 ANSWER_MS = 20_000
@@ -36,6 +37,7 @@ class Kind(Enum):
             world.shared.set_path(Path.FAILS)
 
 
+@built_once
 def running(nodes: int = 2, *, mode: Mode = Mode.PLAIN) -> ChangingWorld:
     """An idle cluster with fencing that has neither; with two nodes it is `two_node`."""
     world = ChangingWorld(nodes, mode=mode)
@@ -78,6 +80,7 @@ def done(world: ChangingWorld, wish: ChangeQuorum) -> str:
     return answer.text
 
 
+@built_once
 def having(kind: Kind, nodes: int = 2) -> ChangingWorld:
     """A cluster to which an arbiter or a disk was added."""
     world = running(nodes)

@@ -21,11 +21,21 @@ from tests.sim.configuration import device
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import START_MS, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
 APP: Final = "app"
 REST_MS: Final = 4_000
+
+
+@built_once
+def _configured(full: int, mode: Mode, watchdog: Watchdog | None, *, stonith: bool, is_added: bool) -> SimWorld:
+    founders = None if is_added else full
+    world = SimWorld(full + 1, mode=mode, remotes=1, founders=founders, stonith=stonith, watchdog=watchdog)
+    world.boot()
+    configure(world)
+    return world
 
 
 class Site:
@@ -40,15 +50,10 @@ class Site:
         watchdog: Watchdog | None = None,
         is_added: bool = True,
     ) -> None:
-        founders = None if is_added else full
-        self.world = world = SimWorld(
-            full + 1, mode=mode, remotes=1, founders=founders, stonith=stonith, watchdog=watchdog
-        )
+        self.world = world = _configured(full, mode, watchdog, stonith=stonith, is_added=is_added)
         self.remote, self.full = world.remotes[0], world.names[:full]
         self.changes: list[tuple[Millis, str]] = []
         """When a start or stop of `app` ended, and which: `stop n3`."""
-        world.boot()
-        configure(world)
         if watchdog is not None and world.founding.two_node:  # A pair cannot count on watchdogs.
             world.committed("n1", Put(device(world.names)))
         self.configure(f"primitive {APP} Dummy op monitor interval=1s\nlocation out {APP} rule 100: #kind eq remote")

@@ -13,6 +13,7 @@ from tests.sim.configuration import properties
 from tests.sim.machines.daemon import WALL_MS
 from tests.sim.modes import Mode
 from tests.sim.scenarios.steps import settled, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -27,6 +28,7 @@ def need(resource: str = GUARDED, policy: str | None = None, role: str | None = 
     return Put(TicketConstraint(id=name, ticket=TICKET, resource=ResourceId(resource), loss_policy=policy, role=role))
 
 
+@built_once
 def site(nodes: int = 3, *, mode: Mode = Mode.PLAIN, policy: str | None = None, **values: str) -> SimWorld:
     """An idle cluster with these properties, in which a resource needs the ticket, and so is stopped."""
     world = settled(nodes, mode=mode)
