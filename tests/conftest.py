@@ -1,9 +1,10 @@
-"""Shared by all tests: their selection and order, reasons for skipping, and the option that rewrites golden files."""
+"""Shared by all tests: their selection and order, reasons for skipping, golden files, and a bare Debian."""
 
 from __future__ import annotations
 
 import json
 import signal
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from hypothesis import HealthCheck, settings
 
 from hashell.start import collect_less_often
 from tests import isolation
+from tests.install.debian import Debian, in_memory
 from tests.needs import missing
 from tests.sizes import Part, files_of_parts, group_of, part_of, rank_of, short_run
 
@@ -63,3 +65,19 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 def rewrite(request: pytest.FixtureRequest) -> bool:
     """Are golden files rewritten (`--rewrite`, `python -m tests.check --fix`)?"""
     return bool(request.config.getoption("--rewrite"))
+
+
+@pytest.fixture(scope="session")
+def memory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """A folder in memory for the systems and the disks of machines."""
+    with in_memory(tmp_path_factory.mktemp("install") / "memory") as folder:
+        yield folder
+
+
+@pytest.fixture(scope="session")
+def debian(memory: Path) -> Debian:
+    """A bare Debian 12, with new package lists. Copy it before you change it."""
+    made = Debian(memory / "debian")
+    made.build()
+    made.prepare()
+    return made

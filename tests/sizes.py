@@ -24,10 +24,10 @@ VIRTUAL: Final = (*SIMULATED, "tests/properties/")
 """These tests only compute."""
 WITH_TIME_LIMITS: Final = ("tests/sim/test_waiting.py",)
 """Except these: the shell counts the time of `--wait` in real seconds."""
-INSTALLATIONS: Final = ("tests/install/test_guide.py", "tests/install/test_packages.py")
+INSTALLATIONS: Final = ("tests/install/test_guide.py", "tests/install/test_packages.py", "tests/machines/test_lab.py")
 """They share the systems that are built for them."""
 LONGEST: Final = (
-    *("tests/e2e/leaks/", "tests/install/", "tests/e2e/logins/", "tests/e2e/released/", "tests/e2e/arbiters/"),
+    *("tests/install/", "tests/e2e/leaks/", "tests/e2e/logins/", "tests/e2e/released/", "tests/e2e/arbiters/"),
     *("tests/pacemaker/", "tests/vrrp/", "tests/compare/", "tests/e2e/sbd/", "tests/e2e/rolling/", "tests/stacks/"),
     *("tests/procedures/", "tests/machines/", "tests/databases/", "tests/e2e/test_faultrun.py", "tests/e2e/"),
     "tests/web/browser/",

@@ -1,14 +1,13 @@
-"""One bare Debian 12 for all tests of this folder, and the packages that are built in a copy of it."""
+"""The packages that are built in a copy of the bare Debian 12, and the systems that they are installed on."""
 
 from __future__ import annotations
 
 import subprocess
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.install.debian import Debian, in_memory
+from tests.install.debian import Debian
 from tests.install.guide import BLOCKS, script
 from tests.install.web import PACKAGES
 from tests.labs.loopback import ROOT
@@ -25,22 +24,6 @@ export PYTHONPATH=/build
 python3 -c 'from hatchling.build import build_sdist, build_wheel; build_sdist("/dist"); build_wheel("/dist")'
 """
 GUIDE_PACKAGES = "nginx-light resource-agents fence-agents ipmitool openssh-client"
-
-
-@pytest.fixture(scope="session")
-def memory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A folder in memory for the systems and the disks of machines."""
-    with in_memory(tmp_path_factory.mktemp("install") / "memory") as folder:
-        yield folder
-
-
-@pytest.fixture(scope="session")
-def debian(memory: Path) -> Debian:
-    """A bare Debian 12, with new package lists. Copy it before you change it."""
-    made = Debian(memory / "debian")
-    made.build()
-    made.prepare()
-    return made
 
 
 @pytest.fixture(scope="session")

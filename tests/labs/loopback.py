@@ -155,7 +155,7 @@ class Daemon:
 
     def status(self) -> dict:
         """The status according to this node; empty while it does not answer."""
-        return status_at(self.socket)
+        return answer_at(self.socket, "status")
 
 
 class LoopbackCluster:
@@ -279,14 +279,14 @@ def end_agents(folder: Path) -> None:
                 os.kill(int(process.name), signal.SIGKILL)
 
 
-def status_at(socket: Path) -> dict:
-    """What `hashell --json status` prints; empty while the daemon does not answer.
+def answer_at(socket: Path, line: str) -> dict:
+    """What `hashell --json LINE` prints; empty while the daemon does not answer.
 
     It is asked in this process: a new shell for each look would keep a processor busy for as long as a test waits.
     """
     try:
         with hashell.connect(socket=socket) as cluster:
-            return cluster.status()
+            return cluster.run(line)
     except HashellError:
         return {}
 

@@ -74,7 +74,9 @@ class Image(msgspec.Struct, frozen=True):
 class Images:
     """Makes images. `folder` keeps the systems for later runs; the disks are made anew in `scratch`, from this tree."""
 
-    def __init__(self, folder: Path, scratch: Path, tell: Callable[[str], None]) -> None:
+    def __init__(self, folder: Path, scratch: Path, tell: Callable[[str], None], bare: Debian | None = None) -> None:
+        self._bare = bare
+        """Where the systems start from; without it, one is built."""
         self._folder = folder
         self._scratch = scratch
         self._tell = tell
@@ -114,7 +116,7 @@ class Images:
             mkdir -p /etc/initramfs-tools/conf.d /root/.ssh && echo MODULES=list >/etc/initramfs-tools/conf.d/lab
             apt-get install -q -y {SERVER} && apt-get clean
             {LOGIN}"""
-        server = self._kept("server", None, script)
+        server = self._kept("server", self._bare, script)
         if not (server.folder / "boot/initrd").exists():
             _unpack_boot(server)
         return server

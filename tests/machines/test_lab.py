@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.install.debian import in_memory
+from tests.install.debian import Debian, in_memory
 from tests.labs.hosts.bmc import PASSWORD, USER
 from tests.labs.loopback import environment
 from tests.machines.__main__ import NEEDS
@@ -25,9 +25,9 @@ KEEP_IN_CACHE = "sysctl vm.dirty_writeback_centisecs=0; mount -o remount,commit=
 
 
 @pytest.fixture
-def lab(tmp_path: Path) -> Iterator[Lab]:
+def lab(tmp_path: Path, debian: Debian) -> Iterator[Lab]:
     with in_memory(tmp_path / "images") as folder:
-        image = Images(folder, folder, print).get(Kind.BARE)
+        image = Images(folder, folder, print, debian).get(Kind.BARE)
         with booted(image, 1, tmp_path) as made:
             yield made
 

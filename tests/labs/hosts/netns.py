@@ -18,7 +18,7 @@ from pathlib import Path
 
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.io import keys
-from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, environment, status_at
+from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment
 from tests.labs.waiting import wait_until
 
 
@@ -181,6 +181,7 @@ class Host:
             check=False,
             timeout=limit_s,
             env=environment(),
+            start_new_session=True,  # As after a login. Otherwise a `kill 0` on the host would end the tests.
         )
         return Ran(done.returncode, done.stdout, done.stderr)
 
@@ -190,7 +191,11 @@ class Host:
 
     def status(self) -> dict:
         """The status according to this host's daemon; empty while it does not answer."""
-        return status_at(Path(f"/proc/{self.pid}/root{SOCKET_DEFAULT}"))
+        return self.answer("status")
+
+    def answer(self, line: str) -> dict:
+        """The same for any command that only asks the daemon. It is much cheaper than `shell`."""
+        return answer_at(Path(f"/proc/{self.pid}/root{SOCKET_DEFAULT}"), line)
 
     def start_daemon(self, command: str = "run") -> None:
         """Start `hashelld run` (or `arbiter`) as a child of PID 1. It logs to the host's disk."""

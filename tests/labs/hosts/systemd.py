@@ -11,7 +11,7 @@ from pathlib import Path
 from types import TracebackType
 
 from hashell.settings import SOCKET_DEFAULT
-from tests.labs.loopback import SHELL_LIMIT_S, Ran, environment, status_at
+from tests.labs.loopback import SHELL_LIMIT_S, Ran, answer_at, environment
 from tests.labs.waiting import wait_until
 
 
@@ -135,7 +135,7 @@ class SystemdHost:
 
     def status(self) -> dict:
         """The status according to this host's daemon; empty while it does not answer."""
-        return status_at(self.path(SOCKET_DEFAULT))
+        return answer_at(self.path(SOCKET_DEFAULT), "status")
 
     def path(self, path: str) -> Path:
         """Where the test finds a file of the running host."""
