@@ -118,13 +118,14 @@ class Cluster:
 
     def reaches_gateway(self, digit: str) -> bool:
         """Does a node report that it reaches its ping node?"""
-        return bool(self[digit].answer("cluster quorum")["data"]["ping"][GATEWAY])
+        return bool(json.loads(self[digit].shell("--json", "cluster", "quorum").ok().out)["data"]["ping"][GATEWAY])
 
     def await_verdicts(self, wanted: dict[str, str]) -> None:
         """Wait until every node reports the expected verdict for its part."""
         for part, verdict in wanted.items():
             for digit in part:
                 wait_until(lambda d=digit, p=part, v=verdict: self.says(d, p, v), LIMIT_S, f"{digit}: {verdict}", 0.2)
+                self[digit].shell("--json", "cluster", "quorum").ok()
 
     def says(self, digit: str, part: str, verdict: str) -> bool:
         """Does a node count its part's votes correctly? It must follow a DC if, and only if, they are a quorum."""

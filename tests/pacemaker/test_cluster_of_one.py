@@ -202,7 +202,7 @@ def test_an_operation_under_way_has_its_beginning_and_its_timeout(cluster: Pacem
     cluster.await_ready()
     cluster.shell(HERE, "resource", "stop", "slow").ok()
     wake_agent()  # Pacemaker stops a resource with the parameters of its start.
-    cluster.await_ready()
+    cluster.shell(HERE, "--wait", "resource", "stop", "slow").ok()
     cluster.shell(HERE, "--wait", "configure", "delete", "slow").ok()
 
 
