@@ -15,8 +15,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import msgspec
 
+from tests import searches
 from tests.check import changes, parts, report
-from tests.check.programs import run, say
+from tests.check.programs import ENVIRONMENT, run, say
 from tests.sizes import Part
 
 
@@ -43,6 +44,8 @@ STEPS = (
 
 def main(argv: list[str]) -> int:
     options = parsed(argv)
+    if options.long:
+        ENVIRONMENT[searches.VARIABLE] = "1"
     if options.fix:
         for step in STEPS:
             if step.fix:
@@ -120,6 +123,7 @@ def parsed(argv: list[str]) -> argparse.Namespace:
     parser.add_argument(
         "--quick", action="store_true", help="leave out the slow tests (daemons, namespaces, terminals)"
     )
+    parser.add_argument("--long", action="store_true", help="give random searches four times as many seeds")
     parser.add_argument("--only-tests", action="store_true", help="leave out format, lint, types and generated files")
     return parser.parse_args(argv)
 
