@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import errno
+import gc
 import os
 import sys
 from collections.abc import Sequence
@@ -36,6 +37,7 @@ _LEVELS: Final = tuple(level.value for level in Level)
 
 def entry() -> None:
     """The entry point of the program."""
+    gc.freeze()  # The modules stay until the end, so searches for garbage can skip them.
     sys.exit(main(sys.argv[1:]))
 
 
@@ -66,8 +68,10 @@ def _run(options: argparse.Namespace) -> int:
 
 
 def _serve(config: DaemonConfig, options: argparse.Namespace, instance: str = "") -> int:
+    gc.disable()  # The daemon searches for garbage once, when it has loaded its code.
     from hashelld.io.daemon import CANNOT_START, run_node  # The other commands need little of the daemon.
 
+    gc.enable()
     try:
         return run_node(config, form=options.log, level=options.level, instance=instance)
     except CANNOT_START as failure:
