@@ -17,6 +17,7 @@ import msgspec
 import hashell
 from hashell.errors import HashellError
 from hashelld.io import keys
+from tests.labs.forks import forks
 from tests.labs.waiting import wait_until
 
 
@@ -58,16 +59,8 @@ def environment(root: Path = ROOT, **more: str) -> dict[str, str]:
 
 def run_program(*arguments: str, text: str = "", more: Mapping[str, str] | None = None, root: Path = ROOT) -> Ran:
     """Run `python -m ARGUMENTS…` from this tree and wait for its end."""
-    done = subprocess.run(
-        [sys.executable, "-m", *arguments],
-        input=text,
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=SHELL_LIMIT_S,
-        env=environment(root, **(more or {})),
-    )
-    return Ran(done.returncode, done.stdout, done.stderr)
+    variables = environment(root, **(more or {}))
+    return Ran(*forks.run([sys.executable, "-m", *arguments], text=text, limit_s=SHELL_LIMIT_S, env=variables))
 
 
 class Daemon:
@@ -105,7 +98,7 @@ class Daemon:
     def start(self) -> None:
         assert self._process is None, f"{self.name} is already running"
         with self.log.open("ab") as log:
-            self._process = subprocess.Popen(
+            self._process = forks.Popen(
                 [*self.prefix, sys.executable, "-m", self.module, "run", "--config", str(self.config)],
                 stdin=subprocess.DEVNULL,
                 stdout=log,

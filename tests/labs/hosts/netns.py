@@ -18,6 +18,7 @@ from pathlib import Path
 
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.io import keys
+from tests.labs.forks import forks
 from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment
 from tests.labs.waiting import wait_until
 
@@ -173,17 +174,9 @@ class Host:
 
     def run(self, *arguments: str, text: str = "", limit_s: float = SHELL_LIMIT_S) -> Ran:
         """Run a program on this host and wait for its end."""
-        done = subprocess.run(
-            self.inside(*arguments),
-            input=text,
-            capture_output=True,
-            text=True,
-            check=False,
-            timeout=limit_s,
-            env=environment(),
-            start_new_session=True,  # As after a login. Otherwise a `kill 0` on the host would end the tests.
-        )
-        return Ran(done.returncode, done.stdout, done.stderr)
+        words = self.inside(*arguments)
+        # A session of its own, as after a login. Otherwise a `kill 0` on the host would end the tests.
+        return Ran(*forks.run(words, text=text, limit_s=limit_s, env=environment(), start_new_session=True))
 
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""
@@ -199,8 +192,14 @@ class Host:
 
     def start_daemon(self, command: str = "run") -> None:
         """Start `hashelld run` (or `arbiter`) as a child of PID 1. It logs to the host's disk."""
-        line = f'setsid "{sys.executable}" -m hashelld {command} </dev/null >>/var/lib/hashell/log 2>&1 &'
-        self.run("sh", "-c", line).ok()
+        words = self.inside("setsid", "--fork", sys.executable, "-m", "hashelld", *command.split())
+        try:
+            log = Path(f"/proc/{self.pid}/root/var/lib/hashell/log").open("ab")  # noqa: SIM115
+        except OSError as failure:
+            raise AssertionError(f"{self.name} has just been switched off") from failure
+        with log:
+            starter = forks.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment())
+        assert starter.wait(SHELL_LIMIT_S) == 0
 
     def has(self, address: str) -> bool:
         """Does the host have this address now?"""
