@@ -54,7 +54,7 @@ def test_init_on_the_fresh_machine_leaves_the_cluster_alone(site: Site) -> None:
 
 def test_a_changed_host_key_is_explained(site: Site) -> None:
     address = site["node2"].address
-    site.sh(HERE, f"ssh-keygen -q -t ed25519 -N '' -f /srv/old; echo {address} $(cat /srv/old.pub) >/srv/known")
+    site.sh(HERE, f"ssh-keygen -q -t ecdsa -N '' -f /srv/old; echo {address} $(cat /srv/old.pub) >/srv/known")
     settings = "UserKnownHostsFile /srv/known\nGlobalKnownHostsFile /dev/null\nStrictHostKeyChecking yes"
     site.sh(HERE, f"cd /root/.ssh; touch config; mv config usual; echo '{settings}' | cat - usual >config")
     told = site.give(*REPLACE).err

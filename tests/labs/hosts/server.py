@@ -12,17 +12,19 @@ import sys
 import threading
 from pathlib import Path
 
+from tests.labs.forks import forks
 from tests.labs.hosts.netns import SHARED_FOLDERS, Host, Network, command
+from tests.labs.hosts.relay.relay import KINDS, Relay, stub_text
 from tests.labs.hosts.systemd import cgroups, entering, in_group, remove_group, systemd_line
-from tests.labs.loopback import environment
+from tests.labs.loopback import SHELL_LIMIT_S, Ran, environment
 from tests.labs.waiting import wait_until
 
 
 UP_LIMIT_S = 240.0
 UNITS = "/etc/systemd/system"
 SSHD = """\
-HostKey /etc/ssh/ssh_host_ed25519_key
-KexAlgorithms curve25519-sha256
+HostKey /etc/ssh/ssh_host_ecdsa_key
+KexAlgorithms ecdh-sha2-nistp256
 AuthenticationMethods publickey
 UsePAM no
 LoginGraceTime 0
@@ -33,9 +35,11 @@ AcceptEnv LANG LC_*
 SetEnv {variables}
 Subsystem sftp internal-sftp
 """
+"""A login with OpenSSL's curve costs a third less than with OpenSSH's own code for 25519."""
 MANAGER = "[Manager]\nDefaultEnvironment={variables}\nDefaultTimeoutStartSec=10min\n"
-AS_LOGIN = ("env", "-u", "OCF_ROOT", "-u", "CIB_shadow_dir", "-u", "SSH_AUTH_SOCK", "HOME=/root")
-"""The variables of the tests name folders that the host does not have."""
+UNSET = ("OCF_ROOT", "CIB_shadow_dir", "SSH_AUTH_SOCK")
+"""These variables of the tests name folders that the host does not have."""
+AS_LOGIN = ("env", *(word for name in UNSET for word in ("-u", name)), "HOME=/root")
 WRITE = 'mkdir -p "$(dirname "$1")" && cat >"$1" && chmod "$2" "$1"'
 
 
@@ -50,7 +54,7 @@ class Keys:
         known = "".join(f"{other.name},{other.address} {self._pair(other.name)[1]}" for other in everybody)
         host.write("/root/.ssh/known_hosts", known)
         host.write("/root/.ssh/authorized_keys", self._pair("root")[1], 0o600)
-        for owner, path in (("root", "/root/.ssh/id_ed25519"), (host.name, "/etc/ssh/ssh_host_ed25519_key")):
+        for owner, path in (("root", "/root/.ssh/id_ecdsa"), (host.name, "/etc/ssh/ssh_host_ecdsa_key")):
             private, public = self._pair(owner)
             host.write(path, private, 0o600)
             host.write(f"{path}.pub", public)
@@ -59,14 +63,14 @@ class Keys:
         key = self._folder / owner
         if not key.exists():
             self._folder.mkdir(parents=True, exist_ok=True)
-            command("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", owner, "-f", str(key))
+            command("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-C", owner, "-f", str(key))
         return key.read_text(), Path(f"{key}.pub").read_text()
 
 
 class Server(Host):
     """Somebody has to call `tend`, or it stays off after a reboot."""
 
-    __slots__ = ("_power", "_shared", "boots", "comes_back")
+    __slots__ = ("_power", "_relay", "_shared", "boots", "comes_back")
 
     def __init__(self, network: Network, name: str, number: int, shared: tuple[Path, ...]) -> None:
         super().__init__(network, name, number)
@@ -75,6 +79,7 @@ class Server(Host):
         """Whether it boots again after a reboot."""
         self._shared = shared
         self._power = threading.RLock()
+        self._relay: Relay | None = None
 
     def format(self) -> None:
         """Create a new disk, with sshd, and with hashell of this tree on the PATH. `Keys` has the rest."""
@@ -85,6 +90,7 @@ class Server(Host):
         names = ("PYTHONPATH", "PYTHONSAFEPATH", "PYTHONPYCACHEPREFIX")
         variables = " ".join(f'"{name}={environment()[name]}"' for name in names)
         self.write("/etc/ssh/sshd_config", SSHD.format(variables=variables))
+        self.write("/etc/default/ssh", "SSHD_OPTS=-r\n")  # sshd forks for a login, and does not start anew.
         self.write("/etc/ssh/ssh_config", "IdentityAgent none\n")
         self.write("/etc/systemd/system.conf.d/tree.conf", MANAGER.format(variables=variables))
         self.write(f"{UNITS}/multi-user.target.d/ssh.conf", "[Unit]\nWants=ssh.service\n")
@@ -92,7 +98,10 @@ class Server(Host):
             self.write(path, "")
         self.write("/etc/tmpfiles.d/tmp.conf", "")  # Nothing clears /tmp, where shared folders may be.
         self.path("/usr/local/bin").mkdir(parents=True)
-        for program in ("hashell", "hashelld"):
+        (self.disk / "programs").mkdir()
+        for program in KINDS:
+            (self.disk / "programs" / program).write_text(stub_text())
+            (self.disk / "programs" / program).chmod(0o755)
             self.path(f"/usr/local/bin/{program}").symlink_to(Path(sys.executable).with_name(program))
 
     def own(self, *paths: str) -> None:
@@ -126,12 +135,15 @@ class Server(Host):
         with self._power:
             self.cut_power()
             super().boot()
+            self._relay = Relay(int((self.disk / "booted").read_text()), self._group())
             self.boots += 1
 
     def is_up(self) -> bool:
-        """Has systemd started everything, and not begun to shut down?"""
+        """Has systemd started everything, and not begun to shut down? It is not asked before it has started sshd."""
         pid = self.pid
-        state = command(*entering(pid, "systemctl", "is-system-running"), check=False) if pid else ""
+        if not os.path.lexists(f"/proc/{pid}/root/run/sshd.pid"):
+            return False
+        state = command(*entering(pid, "systemctl", "is-system-running"), check=False)
         return state.strip() in ("running", "degraded")
 
     def await_up(self) -> None:
@@ -154,6 +166,9 @@ class Server(Host):
     def kill(self) -> None:
         with self._power:
             super().kill()
+            if self._relay is not None:
+                self._relay.close()
+                self._relay = None
             (self.disk / "booted").unlink(missing_ok=True)
             remove_group(self._group())
 
@@ -167,6 +182,13 @@ class Server(Host):
         pid = self.pid
         assert pid, f"{self.name} is off"
         return entering(pid, *AS_LOGIN, *arguments)
+
+    def run(self, *arguments: str, text: str = "", limit_s: float = SHELL_LIMIT_S) -> Ran:
+        pid = self.pid
+        assert pid, f"{self.name} is off"
+        variables = {name: value for name, value in environment(HOME="/root").items() if name not in UNSET}
+        words = entering(pid, *arguments)
+        return Ran(*forks.run(words, text=text, limit_s=limit_s, env=variables, start_new_session=True))
 
     def journal(self) -> Path:
         """A file with the journal of all boots until now. Also works while the host is off."""

@@ -11,6 +11,7 @@ from pathlib import Path
 from types import TracebackType
 
 from hashell.settings import SOCKET_DEFAULT
+from tests.labs.forks import forks
 from tests.labs.loopback import SHELL_LIMIT_S, Ran, answer_at, environment
 from tests.labs.waiting import wait_until
 
@@ -118,16 +119,7 @@ class SystemdHost:
 
     def run(self, *arguments: str, text: str = "") -> Ran:
         """Run a program on this host and wait for its end."""
-        done = subprocess.run(
-            entering(self.pid, *arguments),
-            input=text,
-            capture_output=True,
-            text=True,
-            check=False,
-            timeout=SHELL_LIMIT_S,
-            env=environment(),
-        )
-        return Ran(done.returncode, done.stdout, done.stderr)
+        return Ran(*forks.run(entering(self.pid, *arguments), text=text, limit_s=SHELL_LIMIT_S, env=environment()))
 
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""

@@ -2,11 +2,13 @@
 
 Run as `unshare --mount --uts --ipc --net --cgroup --pid --fork python systemd_init.py NAME FOLDER [SHARED…]`. The host
 sees this machine's files; what it writes stays in FOLDER/disk, except for the SHARED folders, and for /run, /tmp and
-/dev, which are empty at every boot. FOLDER/booted gets the real pid of this process.
+/dev, which are empty at every boot. FOLDER/booted gets the real pid of this process. The files in FOLDER/programs take
+the place of those beside Python.
 """
 
 from __future__ import annotations
 
+import ctypes
 import os
 import subprocess
 import sys
@@ -24,6 +26,8 @@ KEPT_GENERATORS = ("systemd-fstab-generator", "systemd-sysv-generator")
 """The others look for hardware and for words on the kernel's command line, at each boot and each reload."""
 
 CHECKOUT = Path(__file__).resolve().parents[3]
+MS_RDONLY, MS_BIND = 1, 4096
+LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def main(name: str, folder: Path, shared: list[Path]) -> None:
@@ -34,16 +38,18 @@ def main(name: str, folder: Path, shared: list[Path]) -> None:
     for path in (root, disk / "upper", disk / "work"):
         path.mkdir(parents=True, exist_ok=True)
     layers = f"lowerdir=/,upperdir={disk}/upper,workdir={disk}/work"
-    run("mount", "-t", "overlay", "overlay", "-o", layers, str(root))
+    mount("overlay", str(root), "overlay", layers)
     mount_kernel(folder, root)
     if CHECKOUT.is_relative_to("/tmp"):  # The host has an empty /tmp of its own.
         share(CHECKOUT, root)
     for path in shared:
         share(path, root)
+    for program in folder.glob("programs/*"):
+        bind(str(program), f"{root}{Path(sys.executable).parent.resolve()}/{program.name}")
     compiled = os.environ.get("PYTHONPYCACHEPREFIX")
     if compiled:  # All hosts and boots share the compiled modules.
         Path(compiled).mkdir(parents=True, exist_ok=True)
-        run("mount", "--bind", compiled, f"{root}{compiled}")
+        bind(compiled, f"{root}{compiled}")
         settings = root / "etc/systemd/system.conf.d/test.conf"
         settings.parent.mkdir(parents=True, exist_ok=True)
         settings.write_text(f"[Manager]\nDefaultEnvironment=PYTHONPYCACHEPREFIX={compiled}\n")
@@ -69,35 +75,44 @@ def run(*arguments: str) -> None:
     subprocess.run(arguments, check=True)
 
 
+def mount(source: str, target: str, kind: str, options: str = "", flags: int = 0) -> None:
+    if LIBC.mount(*map(os.fsencode, (source, target, kind)), ctypes.c_ulong(flags), os.fsencode(options)):
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), target)
+
+
+def bind(source: str, target: str) -> None:
+    mount(source, target, "none", flags=MS_BIND)
+
+
 def share(path: Path, root: Path) -> None:
     Path(f"{root}{path}").mkdir(parents=True, exist_ok=True)
-    run("mount", "--bind", str(path), f"{root}{path}")
+    bind(str(path), f"{root}{path}")
 
 
 def mount_kernel(folder: Path, root: Path) -> None:
     """/proc, /sys, the host's own control group, and empty /run, /tmp and /dev."""
-    run("mount", "-t", "proc", "proc", f"{root}/proc")
+    mount("proc", f"{root}/proc", "proc")
     boot = folder / "boot_id"
     boot.write_text(f"{uuid.uuid4()}\n")  # Otherwise every boot would have the machine's id.
-    run("mount", "--bind", str(boot), f"{root}/proc/sys/kernel/random/boot_id")
+    bind(str(boot), f"{root}/proc/sys/kernel/random/boot_id")
     if Path("/proc/sysrq-trigger").exists():  # It would reset the real machine.
-        run("mount", "--bind", "/dev/null", f"{root}/proc/sysrq-trigger")
+        bind("/dev/null", f"{root}/proc/sysrq-trigger")
     if Path("/proc/sys/kernel/sysrq").exists():  # sbd would change the setting of the real machine.
         (folder / "sysrq").write_text("1\n")
-        run("mount", "--bind", str(folder / "sysrq"), f"{root}/proc/sys/kernel/sysrq")
-    run("mount", "-t", "sysfs", "-o", "ro", "sysfs", f"{root}/sys")
-    run("mount", "-t", "cgroup2", "cgroup2", f"{root}/sys/fs/cgroup")
+        bind(str(folder / "sysrq"), f"{root}/proc/sys/kernel/sysrq")
+    mount("sysfs", f"{root}/sys", "sysfs", flags=MS_RDONLY)
+    mount("cgroup2", f"{root}/sys/fs/cgroup", "cgroup2")
     for path, mode in (("run", "755"), ("tmp", "1777"), ("dev", "755")):
-        run("mount", "-t", "tmpfs", "-o", f"mode={mode}", path, f"{root}/{path}")
+        mount(path, f"{root}/{path}", "tmpfs", f"mode={mode}")
     for device in DEVICES:
         (root / "dev" / device).touch()
-        run("mount", "--bind", f"/dev/{device}", f"{root}/dev/{device}")
+        bind(f"/dev/{device}", f"{root}/dev/{device}")
     for at, stream in enumerate(("stdin", "stdout", "stderr")):
         (root / "dev" / stream).symlink_to(f"/proc/self/fd/{at}")
     (root / "dev" / "fd").symlink_to("/proc/self/fd")
     (root / "dev" / "shm").mkdir(mode=0o1777)
     (root / "dev" / "pts").mkdir()
-    run("mount", "-t", "devpts", "-o", "newinstance,ptmxmode=666,mode=620,gid=5", "devpts", f"{root}/dev/pts")
+    mount("devpts", f"{root}/dev/pts", "devpts", "newinstance,ptmxmode=666,mode=620,gid=5")
     (root / "dev" / "ptmx").symlink_to("pts/ptmx")
 
 

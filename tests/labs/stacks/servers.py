@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import shutil
 import threading
 from contextlib import ExitStack
@@ -35,7 +36,9 @@ ExecStart=/bin/sh -e /etc/at-boot
 """
 CLUSTER_FOLDERS = ("/etc/hashell", "/etc/corosync", "/var/lib/pacemaker/cib")
 LAPTOP_NUMBER = 9
-TEND_S = 0.05
+TEND_S = 0.1
+SEARCH_EVERY = 10
+"""The search for a daemon is expensive. It is done at each look that could raise `most_away`, and at few others."""
 
 
 class LabNetwork(DividedNetwork):
@@ -136,9 +139,12 @@ class Lab(Stack):
 
     def _tend(self, has_ended: threading.Event) -> None:
         away: set[str] = set()
+        looks = itertools.count()
         while not has_ended.wait(TEND_S):
             # Before a host is booted again, so that no reboot is overlooked.
-            away = {name for name in self.names if not self[name].pid or (name in away and not self.is_running(name))}
+            off = {name for name in self.names if not self[name].pid}
+            if len(off | away) > self.most_away or off - away or next(looks) % SEARCH_EVERY == 0:
+                away = off | {name for name in away - off if not self.is_running(name)}
             self.most_away = max(self.most_away, len(away))
             for name, host in self.network.servers.items():
                 boots = host.boots
