@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import threading
 from collections.abc import Iterator
-from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
 from typing import Any, Self
@@ -16,6 +15,7 @@ import pytest
 from tests.labs.hosts.client import Probe
 from tests.labs.hosts.netns import FLOATING, NET
 from tests.labs.loopback import Ran
+from tests.labs.stacks.processes import command_lines
 from tests.labs.stacks.servers import PacemakerLab
 from tests.labs.stacks.stack import LIMIT_S, Setup
 from tests.labs.waiting import wait_until
@@ -32,7 +32,7 @@ rsc_ticket here site-a: web
 """
 OUTAGE_MAX_S = 5.0
 """The resources run on, so there is none; but a busy machine does not answer for a moment."""
-LOOK_S = 0.05
+LOOK_S, ASK_S = 0.05, 0.025
 OUT_OF_ORDER = "/etc/systemd/system/hashelld.service.d/out-of-order.conf"
 
 
@@ -74,11 +74,9 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[PacemakerLab]:
 def managers(lab: PacemakerLab) -> set[str]:
     """Which of the two cluster managers run on any host."""
     found = set()
-    for process in (process for name in NAMES for process in lab[name].processes()):
-        with suppress(OSError):
-            words = [word.rpartition("/")[2] for word in (process / "cmdline").read_text().split("\0")]
-            found |= {"pacemakerd"} & {words[0]}
-            found |= {"hashelld"} if ("hashelld", "run") in pairwise(words) else set()
+    for words in (words for name in NAMES for words in command_lines(lab[name])):
+        found |= {"pacemakerd"} & {words[0]}
+        found |= {"hashelld"} if ("hashelld", "run") in pairwise(words) else set()
     return found
 
 
@@ -123,7 +121,7 @@ def test_to_hashelld_and_on_after_a_failure(lab: PacemakerLab):
     configuration(lab, lab.folder / "before.xml")
     before = web_server(lab)
     assert before[0] == ["node2"]
-    with Probe(lab.network) as client, Guard(lab) as guard:
+    with Probe(lab.network, ASK_S) as client, Guard(lab) as guard:
         # One node cannot start hashelld: the move stops in the middle, and everything runs on.
         lab["node2"].write(OUT_OF_ORDER, "[Unit]\nAssertPathExists=/nowhere\n")
         ran = move(lab, "import")
@@ -148,7 +146,7 @@ def test_back_to_pacemaker(lab: PacemakerLab):
     before = web_server(lab)
     own = f"primitive own ocf:hashell:Address params ip={NET}.25 op monitor interval=5s"
     lab.shell("node1", "--wait", "configure", *own.split()).ok()
-    with Probe(lab.network) as client, Guard(lab) as guard:
+    with Probe(lab.network, ASK_S) as client, Guard(lab) as guard:
         ran = move(lab, "export")
         assert ran.code == 0, ran.out
         assert web_server(lab) == before

@@ -12,6 +12,7 @@ from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
 from tests.labs.hosts.netns import Host, file_of
 from tests.labs.hosts.pair import Pair
+from tests.labs.stacks.processes import command_lines
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Stack
 from tests.labs.waiting import wait_until
 
@@ -27,7 +28,7 @@ class Hashelld(Stack):
     log_level = "info"
 
     def is_running(self, name: str) -> bool:
-        return bool(self._pid(name))
+        return any("hashelld" in words and "run" in words for words in command_lines(self[name]))
 
     def kill(self, name: str) -> None:
         os.kill(Pair(self.network).daemon_pid(name), signal.SIGKILL)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from tests.labs import pacemaker as cluster
 from tests.labs.hosts.netns import Host
+from tests.labs.stacks.processes import programs
 from tests.labs.stacks.stack import LIMIT_S, Stack
 from tests.labs.waiting import wait_until
 
@@ -28,13 +29,13 @@ class Pacemaker(Stack):
     needs = (*Stack.needs, "pacemakerd", "corosync", "crm_mon")
 
     def is_running(self, name: str) -> bool:
-        return bool(self._pids(name, "pacemakerd"))
+        return "pacemakerd" in programs(self[name])
 
     def kill(self, name: str) -> None:
         for pid in self._pids(name, *DAEMONS):
             with suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        wait_until(lambda: not self._pids(name, *DAEMONS), LIMIT_S, f"Pacemaker is gone on {name}")
+        wait_until(lambda: set(DAEMONS).isdisjoint(programs(self[name])), LIMIT_S, f"Pacemaker is gone on {name}")
 
     def dc(self) -> str:
         return cluster.leader(self[self.running()[0]])
@@ -42,9 +43,9 @@ class Pacemaker(Stack):
     def log(self, name: str) -> Path:
         return self[name].path(cluster.LOG)
 
-    def _pids(self, name: str, *programs: str) -> list[int]:
+    def _pids(self, name: str, *daemons: str) -> list[int]:
         try:
-            return [pid for program in programs for pid in self[name].pids_of(program)]
+            return [pid for daemon in daemons for pid in self[name].pids_of(daemon)]
         except OSError:  # The host is off.
             return []
 
