@@ -10,6 +10,7 @@ from pathlib import Path
 from shutil import chown
 from xml.etree import ElementTree as ET
 
+from tests.labs.forks import forks
 from tests.labs.hosts.netns import Host, Network
 from tests.labs.hosts.rack import Rack
 from tests.labs.loopback import Ran, environment
@@ -28,6 +29,7 @@ totem {{
     crypto_cipher: none
     crypto_hash: none
     token: {token_ms}
+    seqno_unchanged_const: 2
 }}
 nodelist {{
 {nodes}}}
@@ -45,6 +47,7 @@ logging {{
     logfile: /var/log/corosync/corosync.log
 }}
 """
+"""By default, the token makes 30 idle rounds after each message. That would double the work of Corosync."""
 NODE = "    node {{\n        name: {name}\n        nodeid: {number}\n        ring0_addr: {address}\n    }}\n"
 TOKEN_MS = 3000
 """The default of Corosync."""
@@ -65,6 +68,8 @@ for name in pacemakerd corosync; do
 done; true"""
 READY_LIMIT_S = 90.0
 LIMIT_S = 60.0
+LOOK_S = 0.5
+"""Each look starts programs."""
 
 
 class PacemakerCluster:
@@ -117,7 +122,7 @@ class PacemakerCluster:
         with tempfile.TemporaryFile("w+", dir=self.folder) as given:
             given.write(text)
             given.seek(0)
-            return subprocess.Popen(
+            return forks.Popen(
                 self.network[node].inside(*words),
                 stdin=given,
                 stdout=subprocess.PIPE,
@@ -148,13 +153,15 @@ class PacemakerCluster:
             lambda: self.places(resource, seen_by) == sorted(nodes),
             LIMIT_S,
             f"{resource} runs on {nodes or 'no node'}",
-            0.1,
+            LOOK_S,
         )
 
     def await_ready(self, *names: str) -> None:
         """Wait until these nodes (by default all) are online, none is unclean, and the DC is idle."""
         try:
-            wait_until(lambda: is_ready(self.network, names or self.names), READY_LIMIT_S, "the cluster is idle", 0.1)
+            wait_until(
+                lambda: is_ready(self.network, names or self.names), READY_LIMIT_S, "the cluster is idle", LOOK_S
+            )
         except TookTooLong as failure:
             for name in self.names:
                 failure.add_note(f"--- {name}\n{self._describe(name)}")
