@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 
@@ -42,8 +43,8 @@ class Hosts(Site):
         self.cluster.cut_power(node)
         self.cluster.await_ready(*(other for other in NAMES if other != node))
 
-    def break_(self, node: str, resource: str) -> None:
-        self.cluster.run(node, "rm", f"/run/Dummy-{resource}.state").ok()
+    def state_of(self, node: str, resource: str) -> Path:
+        return Path(f"/proc/{self.cluster[node].pid}/root/run/Dummy-{resource}.state")
 
     def boot(self, node: str) -> None:
         self.cluster.boot(node)

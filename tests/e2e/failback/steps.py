@@ -9,6 +9,7 @@ import subprocess
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from pathlib import Path
 from typing import Final
 
 from tests.labs.loopback import Ran
@@ -17,6 +18,7 @@ from tests.labs.waiting import wait_until
 
 NAMES: Final = ("node1", "node2", "node3")
 LIMIT_S: Final = 120.0
+LOOK_S: Final = 0.5
 CONFIGURATION: Final = """\
 configure
 rsc_defaults resource-stickiness=1000
@@ -58,8 +60,8 @@ class Site(ABC):
         """End a node with all that it runs."""
 
     @abstractmethod
-    def break_(self, node: str, resource: str) -> None:
-        """Make a Dummy fail."""
+    def state_of(self, node: str, resource: str) -> Path:
+        """The file of a Dummy that runs on this node. Without it, the Dummy has stopped or fails."""
 
     @abstractmethod
     def boot(self, node: str) -> None:
@@ -96,18 +98,18 @@ class Site(ABC):
         return re.findall(r"^location (\S+)", self.shell_on(self.seer, "configure", "show").ok().out, re.MULTILINE)
 
     def await_home(self) -> None:
-        wait_until(lambda: self.places() == dict.fromkeys(SERVICES, self.home), LIMIT_S, "all is at home", 0.2)
+        wait_until(lambda: self.places() == dict.fromkeys(SERVICES, self.home), LIMIT_S, "all is at home", LOOK_S)
 
     def await_elsewhere(self) -> None:
         def is_elsewhere() -> bool:
             places = self.places()
             return len(places) == len(SERVICES) and self.home not in places.values()
 
-        wait_until(is_elsewhere, LIMIT_S, "all works elsewhere", 0.2)
+        wait_until(is_elsewhere, LIMIT_S, "all works elsewhere", LOOK_S)
 
     def await_away(self, *names: str) -> None:
         wanted = {f"failback {name}" for name in names}
-        wait_until(lambda: self.away() == wanted, LIMIT_S, f"the status names {names}", 0.2)
+        wait_until(lambda: self.away() == wanted, LIMIT_S, f"the status names {names}", LOOK_S)
 
     def assert_home(self) -> None:
         assert self.places() == dict.fromkeys(SERVICES, self.home)
@@ -157,8 +159,8 @@ def a_banned_home_and_a_deliberate_move(site: Site) -> None:
 
 def after_a_failure_limit(site: Site) -> None:
     site.run("resource meta queue set migration-threshold 1").ok()
-    site.break_(site.home, "queue")
-    wait_until(lambda: site.places().get("queue") not in (None, site.home), LIMIT_S, "apps has moved", 0.2)
+    site.state_of(site.home, "queue").unlink()
+    wait_until(lambda: site.places().get("queue") not in (None, site.home), LIMIT_S, "apps has moved", LOOK_S)
     refused = site.run("failback apps")
     assert "queue has reached its failure limit" in refused.err
     site.run(refused.err.partition("Next: ")[2]).ok()
@@ -193,11 +195,12 @@ commit --force --wait
 def a_window(site: Site) -> None:
     """The window begins with a minute that is at least 5 s away."""
     site.run(f"resource move web {site.seer}").ok()
+    state = site.state_of(site.seer, "web")
     begin_s = (int(time.time()) + 5) // 60 * 60 + 60
     times = " ".join(time.strftime("%H:%M", time.localtime(begin_s + later_s)) for later_s in (0, 60))
     before = site.run("configure show").ok().out
     site.run(f"resource failback web auto --between {times}").ok()
-    wait_until(lambda: site.places().get("web") != site.seer, 2 * LIMIT_S, "web leaves", 1.0)
+    wait_until(lambda: not state.exists(), 2 * LIMIT_S, "web leaves", LOOK_S)
     assert time.time() >= begin_s
     site.await_home()
     site.run("resource failback web manual").ok()

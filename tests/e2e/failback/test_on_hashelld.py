@@ -6,10 +6,12 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from pathlib import Path
 
 import pytest
 
 from tests.e2e.failback.steps import NAMES, STEPS, Site
+from tests.labs.forks import forks
 from tests.labs.loopback import LoopbackCluster, Ran, environment
 
 
@@ -26,9 +28,12 @@ class Daemons(Site):
     def shell_on(self, node: str, *words: str, text: str = "") -> Ran:
         return self.cluster[node].shell(*words, text=text)
 
+    def report(self) -> dict:
+        return self.cluster[self.seer].status()
+
     def begin(self, *words: str) -> subprocess.Popen[str]:
         program = (sys.executable, "-m", "hashell", "--socket", str(self.cluster[self.seer].socket))
-        return subprocess.Popen((*program, *words), stdout=subprocess.PIPE, text=True, env=environment())
+        return forks.Popen((*program, *words), stdout=subprocess.PIPE, text=True, env=environment())
 
     def tell(self, shell: subprocess.Popen[str], number: signal.Signals) -> None:
         shell.send_signal(number)
@@ -38,8 +43,8 @@ class Daemons(Site):
         for state in self.cluster[node].folder.rglob("*.state"):
             state.unlink()
 
-    def break_(self, node: str, resource: str) -> None:
-        next(self.cluster[node].folder.rglob(f"Dummy-{resource}.state")).unlink()
+    def state_of(self, node: str, resource: str) -> Path:
+        return next(self.cluster[node].folder.rglob(f"Dummy-{resource}.state"))
 
     def boot(self, node: str) -> None:
         self.cluster[node].start()
