@@ -53,7 +53,7 @@ class Popen(subprocess.Popen):
     """
 
     def __init__(self, words: Sequence[str | Path], **options: Any) -> None:
-        self._order = _order_for(list(map(os.fspath, words)), options)
+        self._order = order_for(list(map(os.fspath, words)), options)
         self._keeper: socket.socket | None = None
         self._waiting = threading.Lock()
         super().__init__(words, **options)
@@ -76,7 +76,7 @@ class Popen(subprocess.Popen):
         if self._keeper is None:
             return super().poll()
         with self._waiting:
-            if self.returncode is None and _is_readable(self._keeper, 0):
+            if self.returncode is None and is_readable(self._keeper, 0):
                 with self._keeper:
                     [self.returncode] = NUMBER.unpack(self._keeper.recv(NUMBER.size))
         return self.returncode
@@ -89,7 +89,7 @@ class Popen(subprocess.Popen):
                 return self.returncode
             keeper = self._keeper.dup()  # Another thread may close the socket meanwhile.
         with keeper:
-            _is_readable(keeper, timeout)
+            is_readable(keeper, timeout)
         if self.poll() is None:
             raise subprocess.TimeoutExpired(self.args, timeout)
         return self.returncode
@@ -117,7 +117,7 @@ def really_started() -> Iterator[None]:
         PROGRAMS.update(programs)
 
 
-def _order_for(words: list[str], options: Mapping[str, Any]) -> Order | None:
+def order_for(words: list[str], options: Mapping[str, Any]) -> Order | None:
     """None if a fork would differ from a real start."""
     variables = dict(options.get("env") or {})
     is_usual = variables.get("PYTHONSAFEPATH") and variables.get("LANG") == "C.UTF-8" and options.keys() <= _OPTIONS
@@ -195,7 +195,7 @@ def _end(process: subprocess.Popen[bytes], requests: socket.socket) -> None:
     process.wait()
 
 
-def _is_readable(connection: socket.socket, limit_s: float | None) -> bool:
+def is_readable(connection: socket.socket, limit_s: float | None) -> bool:
     poller = select.poll()
     poller.register(connection, select.POLLIN)
     return bool(poller.poll(None if limit_s is None else max(limit_s, 0) * 1000))

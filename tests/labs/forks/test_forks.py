@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import json
+import shlex
 import signal
 import sys
+from functools import partial
 from pathlib import Path
 from subprocess import DEVNULL, PIPE, TimeoutExpired
 
 import pytest
 
 from tests.labs.forks import forks
+from tests.labs.forks.scripts import fork_from
 from tests.labs.hosts.netns import Network
 from tests.labs.loopback import environment
 from tests.labs.waiting import wait_until
@@ -24,6 +27,7 @@ ABANDONS = """\
 import os, sys
 from subprocess import DEVNULL
 from tests.labs.forks import forks
+from tests.labs.forks.scripts import fork_from
 forks.PROGRAMS[sys.argv[3]] = "daemon"
 process = forks.Popen(sys.argv[1:], env=os.environ, stdout=DEVNULL, stderr=DEVNULL)
 assert process.is_fork
@@ -73,6 +77,16 @@ def test_a_signal_ends_a_fork(number: signal.Signals) -> None:
             process.wait(0)
         process.send_signal(number)
         assert (process.is_fork, process.wait(LIMIT_S)) == (True, -number)
+
+
+def test_a_script_gets_a_fork(tmp_path: Path) -> None:
+    script = tmp_path / "script"
+    script.write_text(f'exec {shlex.quote(sys.executable)} -P -m {WITNESS[2]} "$@"\n')
+    fork_from(script)
+    told = partial(told_by, "sh", str(script), "a ö", is_fork=False, env=environment(), cwd=tmp_path)
+    with forks.really_started():
+        real = json.dumps(told())
+    assert real != json.dumps(told()) == real.replace('"-P", ', "").replace(r"\u0000-P", "")
 
 
 def test_a_fork_ends_with_the_tests() -> None:

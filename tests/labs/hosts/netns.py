@@ -36,9 +36,11 @@ OFF_LIMIT_S = 60.0
 _NETWORKS = itertools.count(1)
 
 
-def command(*arguments: str, check: bool = True) -> str:
+def command(*arguments: str, text: str | None = None, check: bool = True) -> str:
     """Run a system program and return its output."""
-    done = subprocess.run(arguments, capture_output=True, text=True, check=False, timeout=60, env=environment())
+    done = subprocess.run(
+        arguments, input=text, capture_output=True, text=True, check=False, timeout=60, env=environment()
+    )
     if check and done.returncode:
         raise RuntimeError(f"{' '.join(arguments)}: exit {done.returncode}: {done.stderr}")
     return done.stdout
@@ -47,6 +49,11 @@ def command(*arguments: str, check: bool = True) -> str:
 def ip(namespace: str, words: str, *, check: bool = True) -> str:
     """Run `ip WORDS…` in a network namespace and return its output."""
     return command("ip", "-n", namespace, *words.split(), check=check)
+
+
+def ip_lines(namespace: str, *lines: str) -> None:
+    """Run several commands with one start of `ip`."""
+    command("ip", "-n", namespace, "-batch", "-", text="".join(f"{line}\n" for line in lines))
 
 
 def file_of(
@@ -117,9 +124,12 @@ class Host:
             self._plug.wait(OFF_LIMIT_S)
         (self.disk / "booted").unlink(missing_ok=True)
         self._network.plug(self)
-        ip(self.namespace, f"link set eth0 address {self._mac} up")
-        ip(self.namespace, f"address add {self.address}/24 broadcast + dev eth0")
-        ip(self.namespace, f"route add default via {GATEWAY}")
+        ip_lines(
+            self.namespace,
+            f"link set eth0 address {self._mac} up",
+            f"address add {self.address}/24 broadcast + dev eth0",
+            f"route add default via {GATEWAY}",
+        )
         with (self.disk / "console").open("ab") as console:
             self._plug = subprocess.Popen(
                 self.first_program(),
@@ -138,7 +148,7 @@ class Host:
     def pid1(self) -> list[str]:
         """The command line that starts the host's PID 1 in namespaces of its own."""
         alone = ["unshare", "--mount", "--uts", "--ipc", "--pid", "--kill-child"]
-        return [*alone, sys.executable, str(HERE / "pid1.py"), self.name, str(self.disk)]
+        return [*alone, sys.executable, "-IS", str(HERE / "pid1.py"), self.name, str(self.disk)]
 
     @property
     def wire(self) -> tuple[str, str]:
@@ -280,13 +290,15 @@ class Network:
             ip(namespace, "link set lo up")
         # Without its own MAC address, a bridge uses that of a port, and changes it when the port disappears. Hosts that
         # know the old one could not reach the gateway and the controllers for half a minute.
-        ip(self.switch, f"link add br0 address {SWITCH_MAC} type bridge forward_delay 0 mcast_snooping 0")
-        ip(self.switch, "link set br0 up")
-        ip(self.switch, f"address add {GATEWAY}/24 dev br0")
-        ip(self.switch, f"link add client type veth peer eth0 netns {self.client}")
-        ip(self.switch, "link set client master br0 up")
-        ip(self.client, "link set eth0 up")
-        ip(self.client, f"address add {CLIENT}/24 dev eth0")
+        ip_lines(
+            self.switch,
+            f"link add br0 address {SWITCH_MAC} type bridge forward_delay 0 mcast_snooping 0",
+            "link set br0 up",
+            f"address add {GATEWAY}/24 dev br0",
+            f"link add client type veth peer eth0 netns {self.client}",
+            "link set client master br0 up",
+        )
+        ip_lines(self.client, "link set eth0 up", f"address add {CLIENT}/24 dev eth0")
         for host in self.hosts.values():
             host.format()
 
