@@ -10,7 +10,7 @@ from itertools import count
 from pathlib import Path
 
 from hashelld.cib.document import Properties
-from hashelld.cib.edit import Put
+from hashelld.cib.edit import Delete, Put
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import CibIs, Committed, GetCib, MakeCommit
 from tests.labs.loopback import Ran
@@ -96,7 +96,10 @@ class ArbiterLab(HashelldLab):
 
     @contextmanager
     def committing(self) -> Iterator[None]:
-        """Commit one more object every 100 ms, by any node. At the end, both nodes have all that were acknowledged."""
+        """Commit one more object every 100 ms, by any node. At the end, both nodes have all that were acknowledged.
+
+        They are then deleted, because each object makes all later commits more expensive.
+        """
         acknowledged: list[str] = []
         has_ended = threading.Event()
         worker = threading.Thread(target=self._commit, args=(acknowledged, has_ended), daemon=True)
@@ -111,6 +114,16 @@ class ArbiterLab(HashelldLab):
             wait_until(
                 lambda name=name: self._ids(name) >= set(acknowledged), LIMIT_S, f"{name} has all commits", LOOK_S
             )
+        wait_until(lambda: self._deletes(set(acknowledged)), LIMIT_S, "the objects are deleted", LOOK_S)
+
+    def _deletes(self, names: set[str]) -> bool:
+        """Ask to delete these objects. True if they are gone already."""
+        status, present = self.status("node1"), self._ids("node1")
+        if status and (edits := tuple(map(Delete, sorted(present & names)))):
+            self.ask(
+                "node1", MakeCommit(id=f"delete-{status.version.serial}", base=status.version, edits=edits, force=True)
+            )
+        return bool(present) and not present & names
 
     def _ids(self, name: str) -> set[str]:
         told = self.ask(name, GetCib())
