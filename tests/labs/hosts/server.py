@@ -97,6 +97,7 @@ class Server(Host):
         for path in ("/root/.bashrc", "/root/.profile", "/root/.bash_profile", "/etc/resolv.conf"):
             self.write(path, "")
         self.write("/etc/tmpfiles.d/tmp.conf", "")  # Nothing clears /tmp, where shared folders may be.
+        self.write("/etc/systemd/system-generators/systemd-fstab-generator", "")  # An empty file masks it.
         self.path("/usr/local/bin").mkdir(parents=True)
         (self.disk / "programs").mkdir()
         for program in KINDS:

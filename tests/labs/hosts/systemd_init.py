@@ -22,8 +22,8 @@ UNITS = Path("lib/systemd/system")
 KEPT = ("dbus.service", "dbus.socket", "systemd-journal-flush.service", "systemd-journald-dev-log.socket",
         "systemd-journald.service", "systemd-journald.socket", "systemd-tmpfiles-setup.service")  # fmt: skip
 """What systemd starts early and this host needs. All else belongs to hardware or to the machine around it."""
-KEPT_GENERATORS = ("systemd-fstab-generator", "systemd-sysv-generator")
-"""The others look for hardware and for words on the kernel's command line, at each boot and each reload."""
+KEPT_GENERATORS = ("booth-generator", "systemd-fstab-generator", "systemd-sysv-generator")
+"""The others look for hardware, NFS, databases and the kernel's command line, at each boot and each reload."""
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 MS_RDONLY, MS_BIND = 1, 4096
@@ -143,7 +143,7 @@ def leave_out_hardware(root: Path) -> None:
     names = {unit.name for unit in (*early, *others)} - set(KEPT)
     for name in (*names, "systemd-remount-fs.service", "systemd-logind.service"):
         mask(masks / name)
-    for generator in root.glob("lib/systemd/system-generators/systemd-*"):
+    for generator in root.glob("lib/systemd/system-generators/*"):
         if generator.name not in KEPT_GENERATORS:
             mask(root / "etc/systemd/system-generators" / generator.name)
 
