@@ -79,7 +79,7 @@ def _set_up(session: Session, request: SbdRequest, run: Recording, *, is_agreed_
     except HashellError:
         if not (is_resumed or has_mode(toml)):  # With this mode, the daemons may be down for lack of sbd.
             raise
-    if status is not None:
+    if status is not None and not is_resumed:
         refuse_missing(status.missing(SBD))
     config = _config()
     workers = [name for name in names_in(toml) if command_of(toml, name) != "arbiter"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import signal
 from collections.abc import Callable
 
 from tests.labs.hosts.netns import KEY
@@ -104,8 +105,15 @@ def rotate_key(site: Site, _cluster: Cluster) -> None:
 
 
 def set_sbd_up(site: Site, cluster: Cluster) -> None:
+    def start_only_here(step: str) -> None:
+        """The signal can come before the other node has started its daemon. In `init`, that is left to chance."""
+        if step.startswith("restart.sh") and site.interruption is signal.SIGKILL:
+            site.stop(*site.members)
+            site.start(HERE)
+
     with site.undisturbed():
-        site.carry_out("cluster", "sbd", "setup", *DISKS, *WATCHDOG, is_shown=cluster is not Cluster.SBD)
+        words = ("cluster", "sbd", "setup", *DISKS, *WATCHDOG)
+        site.carry_out(*words, is_shown=cluster is not Cluster.SBD, after=start_only_here)
     site.give("cluster", "sbd").ok()
 
 

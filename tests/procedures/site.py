@@ -7,8 +7,8 @@ import signal
 import sys
 import time
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -82,12 +82,19 @@ class Site(sbd.NewMachines):
         """Give a command that is not interrupted."""
         return self._noted(on, words, self.shell(on, "--yes", *words))
 
-    def carry_out(self, *words: str, on: str = HERE, is_shown: bool = False, once_done: tuple[str, ...] = ()) -> Ran:
+    def carry_out(
+        self,
+        *words: str,
+        on: str = HERE,
+        is_shown: bool = False,
+        once_done: tuple[str, ...] = (),
+        after: Callable[[str], None] | None = None,
+    ) -> Ran:
         """Give a command again and again. Each time it is interrupted one step later, until it comes to its end.
 
         With `is_shown`, `status` has to tell of it for as long as steps are left, and no daemon may be stopped.
         After Ctrl-C, a command may go back instead. One that would begin anew after its last step
-        is followed by `once_done` instead.
+        is followed by `once_done` instead. `after` gets each step after which the command was interrupted.
         """
         if self.interruption is None:
             return self.give(*words, on=on).ok()
@@ -106,6 +113,7 @@ class Site(sbd.NewMachines):
                 return ran
             self.interruptions += 1
             self._note(f"{self.interruption.name} after {steps[-1]}")
+            wait_until(lambda: not self._runs_scripts(), LIMIT_S, "the scripts of the command have ended", 0.1)
             if once_done or (is_shown and self.interruption is signal.SIGKILL):
                 shown.append(self._shows_procedure())
                 if shown[-1] and shown.count(True) == 1:
@@ -114,6 +122,8 @@ class Site(sbd.NewMachines):
                     shown[-1] = None  # It had done nothing yet, and has taken its record back.
                 if once_done and shown[-1] is False:
                     words = once_done
+            if after is not None:
+                after(steps[-1])
         raise AssertionError(f"{words} has more than {STEPS_MAX} steps")
 
     def findings(self, on: str = HERE) -> list[dict[str, Any]] | None:
@@ -167,6 +177,15 @@ class Site(sbd.NewMachines):
         yield
         self.await_whole()
         assert (self.lines("starts"), self.serving()) == before, "the service was interrupted"
+
+    def _runs_scripts(self) -> bool:
+        """A script on another node outlives its command for a moment. The job of `cluster rolling` is meant to."""
+        for process in (one for name in self.names if self[name].pid for one in self[name].processes()):
+            with suppress(OSError):
+                line = (process / "cmdline").read_bytes()
+                if line.startswith(b"sh\0-s\0") and not line.endswith(b"\0job\0"):
+                    return True
+        return False
 
     def _shows_procedure(self) -> bool | None:
         found = self.findings()

@@ -118,7 +118,7 @@ class Planner:
         is_needed = begun is not None or configs != old_configs or configs != _configs(self._present())
         is_needed = is_needed or self._request.sets_up_sbd or (is_in_turns and bool(self._edited()))
         if is_needed and not self._request.goes_back:
-            self._check_sbd(old_configs, configs)
+            self._check_sbd(old_configs, configs, is_resumed=begun is not None)
             self._check(old_configs, configs)
             new = self._accepted(old, new)
         if is_needed and begun is None:
@@ -230,11 +230,14 @@ class Planner:
             found = {node: with_mode(text) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
 
-    def _check_sbd(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
-        """The daemons get the mode only if all know it, and sbd can start. It stops with the mode."""
+    def _check_sbd(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig], *, is_resumed: bool) -> None:
+        """The daemons get the mode only if all know it, and sbd can start. It stops with the mode.
+
+        An unfinished change may have left daemons down. Then `_accepted` alone shows that all know the mode.
+        """
         workers = [node for node, config in new.items() if not config.own.is_arbiter]
         starting = [node for node in workers if new[node].uses_sbd and not old[node].uses_sbd]
-        if starting and self._status is not None:
+        if starting and self._status is not None and not is_resumed:
             refuse_missing(self._status.missing(SBD))
         if starting and not self._request.sets_up_sbd:
             _refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
