@@ -79,5 +79,4 @@ def debian(memory: Path) -> Debian:
     """A bare Debian 12, with new package lists. Copy it before you change it."""
     made = Debian(memory / "debian")
     made.build()
-    made.prepare()
     return made

@@ -14,9 +14,10 @@ from tests.labs.loopback import ROOT
 
 
 BUILD = """
-apt-get install -q -y python3-pip python3-venv pipx git
 cd /src
 git init -q
+git config core.compression 0
+git config pack.window 0
 git add --all
 git -c user.name=test -c user.email=test@localhost commit -q -m test
 pip install -q --target /build hatchling
@@ -45,6 +46,7 @@ def builder(memory: Path, debian: Debian) -> Debian:
         check=True,
     )
     subprocess.run(["tar", "-x", "-C", str(made.folder / "src")], input=packed.stdout, check=True)
+    made.install("python3-pip python3-venv pipx git")
     made.run(BUILD).ok()
     made.run(f"cd /src\n{script(BLOCKS[0], {})}").ok()
     return made
@@ -64,5 +66,5 @@ def bare(memory: Path, debian: Debian, builder: Debian) -> Debian:
 def equipped(memory: Path, bare: Debian) -> Debian:
     """The same with the web server and the agents of the guide, so that both machines need not install them."""
     made = bare.copy(memory / "equipped")
-    made.run(f"apt-get install -q -y {GUIDE_PACKAGES}").ok()
+    made.install(GUIDE_PACKAGES)
     return made

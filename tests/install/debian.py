@@ -8,19 +8,19 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.labs.loopback import Ran
+from tests.labs.loopback import ROOT, Ran
 
 
-SUITE = "bookworm"
-PACKAGES = ("systemd", "systemd-sysv", "dbus", "iproute2", "openssh-server")
+PACKAGES = "systemd systemd-sysv dbus iproute2 openssh-server"
 """What a server has after its installation, and a minimal system has not."""
-SETTINGS = ("/etc/resolv.conf", "/etc/hosts", "/etc/pip.conf")
-"""What this machine needs to reach the registries."""
 CERTIFICATES = Path("/etc/ssl/certs/ca-certificates.crt")
 CERTIFICATES_THERE = "/etc/ssl/registries.crt"
 """Where the system has this machine's certificates; the package ca-certificates would replace the usual file."""
 BUILD_LIMIT_S = 900.0
+APART = ("unshare", "--mount", "--pid", "--kill-child")
 PLAIN = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"}
+QUICK = {"PIP_COMPILE": "0", "PIP_DISABLE_PIP_VERSION_CHECK": "1", "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
+"""pip does not compile modules in advance, and dpkg-deb compresses with the least effort."""
 
 
 class Debian:
@@ -30,30 +30,24 @@ class Debian:
         self.folder = folder
 
     def build(self) -> None:
-        """Install the system with debootstrap."""
-        mirrors = subprocess.run(
-            ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages", f"Codename: {SUITE}"],
-            capture_output=True,
-            text=True,
-            check=True,
-        ).stdout.split()
-        included = f"--include={','.join(PACKAGES)}"
-        subprocess.run(
-            ["debootstrap", "--variant=minbase", included, SUITE, str(self.folder), *mirrors[:1]],
-            stdout=subprocess.DEVNULL,
-            check=True,
-            timeout=BUILD_LIMIT_S,
-        )
-
-    def prepare(self) -> None:
-        """Give it the settings of this machine's network, and the lists of packages."""
-        for path in map(Path, SETTINGS):
-            if path.exists():
-                self.give(path, str(path))
+        """Install the system, with the settings of this machine's network and the lists of packages."""
+        minimal = [*APART, ROOT / ".ci/minimal", self.folder]
+        subprocess.run(minimal, stdout=subprocess.DEVNULL, check=True, timeout=BUILD_LIMIT_S)
         if CERTIFICATES.exists():
             self.give(CERTIFICATES, CERTIFICATES_THERE)
-        (self.folder / "etc/apt/apt.conf.d/90test").write_text('APT::Install-Recommends "false";\n')
-        self.run("apt-get update -q").ok()
+        self.install(PACKAGES)
+
+    def install(self, packages: str) -> None:
+        """Install packages whose installation is not tested.
+
+        No service is started, and Python compiles their modules only when they are used.
+        """
+        self.run(f"""
+            idle=$(mktemp -d)
+            ln -s /bin/true $idle/py3compile
+            ln -s /bin/true $idle/invoke-rc.d
+            apt-get install -q -y -o DPkg::Path=$idle:$PATH {packages}
+            rm -r $idle""").ok()
 
     def copy(self, folder: Path) -> Debian:
         """A copy in another folder."""
@@ -66,12 +60,12 @@ class Debian:
         trusted = {"PIP_CERT": CERTIFICATES_THERE} if CERTIFICATES.exists() else {}
         mounts = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec chroot "$0" bash -ec "$1"'
         done = subprocess.run(
-            ["unshare", "--mount", "--pid", "--kill-child", "bash", "-c", mounts, str(self.folder), script],
+            [*APART, "bash", "-c", mounts, str(self.folder), script],
             capture_output=True,
             text=True,
             check=False,
             timeout=limit_s,
-            env={**passed, **PLAIN, **trusted},
+            env={**passed, **PLAIN, **QUICK, **trusted},
         )
         return Ran(done.returncode, done.stdout, done.stderr)
 

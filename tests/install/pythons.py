@@ -37,7 +37,7 @@ def python(name: str) -> Path:
 def make(name: str, creation: list[str], packages: list[str]) -> bool:
     """Make one Python. Nothing is left of one that could not be completed."""
     shutil.rmtree(FOLDER / name, ignore_errors=True)
-    installation = [str(python(name)), "-m", "pip", "install", "-q", "--only-binary", ":all:", *packages]
+    installation = [str(python(name)), "-m", "pip", "install", "-q", "--no-compile", "--only-binary=:all:", *packages]
     is_made = all(subprocess.run(command).returncode == 0 for command in ([*creation, FOLDER / name], installation))
     if not is_made:
         shutil.rmtree(FOLDER / name, ignore_errors=True)

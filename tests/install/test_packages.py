@@ -29,6 +29,7 @@ BROUGHT = (
     "lib/systemd/system/hashell-sign-in.socket",
     "lib/sysusers.d/hashell.conf",
 )
+PIP = "pip --python /venv/bin/python3"
 SCRIPTS = sorted(str(path.relative_to(ROOT)) for path in (ROOT / "hashell").rglob("*.sh"))
 AS_LIBRARY = (
     f"import hashell, os; files = {json.dumps(['hashell/py.typed', *SCRIPTS])}; "
@@ -69,12 +70,12 @@ def test_the_example_of_the_debian_package_is_valid() -> None:
 @pytest.mark.needs("root", "debootstrap", "git")
 def test_pip_and_pipx(builder: Debian) -> None:
     """From a wheel, a source distribution, a git repository and with pipx, all files arrive, and the programs run."""
-    builder.run("python3 -m venv /venv; /venv/bin/pip install -q /dist/hashell-*.whl").ok()
+    builder.run(f"python3 -m venv --without-pip /venv; {PIP} install -q /dist/hashell-*.whl").ok()
     check_installed(builder, "/venv")
     builder.run("/venv/bin/hashell demo --script failover").ok()
     for source in ("/dist/hashell-*.tar.gz", "git+file:///src"):
-        builder.run("/venv/bin/pip uninstall -q -y hashell").ok()
-        builder.run(f"/venv/bin/pip install -q {source}").ok()
+        builder.run(f"{PIP} uninstall -q -y hashell").ok()
+        builder.run(f"{PIP} install -q {source}").ok()
         check_installed(builder, "/venv")
     builder.run("pipx install /dist/hashell-*.whl").ok()
     check_installed(builder, "/root/.local/pipx/venvs/hashell")

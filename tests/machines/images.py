@@ -139,7 +139,6 @@ class Images:
             if base is None:
                 made = Debian(unfinished)
                 made.build()
-                made.prepare()
             else:
                 made = base.copy(unfinished)
             made.run(script).ok()
