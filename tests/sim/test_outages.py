@@ -11,6 +11,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.incident import DOUBLE, FAILURE, LOST, OUTAGE, Incident
 from hashelld.wire.client import Acknowledge, Done, Refused, SetAttribute
 from tests.build import configuration
+from tests.searches import some
 from tests.sim.checks.witness import SimClient
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Process
@@ -84,7 +85,7 @@ def test_every_move_is_recorded_when_a_node_of_two_stops_cleanly(stonith: bool) 
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(24))
+@pytest.mark.parametrize("seed", some(range(24)))
 def test_every_move_is_recorded_whichever_node_stops_cleanly(seed: int) -> None:
     world = settled(2 + seed % 3 // 2, seed=seed, stonith=seed % 2 == 0, faults=LOSSY if seed % 4 > 1 else Faults())
     stop_cleanly(world, home(world, "disk"))

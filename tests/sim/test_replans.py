@@ -9,6 +9,7 @@ import re
 
 import pytest
 
+from tests.searches import some
 from tests.sim.faults.guards import Guard
 from tests.sim.modes import Mode
 from tests.sim.runs import run_seed
@@ -29,7 +30,7 @@ def check(seed: int, nodes: int, mode: Mode = Mode.PLAIN) -> None:
     assert not failure, f"python -m tests.sim --replans --seed {seed} --nodes {nodes} --mode {mode.value}\n{failure}"
 
 
-@pytest.mark.parametrize("seed", range(1, 7))
+@pytest.mark.parametrize("seed", some(range(1, 7)))
 def test_seeds(seed: int) -> None:
     check(seed, 2 + seed % 3)
 

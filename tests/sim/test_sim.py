@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.sim.modes import Mode, clusters
+from tests.searches import some
+from tests.sim.modes import Mode, some_clusters
 from tests.sim.runs import run_seed
 
 
@@ -31,7 +32,7 @@ def check(seed: int, nodes: int, mode: Mode = Mode.PLAIN, *, has_reforms: bool |
 
 
 @pytest.mark.parametrize("nodes", [2, 3, 5])
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.short), 2, 3])
+@pytest.mark.parametrize("seed", some([pytest.param(1, marks=pytest.mark.short), 2, 3]))
 def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes)
 
@@ -41,20 +42,20 @@ def test_pinned_seeds(seed: int, nodes: int, mode: Mode, has_reforms: bool) -> N
     check(seed, nodes, mode, has_reforms=has_reforms)
 
 
-@pytest.mark.parametrize(("nodes", "mode"), clusters(1))
+@pytest.mark.parametrize(("nodes", "mode"), some_clusters(1))
 def test_reforms(nodes: int, mode: Mode) -> None:
     check(3, nodes, mode, has_reforms=True)
 
 
-@pytest.mark.parametrize(("nodes", "mode"), clusters(0))
+@pytest.mark.parametrize(("nodes", "mode"), some_clusters(0))
 def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize(("nodes", "mode"), clusters(3))
+@pytest.mark.parametrize(("nodes", "mode"), some_clusters(3))
 def test_more_modes(nodes: int, mode: Mode) -> None:
-    """With the two tests above and the one with hostile messages, each mode runs with each number of nodes."""
+    """With the two tests above and the one with hostile messages, a long search runs each mode with each size."""
     check(2001, nodes, mode)
 
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 import pytest
 
 from tests.e2e.liverun.dry import failure_of
+from tests.searches import some
 from tests.sim.faults.guards import Guard, without
 
 
-@pytest.mark.parametrize("seed", range(1, 16))
+@pytest.mark.parametrize("seed", some(range(1, 16)))
 def test_seeds(seed: int) -> None:
     assert failure_of(seed) == ""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.wire.client import AgentAsk, AgentTold, Done
+from tests.searches import some
 from tests.sim.configuration import properties
 from tests.sim.faults.guards import Guard, without
 from tests.sim.faults.settings import Faults
@@ -111,7 +112,7 @@ def test_only_attrd_updater_sees_a_value_whose_delay_is_not_over() -> None:
     assert read(world, "n1", "crm_attribute -l reboot -n pingd -N n2 -q") == "0"
 
 
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", some([1, 2]))
 def test_a_write_that_has_returned_is_seen_on_every_node_even_if_messages_are_lost(seed: int) -> None:
     world = settled(3, seed=seed, faults=Faults(message_loss=0.05))
     pick = world.timeline.random.choice
@@ -206,7 +207,7 @@ def lower_a_score_while_its_daemon_is_away(seed: int) -> None:
     assert shown(world, standby) == {"master-db": "-INFINITY"}
 
 
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", some([1, 2]))
 def test_a_score_that_the_primary_lowered_while_a_daemon_was_away_never_promotes(seed: int) -> None:
     lower_a_score_while_its_daemon_is_away(seed)
     with without(Guard.HELD_WRITES), pytest.raises(AssertionError, match="old data is promoted"):

@@ -8,6 +8,7 @@ import pytest
 
 from hashell.outcomes import Listing, StatusReport
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
+from tests.searches import some
 from tests.shell.status.findings.situations import DUMMY, Scene, ignored_failure
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.witness import runs_on
@@ -62,7 +63,7 @@ def test_one_crash_is_one_failure_however_long_the_recovery_waits() -> None:
     assert scene.crash("db", 15_000).home("db") != "n1"
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", some(range(3)))
 def test_the_fail_count_is_the_number_of_crashes(seed: int) -> None:
     scene, random = database().run("resource meta db set migration-threshold 100"), Random(seed)
     watch, crashes = FailCounts(scene.world), random.randint(2, 5)

@@ -7,6 +7,7 @@ import pytest
 from hashelld.core.dc.handover import OFFERS_TOLERATED
 from hashelld.model.ids import NodeId
 from hashelld.wire.peer import PreVote, Vote
+from tests.searches import some
 from tests.sim.links.walk import Case, await_rest, both_ways, drawn, graphs, play
 from tests.sim.machines.network import BEATS, MESSAGES, PLANES
 from tests.sim.scenarios.steps import finish, other, pair, settled, shots
@@ -64,6 +65,6 @@ def test_every_set_of_bad_links_comes_to_rest(case: Case) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", some(range(10)))
 def test_links_that_fail_in_one_direction_or_for_one_plane_come_to_rest(seed: int) -> None:
     play(drawn(seed))

@@ -14,6 +14,7 @@ from hashelld.core.settings import Watchdog
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import LOST
 from hashelld.model.node import Node
+from tests.searches import some
 from tests.sim.checks.convergence import calm
 from tests.sim.configuration import primitive, with_attribute
 from tests.sim.scenarios.steps import commit_many, finish, leave, other, say, settled, shots, starts, status_of
@@ -183,7 +184,7 @@ def disturb(world: SimWorld, random: Random) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", [size + 3 * turn for turn in some(range(2)) for size in range(3)])
 def test_nothing_runs_twice_while_daemons_end_in_maintenance(seed: int) -> None:
     """The simulator checks this after every step."""
     random, world = Random(seed), settled((2, 3, 5)[seed % 3], seed=seed)

@@ -11,6 +11,7 @@ from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
 from hashelld.wire.client import Cleanup, MakeCommit
 from hashelld.wire.peer import LeaveGranted, Order
+from tests.searches import some
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Running
@@ -340,7 +341,7 @@ def test_the_copy_on_the_target_is_found(*, is_dc: bool) -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.parametrize("seed", some([1, 2, 3]))
 @pytest.mark.parametrize("is_dc", [True, False])
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_the_copy_is_found_when_the_daemon_that_sent_it_restarts(nodes: int, seed: int, *, is_dc: bool) -> None:

@@ -8,6 +8,7 @@ from hashell.planning.readiness.takeover import Cluster
 from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.wire.client import ForceStart, Refused
+from tests.searches import some
 from tests.sim.faults.guards import Guard, without
 from tests.sim.features.remote.runs import REMOTE
 from tests.sim.features.remote.steps import APP, REST_MS, Site
@@ -210,7 +211,7 @@ def test_after_a_shutdown_of_all_full_nodes_it_stops_or_says_that_it_does_not(po
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [1, 2, 3, 40191])
+@pytest.mark.parametrize("seed", [*some([1, 2, 3]), 40191])
 def test_random_runs(seed: int) -> None:
     verdict = REMOTE.run(seed)
     assert not verdict.failure, verdict.trace

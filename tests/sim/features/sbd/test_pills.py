@@ -16,6 +16,7 @@ from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import AgentAsk, AgentTold, Committed, FenceNode, ForceStart, GetCib, Refused
 from hashelld.wire.features import SBD
+from tests.searches import some
 from tests.sim.checks.convergence import converge
 from tests.sim.checks.violation import Violation
 from tests.sim.checks.witness import SimClient
@@ -322,7 +323,7 @@ def test_the_plugin_is_refused_until_all_nodes_can_run_it() -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*range(1, 6), 10210])
+@pytest.mark.parametrize("seed", [*some(range(1, 6)), 10210])
 def test_random_runs_are_clean(seed: int) -> None:
     """In 10210, a node whose disk was full showed commits that its next daemon did not have."""
     verdict = PILLS.run(seed)

@@ -11,6 +11,7 @@ from hashelld.cib.view import EXPIRED, REBOOTED, UNCONFIRMED
 from hashelld.model.constraint import Order
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.wire.client import SetTicket
+from tests.searches import some
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
 from tests.sim.faults.guards import Guard, without
@@ -295,7 +296,7 @@ def test_a_missing_guard_is_found(guard: Guard, script: Callable[[SimWorld, Tick
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*range(6), 20143, 30145, 40132])
+@pytest.mark.parametrize("seed", [*some(range(6)), 20143, 30145, 40132])
 def test_random_runs(seed: int) -> None:
     """In 20143 and 30145, the grant expired while a new DC waited. In 40132, three grants ended in fencing."""
     verdict = PLAY.run(seed)
