@@ -7,6 +7,7 @@ import pickle
 from collections.abc import Callable
 from enum import Enum
 from functools import wraps
+from inspect import signature
 from types import CellType, FunctionType, NoneType
 from typing import Any, Final, Generic, ParamSpec, TypeVar
 
@@ -23,19 +24,22 @@ _PLAIN: Final = (str, int, float, bytes, NoneType)
 def built_once(build: Callable[P, T]) -> Callable[P, T]:
     """For a function that builds a cluster from its arguments alone. Each caller gets a cluster of its own.
 
-    Many arguments occur only once, so the snapshot is made by the second call. None is used while a guard is removed.
+    No snapshot is made or used while a guard is removed.
     """
-    snapshots: dict[str, Snapshot[T] | None] = {}
+    snapshots: dict[str, Snapshot[T]] = {}
+    parameters = signature(build)
 
     @wraps(build)
     def built(*arguments: P.args, **options: P.kwargs) -> T:
         if REMOVED:
             return build(*arguments, **options)
-        key = repr((arguments, options))
+        given = parameters.bind(*arguments, **options)
+        given.apply_defaults()
+        key = repr(given.arguments)
         if snapshot := snapshots.get(key):
             return snapshot.copy()
         made = build(*arguments, **options)
-        snapshots[key] = Snapshot(made) if key in snapshots else None
+        snapshots[key] = Snapshot(made)
         return made
 
     return built

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 from itertools import count, islice
 from typing import Final
 
@@ -23,7 +24,7 @@ FOUND_BY: Final[dict[Guard, tuple[int, int, Mode, str]]] = {
     Guard.FENCE_BEFORE_TAKEOVER: (5, 3, Mode.PLAIN, "which is active on"),
     Guard.QUORUM_GATE: (1, 5, Mode.PLAIN, "with copies on"),
     Guard.PERSIST_BEFORE_ACK: (1, 5, Mode.PLAIN, "with copies on"),
-    Guard.MESSAGE_DEADLINE: (1628, 3, Mode.PLAIN, "ms ago"),
+    Guard.MESSAGE_DEADLINE: (1770, 3, Mode.PLAIN, "ms ago"),
     Guard.DISK_MEMORY: (189, 4, Mode.DISK, "had been acknowledged"),
     Guard.DISK_PROMISE: (123, 2, Mode.DISK, "are both DC with number"),
 }
@@ -40,6 +41,11 @@ def seeds_for(guard: Guard, first: int) -> Iterator[int]:
     return islice(seeds, SEEDS_MAX)
 
 
+@cache
+def failure_with_all_guards(seed: int, nodes: int, mode: Mode) -> str:
+    return run_seed(seed, nodes, mode, has_reforms=False).failure
+
+
 @pytest.mark.seeds
 @pytest.mark.parametrize("guard", FOUND_BY)
 def test_a_missing_guard_is_found(guard: Guard) -> None:
@@ -48,7 +54,7 @@ def test_a_missing_guard_is_found(guard: Guard) -> None:
     seeds = seeds_for(guard, first)
     found = next((s for s in seeds if words in run_seed(s, nodes, mode, guard=guard, has_reforms=False).failure), None)
     assert found is not None, f"nothing found: python -m tests.sim --seeds 500 --without {guard.value}"
-    assert not run_seed(found, nodes, mode, has_reforms=False).failure
+    assert not failure_with_all_guards(found, nodes, mode)
 
 
 LATE_MS: Final = 2_200

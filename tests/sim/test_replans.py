@@ -17,8 +17,6 @@ from tests.sim.runs import run_seed
 
 DISTURBED_MS = 20_000
 SEEDS_MAX = 40
-FIRST_SEEDS = {Guard.BEHIND_UNDER_WAY: 58}
-"""Where the search begins, for a violation that few seeds have. A change of the core can move it."""
 
 
 def failure_of(seed: int, nodes: int, guard: Guard | None = None, mode: Mode = Mode.PLAIN) -> str:
@@ -59,16 +57,16 @@ def test_seeds_in_which_a_cloned_group_starts_soon_after_a_daemon(seed: int, nod
 
 @pytest.mark.seeds
 @pytest.mark.parametrize(
-    ("guard", "words", "nodes"),
+    ("guard", "words", "nodes", "first"),
     [
-        (Guard.BEHIND_UNDER_WAY, "promotes .*, which is promoted on", 4),
-        (Guard.UNDER_WAY, "A3: .* starts .* before", 3),
-        (Guard.UNDER_WAY, "A3: .* stops or demotes .*, which .* need", 3),
-        (Guard.UNDER_WAY, "A4: .* starts .* before", 4),
-        (Guard.UNDER_WAY, "A4: .* stops .* before", 2),
-        (Guard.ONE_AGENT, "A5: .* during its", 4),
+        (Guard.BEHIND_UNDER_WAY, "promotes .*, which is promoted on", 4, 58),
+        (Guard.UNDER_WAY, "A3: .* starts .* before", 3, 1),
+        (Guard.UNDER_WAY, "A3: .* stops or demotes .*, which .* need", 3, 1),
+        (Guard.UNDER_WAY, "A4: .* starts .* before", 4, 1),
+        (Guard.UNDER_WAY, "A4: .* stops .* before", 2, 18),
+        (Guard.ONE_AGENT, "A5: .* during its", 4, 1),
     ],
 )
-def test_a_missing_guard_is_found_when_plans_are_replaced(guard: Guard, words: str, nodes: int) -> None:
-    first = FIRST_SEEDS.get(guard, 1)
+def test_a_missing_guard_is_found_when_plans_are_replaced(guard: Guard, words: str, nodes: int, first: int) -> None:
+    """The search begins with the seed `first`. A change of the core can move the seeds that have a violation."""
     assert any(re.search(words, failure_of(seed, nodes, guard)) for seed in range(first, first + SEEDS_MAX))

@@ -43,4 +43,4 @@ def test_each_caller_gets_its_own_copy_and_a_removed_guard_needs_a_new_cluster()
     assert names("n2") == ["n2"]
     with without(Guard.OWN_CLUSTER):
         names("n1")
-    assert builds == ["n1", "n1", "n2", "n1"]
+    assert builds == ["n1", "n2", "n1"]

@@ -11,10 +11,12 @@ from hashelld.model.ids import NodeId
 from tests.sim.checks.witness import SimClient
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import settled
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
 @pytest.fixture
+@built_once
 def world() -> SimWorld:
     """n1 is promoted, and has the best score."""
     world = settled(3)

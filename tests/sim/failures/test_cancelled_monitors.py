@@ -15,6 +15,7 @@ from tests.sim.checks.witness import runs_on, shown_on
 from tests.sim.configuration import primitive, properties, with_attribute, with_target_role
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.steps import settled
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -47,6 +48,7 @@ def by_hand(world: SimWorld, node: NodeId, state: Running) -> None:
     world.run(MONITORED_MS)
 
 
+@built_once
 def left_alone() -> tuple[SimWorld, NodeId]:
     """A cluster in which alpha is monitored but not managed, and alpha's node."""
     world = settled(3)

@@ -13,6 +13,7 @@ from hashelld.model.ids import Millis, NodeId
 from tests.sim.machines.agents import Process
 from tests.sim.options.trial import DATABASE, WATCHED, Trial, web
 from tests.sim.scenarios.steps import leave, say, status_of
+from tests.sim.snapshots import built_once
 
 
 PROMPT_MS: Final = 2_000
@@ -65,6 +66,11 @@ class Loop(Trial):
         return [one for one in report.findings if one.label == label]
 
 
+@built_once
+def paused() -> Loop:
+    return Loop().begin()
+
+
 def test_the_pauses_grow_to_their_limit_and_the_first_recovery_has_none() -> None:
     loop = Loop(web(f"{WATCHED} op start timeout=1s")).begin()
     loop.world.run(LONG_MS + 2 * PAUSE_MAX_MS + 4_000)
@@ -73,7 +79,7 @@ def test_the_pauses_grow_to_their_limit_and_the_first_recovery_has_none() -> Non
 
 
 def test_the_status_says_what_it_waits_for_and_check_is_never_ok_until_the_resource_has_worked_for_a_while() -> None:
-    loop = Loop().begin()
+    loop = paused()
     (looping,), (down,) = loop.findings("LOOPING"), loop.findings("DOWN")
     assert looping.text == (
         "web has failed 6 times in a row on n2, each time soon after its start; the next try comes after a pause of "
@@ -121,14 +127,14 @@ def test_a_long_interval_does_not_hide_a_loop() -> None:
     ],
 )
 def test_a_command_ends_the_pause(line: str, changes: str) -> None:
-    loop = Loop().begin()
+    loop = paused()
     loop.is_mended = True
     loop.do(line)
     assert (loop.changes("web"), loop.findings("LOOPING")) == (changes, [])
 
 
 def test_a_fail_over_back_to_the_node_does_not_wait() -> None:
-    loop = Loop().begin()
+    loop = paused()
     loop.is_mended = True
     loop.do("resource move web n3")
     loop.do("resource clear web")
@@ -143,7 +149,7 @@ def test_a_resource_keeps_its_node_through_the_pauses() -> None:
 
 
 def test_the_node_leaves_without_waiting() -> None:
-    loop = Loop().begin()
+    loop = paused()
     leave(loop.world, "n2", PROMPT_MS)
     loop.world.run(PROMPT_MS)
     assert loop.places("web") == "n3"
@@ -157,14 +163,14 @@ def test_fencing_and_other_resources_do_not_wait() -> None:
 
 
 def test_the_next_dc_keeps_the_pause_and_ends_it() -> None:
-    loop = Loop().begin()
+    loop = paused()
     leave(loop.world, "n1")
     loop.world.run(LONG_MS + 1_000)
     assert loop.pauses_s() == [0, 1, 2, 4, 8, 16]
 
 
 def test_a_restarted_daemon_begins_anew() -> None:
-    loop = Loop().begin()
+    loop = paused()
     loop.watch()
     loop.world.host("n2").crash_daemon(200)
     loop.world.until(lambda: bool(loop.called("start")), 5_000, "web starts")

@@ -16,8 +16,10 @@ from tests.sim.machines.agents import Running
 from tests.sim.scenarios.record_steps import told_by_all
 from tests.sim.scenarios.role_steps import add_database, promoted_on
 from tests.sim.scenarios.steps import shots, starts, status_of
+from tests.sim.snapshots import built_once
 
 
+@built_once
 def database(options: str = "", meta: str = "") -> Scene:
     """`db` prefers n1 and is monitored each second; `app` needs it, and takes six seconds to stop."""
     return (

@@ -13,10 +13,12 @@ from hashelld.wire.client import AgentAsk
 from tests.shell.status.findings.situations import DUMMY, Scene
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import status_of
+from tests.sim.snapshots import built_once
 from tests.web.pages.scene import ADMIN
 
 
 @pytest.fixture
+@built_once
 def scene() -> Scene:
     """The agent of `db` sets no score by itself."""
     scene = Scene()

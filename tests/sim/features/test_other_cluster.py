@@ -8,6 +8,7 @@ from hashelld.model.ids import NodeId
 from tests.sim.faults.guards import Guard, without
 from tests.sim.machines.disk import Content
 from tests.sim.scenarios.steps import finish, other, pair, settled, shots, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -21,6 +22,7 @@ def store_of_another_cluster(name: str) -> Content:
     return world.host(name).disk.snapshot()
 
 
+@built_once
 def joined_by_a_foreigner() -> tuple[SimWorld, str, str, str]:
     """A cluster, its DC and another member, and the machine that now runs with an old store."""
     world = settled(3)

@@ -53,19 +53,20 @@ class Site:
             say(world, node, "crm_attribute -p -v 10")
         self.rest()
 
-    def session(self) -> Session:
-        client, options = SimClient(self.world, NodeId("n1")), Options(yes=True, wait_ms=60_000)
+    def session(self, *, tells_effects: bool = True) -> Session:
+        client = SimClient(self.world, NodeId("n1"))
+        options = Options(yes=True, wait_ms=60_000, tells_effects=tells_effects)
         return Session(client, options, agents=TestAgents(), programs=TestPrograms(), patience=Patience(0.1))
 
-    def run(self, lines: str) -> Outcome | None:
+    def run(self, lines: str, *, tells_effects: bool = True) -> Outcome | None:
         """Run lines in one session, and return the last outcome."""
-        session = self.session()
+        session = self.session(tells_effects=tells_effects)
         return [run_line(session, line).outcome for line in lines.split("; ")][-1]
 
     def do(self, *lines: str) -> None:
-        """Run each line, and let the cluster act."""
+        """Run each line, and let the cluster act. Nobody reads the answers, so the shell makes no forecast for them."""
         for line in lines:
-            self.run(line)
+            self.run(line, tells_effects=False)
             self.rest()
 
     def rest(self) -> None:

@@ -13,9 +13,11 @@ from tests.shell.memory import Shell, TestAgents
 from tests.sim.configuration import device
 from tests.sim.obstacles.site import NODES, Site
 from tests.sim.scenarios.steps import leave, switch_off_all_but
+from tests.sim.snapshots import built_once
 
 
 @pytest.fixture
+@built_once
 def site() -> Site:
     return Site()
 

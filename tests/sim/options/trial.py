@@ -63,21 +63,9 @@ class Trial:
     """Nodes `n1`, `n2`… with a fencing device; `n1` is the DC. Machines that are fenced stay off."""
 
     def __init__(self, text: str = "", nodes: int = 3, watchdog: Watchdog | None = None) -> None:
-        self.world = world = _booted(nodes, _seed_of_first(nodes, watchdog), watchdog)
-        self.calls: list[Call] = []
-        """Since the last `watch`."""
+        self.world, self.calls = _running(text, nodes, watchdog)
+        """The calls are those since the last `watch`."""
         self.began_ms: Millis = 0
-        world.boots_fenced = False
-        world.on_ended.append(self._on_ended)
-        world.committed(world.dc(), Put(device(world.names)))
-        self.configure(text)
-
-    def _on_ended(self, node: NodeId, process: Process, rc: int | None) -> None:
-        if process.is_fence:
-            return
-        is_probe = process.operation == "monitor" and process.effect.environment["OCF_RESKEY_CRM_meta_interval"] == "0"
-        operation, now = "probe" if is_probe else process.operation, self.world.timeline.now
-        self.calls.append(Call(node, process.instance, operation, process.began_ms, now, rc, process.effect.timeout_ms))
 
     # -- what is done to the cluster
 
@@ -88,11 +76,7 @@ class Trial:
 
     def configure(self, text: str, rest_ms: Millis = REST_MS) -> None:
         """Add these objects, or replace them as a whole, and let the cluster act."""
-        objects = configuration(text).objects
-        self.world.cloned.update(found.child for found in objects if isinstance(found, Clone))
-        if objects:
-            self.world.committed(self.world.dc(), *map(Put, objects))
-        self.world.run(rest_ms)
+        _configure(self.world, text, rest_ms)
 
     def delete(self, name: str) -> None:
         """Remove an object, and let the cluster act."""
@@ -142,6 +126,39 @@ class Trial:
     def fenced(self) -> list[str]:
         """Each call of the fencing device: `reboot n2`."""
         return [f"{action} {target}" for _, _, target, action in self.world.checkers.fencings]
+
+
+def _configure(world: SimWorld, text: str, rest_ms: Millis) -> None:
+    objects = configuration(text).objects
+    world.cloned.update(found.child for found in objects if isinstance(found, Clone))
+    if objects:
+        world.committed(world.dc(), *map(Put, objects))
+    world.run(rest_ms)
+
+
+@built_once
+def _running(text: str, nodes: int, watchdog: Watchdog | None) -> tuple[SimWorld, list[Call]]:
+    world, calls = _with_device(nodes, watchdog)
+    _configure(world, text, REST_MS)
+    return world, calls
+
+
+@built_once
+def _with_device(nodes: int, watchdog: Watchdog | None) -> tuple[SimWorld, list[Call]]:
+    world = _booted(nodes, _seed_of_first(nodes, watchdog), watchdog)
+    calls: list[Call] = []
+
+    def on_ended(node: NodeId, process: Process, rc: int | None) -> None:
+        if process.is_fence:
+            return
+        is_probe = process.operation == "monitor" and process.effect.environment["OCF_RESKEY_CRM_meta_interval"] == "0"
+        operation, now = "probe" if is_probe else process.operation, world.timeline.now
+        calls.append(Call(node, process.instance, operation, process.began_ms, now, rc, process.effect.timeout_ms))
+
+    world.boots_fenced = False
+    world.on_ended.append(on_ended)
+    world.committed(world.dc(), Put(device(world.names)))
+    return world, calls
 
 
 @built_once

@@ -16,6 +16,7 @@ from tests.sim.configuration import mark, primitive, properties
 from tests.sim.runs import configure, converge
 from tests.sim.scenarios.record_steps import crash, home
 from tests.sim.scenarios.steps import finish, other, pair, say, shots, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.unplannable import BOUND_MS, ENDLESS, RAISES, SLOW, SLOW_MS, Troubled
 from tests.sim.world import SimWorld
 
@@ -25,6 +26,7 @@ WATCHDOG = Watchdog(timeout_ms=2_000, stop_budget_ms=5_000)
 EITHER = pytest.mark.parametrize("trouble", [RAISES, ENDLESS])
 
 
+@built_once
 def troubled(nodes: int = 3, watchdog: Watchdog | None = None) -> tuple[SimWorld, Troubled]:
     world = SimWorld(nodes, watchdog=watchdog)
     planning = world.planning = Troubled()

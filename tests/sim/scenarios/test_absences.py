@@ -18,6 +18,7 @@ from tests.searches import some
 from tests.sim.checks.convergence import calm
 from tests.sim.configuration import primitive, with_attribute
 from tests.sim.scenarios.steps import commit_many, finish, leave, other, say, settled, shots, starts, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -50,6 +51,7 @@ def plans(world: SimWorld) -> int:
     return world.timeline.tail(100_000).count("plan.made")
 
 
+@built_once
 def in_maintenance(nodes: int, *, stonith: bool = True, is_dc: bool = False) -> tuple[SimWorld, str]:
     world = settled(nodes, stonith=stonith)
     away = world.dc() if is_dc else other(world, world.dc())
@@ -199,6 +201,7 @@ def test_nothing_runs_twice_while_daemons_end_in_maintenance(seed: int) -> None:
     finish(world)
 
 
+@built_once
 def locked(nodes: int = 3, *, is_dc: bool = False, more: str = "") -> tuple[SimWorld, str]:
     """A cluster from which the node of `stack` has just left."""
     world = settled(nodes)

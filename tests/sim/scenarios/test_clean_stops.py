@@ -35,6 +35,7 @@ CLUSTERS: dict[str, Callable[[], SimWorld]] = {
     "watchdog": made,
     "remote": lambda: Site().world,
 }
+PAIRS = ("pair", "unfenced pair", "disk")
 AWAY_MS = 15_000
 """Longer than restart_grace and takeover_delay."""
 
@@ -57,6 +58,11 @@ def chosen(world: SimWorld, who: str) -> Sequence[str]:
     return world.names if who == "all" else ({"dc": dc, "member": member, "last": world.names[-1]}[who],)
 
 
+def cases(*whos: str) -> list[tuple[str, str]]:
+    """Each cluster with each choice of nodes. Of two nodes, the last one is the DC or the member."""
+    return [(cluster, who) for cluster in CLUSTERS for who in whos if who != "last" or cluster not in PAIRS]
+
+
 def restart(world: SimWorld, names: Sequence[str], away_ms: int = AWAY_MS) -> None:
     for name in names:
         world.daemon(name).take(Terminate())
@@ -73,9 +79,8 @@ def unplanned(world: SimWorld) -> list[tuple[str, str]]:
     return [(one.kind, one.reason) for one in status_of(world, world.dc()).incidents if not one.is_planned]
 
 
-@pytest.mark.parametrize("who", ["dc", "member", "last", "all"])
 @pytest.mark.parametrize("maintenance", ["off", "on"])
-@pytest.mark.parametrize("cluster", CLUSTERS)
+@pytest.mark.parametrize(("cluster", "who"), cases("dc", "member", "last", "all"))
 def test_a_restart_causes_no_warning(cluster: str, maintenance: str, who: str) -> None:
     world = CLUSTERS[cluster]()
     say(world, f"maintenance {maintenance}")
@@ -131,8 +136,7 @@ def bad_events(world: SimWorld, watcher: str, act: Callable[[], None]) -> list[s
     return bad
 
 
-@pytest.mark.parametrize("who", ["dc", "member", "last"])
-@pytest.mark.parametrize("cluster", CLUSTERS)
+@pytest.mark.parametrize(("cluster", "who"), cases("dc", "member", "last"))
 def test_those_who_follow_a_clean_stop_see_no_bad_event(cluster: str, who: str) -> None:
     world = CLUSTERS[cluster]()
     [name] = chosen(world, who)

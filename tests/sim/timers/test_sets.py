@@ -13,6 +13,7 @@ from tests.sim.machines.agents import Process
 from tests.sim.modes import Mode
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import START_MS, other, say, shots, status_of
+from tests.sim.snapshots import built_once
 from tests.sim.timers.steps import settings_of, timers_of
 from tests.sim.world import SimWorld
 
@@ -27,6 +28,7 @@ FENCED = [
 ]
 
 
+@built_once
 def cluster(name: str, nodes: int, mode: Mode, fencing: str = "device") -> SimWorld:
     """An idle cluster whose nodes have watchdogs."""
     watchdog = settings_of(name).watchdog

@@ -15,6 +15,7 @@ from hashell.grammar.registry import all_commands
 from hashelld.model.ids import NodeId
 from tests.shell.commands.undo.site import Site, User
 from tests.shell.configuration.gate.lines import CHANGING, PROMOTABLE
+from tests.sim.snapshots import built_once
 
 
 pytestmark = pytest.mark.seeds
@@ -86,9 +87,16 @@ def test_every_changing_command_has_a_row() -> None:
     assert sorted(rows) == sorted(one.path for one in all_commands() if one.changes)
 
 
+@built_once
+def with_earlier_command() -> Site:
+    site = Site()
+    User(site).run(EARLIER)
+    return site
+
+
 def prepared(path: str, folder: Path) -> tuple[Site, User, str]:
     """Run an earlier command and the first lines of a row, and return its last."""
-    site = Site()
+    site = with_earlier_command()
     site.world.cloned.update(("web", "db") if path.split()[-1] in ("clone", "ms", "promotable", "upgrade") else ("db",))
     site.world.checkers.excused.add(NodeId("n3"))
     user = User(site)
@@ -96,7 +104,7 @@ def prepared(path: str, folder: Path) -> tuple[Site, User, str]:
     user.programs.filters["81"] = lambda text: text.replace("port=80", "port=81")
     lines = LINES[path] if path == "cluster import" else (re.sub(r"node(\d)", r"n\1", line) for line in LINES[path])
     *first, last = (line.replace("{tmp}", str(folder)) for line in lines)
-    for line in (EARLIER, *first):
+    for line in first:
         if line == OFF:
             user.run("configure property stonith-enabled=false")
             site.world.host("n3").power_cut()

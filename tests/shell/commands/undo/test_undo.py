@@ -23,12 +23,14 @@ from tests.shell.conftest import Run
 from tests.shell.memory import Shell
 from tests.sim.configuration import mark
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.snapshots import built_once
 
 
 MOVE = "resource move web n3"
 
 
 @pytest.fixture
+@built_once
 def site() -> Site:
     return Site()
 

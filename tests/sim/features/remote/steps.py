@@ -29,12 +29,21 @@ APP: Final = "app"
 REST_MS: Final = 4_000
 
 
+def _add(world: SimWorld, text: str) -> None:
+    world.committed("n1", *map(Put, configuration(text).objects))
+    world.run(REST_MS)
+
+
 @built_once
 def _configured(full: int, mode: Mode, watchdog: Watchdog | None, *, stonith: bool, is_added: bool) -> SimWorld:
     founders = None if is_added else full
     world = SimWorld(full + 1, mode=mode, remotes=1, founders=founders, stonith=stonith, watchdog=watchdog)
     world.boot()
     configure(world)
+    if watchdog is not None and world.founding.two_node:  # A pair cannot count on watchdogs.
+        world.committed("n1", Put(device(world.names)))
+    _add(world, f"primitive {APP} Dummy op monitor interval=1s\nlocation out {APP} rule 100: #kind eq remote")
+    converge(world, START_MS)
     return world
 
 
@@ -54,10 +63,6 @@ class Site:
         self.remote, self.full = world.remotes[0], world.names[:full]
         self.changes: list[tuple[Millis, str]] = []
         """When a start or stop of `app` ended, and which: `stop n3`."""
-        if watchdog is not None and world.founding.two_node:  # A pair cannot count on watchdogs.
-            world.committed("n1", Put(device(world.names)))
-        self.configure(f"primitive {APP} Dummy op monitor interval=1s\nlocation out {APP} rule 100: #kind eq remote")
-        converge(world, START_MS)
         world.on_ended.append(lambda node, process, _: self._on_ended(node, process.instance, process.operation))
 
     def _on_ended(self, node: NodeId, instance: str, operation: str) -> None:
@@ -83,8 +88,7 @@ class Site:
 
     def configure(self, text: str) -> None:
         """Commit these objects, and let the cluster act."""
-        self.world.committed("n1", *map(Put, configuration(text).objects))
-        self.world.run(REST_MS)
+        _add(self.world, text)
 
     def rewrite(self, *, is_remote: bool) -> None:
         """Name the last machine in all files, as a remote or a full node, and restart the daemons one by one."""

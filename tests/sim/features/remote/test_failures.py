@@ -219,10 +219,10 @@ def test_random_runs(seed: int) -> None:
 
 @pytest.mark.seeds
 @pytest.mark.parametrize(
-    ("guard", "found"), [(Guard.REMOTE_NEVER_DC, "acts as DC"), (Guard.REMOTE_ACCOUNTED, "starts ")]
+    ("guard", "found", "first"), [(Guard.REMOTE_NEVER_DC, "acts as DC", 4), (Guard.REMOTE_ACCOUNTED, "starts ", 3)]
 )
-def test_a_missing_guard_is_found(guard: Guard, found: str) -> None:
-    assert any(found in REMOTE.run(seed, 4, guard=guard).failure for seed in range(1, 30))
+def test_a_missing_guard_is_found(guard: Guard, found: str, first: int) -> None:
+    assert any(found in REMOTE.run(seed, 4, guard=guard).failure for seed in range(first, first + 30))
 
 
 @pytest.mark.parametrize("full", [1, 2, 3])

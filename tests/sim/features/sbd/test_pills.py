@@ -27,11 +27,13 @@ from tests.sim.features.sbd.world import DISK, MSGWAIT_MS, SbdWorld, pill
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import START_MS, confirmations, finish, other, pair, resource_of, say, shots, status_of
+from tests.sim.snapshots import built_once
 
 
 LONG_MS = 30_000
 
 
+@built_once
 def with_pills(nodes: int, *, older: tuple[str, ...] = (), agent: str = SBD_AGENT, **named: Any) -> SbdWorld:
     world = SbdWorld(nodes, **named)
     world.downgrade(*older, without=SBD)
