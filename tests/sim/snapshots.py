@@ -19,6 +19,7 @@ from tests.sim.faults.guards import REMOVED
 P = ParamSpec("P")
 T = TypeVar("T")
 _PLAIN: Final = (str, int, float, bytes, NoneType)
+_COPIED: Final = frozenset({*_PLAIN, bool, list, set})
 
 
 def built_once(build: Callable[P, T]) -> Callable[P, T]:
@@ -66,7 +67,7 @@ class _Writer(pickle.Pickler):
         self.shared: dict[int, object] = {}
 
     def persistent_id(self, value: object) -> int | None:
-        return None if isinstance(value, _PLAIN) or not self._is_shared(value) else id(value)
+        return None if type(value) in _COPIED or not self._is_shared(value) else id(value)
 
     def reducer_override(self, value: object) -> Any:
         if isinstance(value, FunctionType):
@@ -78,16 +79,18 @@ class _Writer(pickle.Pickler):
         return NotImplemented
 
     def _is_shared(self, value: object) -> bool:
-        if isinstance(value, _PLAIN) or id(value) in self.shared:
-            return True
-        if isinstance(value, tuple | frozenset):
+        if type(value) in _COPIED:
+            return isinstance(value, _PLAIN)
+        if type(value) is dict or id(value) in self.shared:
+            return id(value) in self.shared
+        if isinstance(value, (tuple, frozenset)):
             is_shared = all(map(self._is_shared, value))
         elif isinstance(value, msgspec.Struct):
             is_shared = value.__struct_config__.frozen and all(map(self._is_shared, msgspec.structs.astuple(value)))
         elif isinstance(value, FunctionType):
             is_shared = "<locals>" not in value.__qualname__
         else:
-            is_shared = isinstance(value, type | Enum)
+            is_shared = isinstance(value, (type, Enum))
         if is_shared:
             self.shared[id(value)] = value
         return is_shared

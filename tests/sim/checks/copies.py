@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from bisect import bisect_left
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.model.ids import Millis, NodeId, Version
-from hashelld.wire.log import Commit, Electorate, ElectorateChange, Entry, Founding
+from hashelld.wire.log import Commit, Electorate, ElectorateChange, Entry
 from tests.sim.checks.violation import Violation
+from tests.sim.machines.disk import WITH_ELECTORATE
 from tests.sim.machines.ground import is_quorum
 
 
@@ -55,14 +57,11 @@ class Copies:
         if not any(is_quorum(holders, electorate) for electorate in self._electorates()):
             raise Violation(2, f"commit {commit} {version} is acknowledged with copies on {holders} only")
 
-    def _electorates(self) -> list[Electorate]:
+    def _electorates(self) -> Iterator[Electorate]:
         """Every electorate in any log."""
-        found = [self._world.founding]
+        yield self._world.founding
         for log in self._stored.values():
-            found.extend(
-                entry.change.electorate for entry in log.values() if isinstance(entry.change, ElectorateChange)
-            )
-        return found
+            yield from (entry.change.electorate for entry in log.values() if isinstance(entry.change, ElectorateChange))
 
     def _holders(self, version: Version, since_ms: Millis, commit: str | None = None) -> list[NodeId]:
         """The nodes that hold an entry now, or held it until they lost their stores at `since_ms` or later."""
@@ -82,7 +81,7 @@ class Copies:
         """The electorate when an entry was ordered, according to the log of a node that holds it."""
         content = host.disk.content
         for entry in reversed(content.entries):
-            if isinstance(entry.change, ElectorateChange | Founding) and entry.version <= version:
+            if isinstance(entry.change, WITH_ELECTORATE) and entry.version <= version:
                 return entry.change.electorate
         return content.checkpoint.electorate if content.checkpoint is not None else self._world.founding
 

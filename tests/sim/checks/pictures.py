@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -30,7 +31,8 @@ class Pictures:
         """A node has taken an event or a message."""
         state, dc, status = node.state, node.role.dc, node.machines.lrm.status()
         known = self._statuses.setdefault((state.node, state.incarnation, status.serial), status)
-        self._compare(f"{state.node}'s status with the serial {status.serial}", status, known)
+        if known is not status:
+            self._compare(f"{state.node}'s status with the serial {status.serial}", status, known)
         if dc is not None and (edition := (dc.nodes.replication.epoch, dc.pictures.number)) not in self._pictures:
             self._pictures[edition] = (dc.pictures.views, dc.pictures.summary, dc.recorder.memory())
         if not isinstance(taken, Envelope):
@@ -51,6 +53,7 @@ class Pictures:
             raise Violation("S19", f"{what} is\n{copy}\nand not\n{sent}")
 
 
+@lru_cache(maxsize=16)
 def _read(encoded: bytes) -> Memory:
     """The memory without services of which nothing is known: merely asking for one makes it."""
     memory = decoded_memory(encoded)

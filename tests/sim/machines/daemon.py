@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import traceback
 from functools import partial
+from operator import itemgetter
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -73,6 +74,7 @@ SPINS_MAX: Final = 20
 """More wake-ups in a row, each within a millisecond of the last one, are a busy loop."""
 CLIENT: Final = b"client"
 Waiting = Event | Envelope
+_ARRIVAL: Final = itemgetter(0)
 _UNTRACED: Final = (BeatsHeard, Woken, DiskRead, DiskFailed)
 
 
@@ -116,7 +118,7 @@ class Daemon:
 
     def take(self, item: Waiting) -> None:
         """Put an item into the loop's queue; a slow machine comes to it later."""
-        if _is_of_self_check(item) or not (self._host.slow_ms or self._late):
+        if not (self._host.slow_ms or self._late) or _is_of_self_check(item):
             self._take_now(item)
             return
         if not self._late:
@@ -192,11 +194,12 @@ class Daemon:
 
     def _carry_out(self, effects: list[Effect]) -> None:
         for effect in effects:
-            if isinstance(effect, Persist) and effect.acknowledged is not None:
-                self._world.checkers.copies.on_counted(self._host, effect.acknowledged)
             if isinstance(effect, Persist):
+                if effect.acknowledged is not None:
+                    self._world.checkers.copies.on_counted(self._host, effect.acknowledged)
                 self._world.promises.on_write(self._host, effect)
-        self._perform(self._outbox.feed(effects))
+        if effects:
+            self._perform(self._outbox.feed(effects))
         if not self.is_gone:
             self._arm()
 
@@ -239,12 +242,8 @@ class Daemon:
     def _perform_one(self, effect: Effect) -> None:  # noqa: C901, PLR0912 - one case an effect
         host, world = self._host, self._world
         match effect:
-            case Send(envelope=envelope) if _is_of_self_check(envelope):
-                world.network.send_check(envelope)
-            case CheckMachine():
-                host.equipment.check(effect, self.take)
-            case PeersAccept():
-                pass
+            case Send() if isinstance(effect.envelope.body, SELF_CHECKS):
+                world.network.send_check(effect.envelope)
             case Send():
                 _, sequence = self.heartbeats.newest_from(effect.envelope.receiver)
                 envelope = msgspec.structs.replace(effect.envelope, beat=sequence)
@@ -285,6 +284,10 @@ class Daemon:
                 self._timeline.record(host.name, f"note {effect.event}", effect.fields)
                 for listener in world.on_note:
                     listener(host.name, effect)
+            case CheckMachine():
+                host.equipment.check(effect, self.take)
+            case PeersAccept():
+                pass
             case Arm():
                 host.watchdog.arm(self)
             case SelfFence(reason=reason):
@@ -346,11 +349,12 @@ class Daemon:
         host, world = self._host, self._world
         if host.is_paused or self.content is None:
             return
-        if host.local_now - self._last_turn > self._settings.deadtime_ms and host.is_stuck:
+        now = host.local_now
+        if host.is_stuck and now - self._last_turn > self._settings.deadtime_ms:
             return
         self._told = self.content
-        wall_ms = host.local_now + host.wall_offset_ms
-        for peer, honest in self.heartbeats.next_beats(host.local_now, wall_ms, self.content, self._named):
+        wall_ms = now + host.wall_offset_ms
+        for peer, honest in self.heartbeats.next_beats(now, wall_ms, self.content, self._named):
             beat = honest if world.hostile is None else world.hostile.beat(honest)
             other = world.hosts[peer]
             if other.daemon is not None:
@@ -368,8 +372,8 @@ class Daemon:
         ready = [item for item in self.socket if item[0] <= now]
         if not ready:
             return
-        self.socket = [item for item in self.socket if item[0] > now]
-        ready.sort(key=lambda item: item[0])
+        self.socket = [] if len(ready) == len(self.socket) else [item for item in self.socket if item[0] > now]
+        ready.sort(key=_ARRIVAL)
         for moment, beat in ready:
             read_at = now if host.resumed_ms == now else moment
             heard = self.heartbeats.on_beat(host.local(read_at), beat)

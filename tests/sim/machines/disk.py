@@ -6,6 +6,7 @@ from collections import deque
 from collections.abc import Callable
 from copy import copy
 from enum import Enum
+from typing import Final
 
 from hashelld.core.effects import Persist, Record, Remembered, Stored
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
@@ -14,6 +15,9 @@ from hashelld.wire.log import Checkpoint, Electorate, ElectorateChange, Entry, F
 from tests.sim.checks.violation import Violation
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.timeline import Timeline
+
+
+WITH_ELECTORATE: Final = (ElectorateChange, Founding)
 
 
 class Trouble(Enum):
@@ -53,7 +57,7 @@ class Content:
     def electorate(self) -> Electorate | None:
         """The newest electorate in the log."""
         for entry in reversed(self.entries):
-            if isinstance(entry.change, ElectorateChange | Founding):
+            if isinstance(entry.change, WITH_ELECTORATE):
                 return entry.change.electorate
         return self.checkpoint.electorate if self.checkpoint is not None else None
 
@@ -62,7 +66,7 @@ class Content:
         """The newest electorate that is known to be acknowledged."""
         known = self.acknowledged or NO_VERSION
         for entry in reversed(self.entries):
-            if isinstance(entry.change, ElectorateChange | Founding) and entry.version <= known:
+            if isinstance(entry.change, WITH_ELECTORATE) and entry.version <= known:
                 return entry.change.electorate
         return self.checkpoint.electorate if self.checkpoint is not None else None
 

@@ -253,8 +253,7 @@ def test_checkpoint_keeps_electorate() -> None:
     world.boots_fenced = False
     world.host(away).power_cut()
     first = world.committed(dc, mark("mark-first"), commit="mark-first")
-    for number in range(450):
-        world.committed(dc, mark(f"mark-same{number % 3}"), within_ms=3_000)
+    commit_many(world, dc, 450)
     checkpoint = world.host(dc).disk.content.checkpoint
     assert checkpoint is not None
     assert checkpoint.version.serial > first.serial
