@@ -96,7 +96,6 @@ PROGRAM_LINES: Final = {
     "crm_verify": ("$ -V -x {tmp}/planted.xml",),
 }
 _PCS_LINES: Final = {
-    "resource op delete web monitor interval=10s": "resource op delete web monitor interval=1s",
     "stonith create new fence_test ip=0 [--group=devices] [--disabled] [--agent-validation]": (
         "stonith create new fence_test --force"
     ),

@@ -8,7 +8,6 @@ from __future__ import annotations
 import fcntl
 import gc
 import os
-import pkgutil
 import runpy
 import signal
 import struct
@@ -18,11 +17,11 @@ import termios
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from importlib import import_module
 from pathlib import Path
 
 import msgspec
 
+from tests.labs.forks import origin
 from tests.labs.loopback import ROOT, environment
 
 
@@ -59,19 +58,19 @@ class Runner:
 
 
 @contextmanager
-def runner(root: Path = ROOT) -> Iterator[Runner]:
-    """For the product in this tree. The server ends when its input is closed."""
+def runner(root: Path = ROOT, loaded: tuple[str, ...] = ("hashell", "tomlkit")) -> Iterator[Runner]:
+    """For the product in this tree. The server imports the packages in `loaded`, and ends when its input is closed."""
     variables = environment(PYTHONPATH=f"{root}:{ROOT}", NO_COLOR="")
-    command = [sys.executable, "-m", __name__]
+    command = [sys.executable, "-m", __name__, *loaded]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=variables) as server:
         yield Runner(server)
 
 
-def _serve() -> None:
-    for module in pkgutil.walk_packages(import_module("hashell").__path__, "hashell."):
-        if not module.name.endswith("__main__") and not module.name.startswith(("hashell.generate", "hashell.pack")):
-            import_module(module.name)
+def _serve(loaded: list[str]) -> None:
     gc.disable()
+    for name in loaded:
+        origin.load(name)
+    origin.compile_patterns()
     gc.freeze()
     for line in sys.stdin.buffer:
         sys.stdout.buffer.write(msgspec.json.encode(_run(msgspec.json.decode(line, type=Job))) + b"\n")
@@ -115,4 +114,4 @@ def _become(job: Job, output: int) -> None:
 
 
 if __name__ == "__main__":
-    _serve()
+    _serve(sys.argv[1:])

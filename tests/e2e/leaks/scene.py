@@ -21,7 +21,7 @@ from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.lang.quoting import quoted
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, Version
 from hashelld.model.resource import Bundle
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import MakeToken
@@ -42,7 +42,8 @@ _WORKERS: Final = """
 node node1 attributes rack=1 db_password={node} master-db=10 utilization cpu=4
 property stonith-enabled=true startup-fencing=false db_password={property}
 primitive web ocf:test:Web description={description} params port=80 password={web} note={note} \
-    meta db_password={meta} op monitor interval=1s timeout=60s
+    meta db_password={meta} op monitor interval=10s timeout=60s
+order after Optional: web apps
 location web-prefers-node1 web 100: node1
 primitive failing ocf:test:Web params port=81 password={failing}
 primitive referring ocf:test:Web params port=82 password=secret:vault
@@ -50,10 +51,14 @@ location referring-on-node1 referring -inf: node2
 primitive power stonith:fence_test params ip=192.0.2.1 password={power} community={community} hexadecimal_kg={kg} \
     pcmk_host_list="node1 node2 node3" op monitor interval=60s
 location power-on-node1 power -inf: node2
+alert mail /bin/true select fencing to root to admin
 alert told {folder}/alert attributes smtp_password={alert} select attributes {{ }} select nodes select fencing \
     select resources to {{ {recipient} attributes smtp_password={of_recipient} }}
 """
-"""Beside the cluster of the lines of pcs. Commands work on these, and their agents run."""
+"""Beside the cluster of the lines of pcs. Commands work on these, and their agents run.
+
+`after` and `mail` replace objects without marks. Else each change of web would restart apps, and send many alerts.
+"""
 _AGENT: Final = """#!/bin/sh
 state={folder}/running/$OCF_RESKEY_CRM_meta_on_node-$OCF_RESOURCE_INSTANCE
 [ "$1" = meta-data ] && exec cat {folder}/meta-data
@@ -62,13 +67,13 @@ printf '%s\\n' "ocf-log:ERROR: tried $OCF_RESKEY_password {errors}" >&2
 fail() {{ printf '%s\\n' "ocf-exit-reason:{reason} refused $OCF_RESKEY_password" >&2; exit 1; }}
 case $1:$OCF_RESOURCE_INSTANCE in
 start:failing | start:referring | validate-all:failing) fail ;;
-monitor:web) [ ! -e "$state" ] || ! rm {folder}/running/break 2>/dev/null || fail ;;
+monitor:web) [ -e "$state" ] && [ -e {folder}/running/break ] && rm {folder}/running/break && fail ;;
 esac
 case $1 in
 start | demote) echo 0 >"$state" ;;
 promote) echo 8 >"$state" ;;
 stop) rm -f "$state" ;;
-monitor) exit "$(cat "$state" 2>/dev/null || echo 7)" ;;
+monitor) [ -e "$state" ] || exit 7; read -r code <"$state"; exit "$code" ;;
 esac
 """
 _METADATA: Final = """<resource-agent name="Web"><version>1.1</version><shortdesc>{text}</shortdesc>
@@ -86,7 +91,7 @@ echo '{output}' got $(printf '%s\\n' "$said" | sed 's/.*=//') >&2
 case $said in *action=off* | *action=reboot*) ! rm {folder}/running/jam 2>/dev/null ;; esac
 """
 _ALERT: Final = """#!/bin/sh
-env | grep ^CRM_ | grep -v ^CRM_[a-z]*_recipient= >>{folder}/running/alerts-$SEEN_BY
+env | sed -n '/^CRM_[a-z]*_recipient=/d; /^CRM_/p' >>{folder}/running/alerts-$SEEN_BY
 echo "{output} could not sign in at $CRM_alert_recipient" >&2
 exit 1
 """
@@ -101,6 +106,8 @@ class Scene:
         self.marks = Marks()
         self.cluster = LoopbackCluster(folder, timers=CALM)
         self.daemon = self.cluster["node1"]
+        self._restored: Version | None = None
+        """The last version that was found to be `cib`."""
         self._release = release
         self._workers = self._configuration()
         self.planted = planted(self.marks, self._workers)
@@ -164,12 +171,7 @@ class Scene:
             return reader.ask(wire.GetCib(), wire.CibIs)
 
     def await_rest(self, *online: str) -> None:
-        def is_at_rest() -> bool:
-            status = self.status()
-            there = {view.node for view in status.nodes if view.online and not view.pending}
-            return status.dc == "node1" and status.phase == "idle" and there == set(online or ("node1", "node2"))
-
-        wait_until(is_at_rest, LIMIT_S, "the cluster is at rest", 0.03)
+        wait_until(lambda: _is_at_rest(self.status(), *online), LIMIT_S, "the cluster is at rest", 0.08)
 
     def await_log(self, place: str, node: str = "node1") -> None:
         log = self.cluster[node].log
@@ -185,8 +187,13 @@ class Scene:
 
     def restore(self) -> None:
         """Take back what a command has changed. An object that has lost its marks comes back without."""
-        applied = self.applied().cib
-        if applied != self.cib and isinstance(self.commit(self.cib), wire.Refused):
+        if (status := self.status()).version == self._restored and _is_at_rest(status):
+            return
+        found = self.applied()
+        applied = found.cib
+        if applied == self.cib:
+            self._restored = found.version
+        elif isinstance(self.commit(self.cib), wire.Refused):
             plain = {
                 key_of(one): one
                 for one in exhibits().objects
@@ -254,6 +261,11 @@ class Scene:
         self._write_files()
         self._store_with_release()
         self._run_today()
+
+
+def _is_at_rest(status: wire.StatusIs, *online: str) -> bool:
+    there = {view.node for view in status.nodes if view.online and not view.pending}
+    return status.dc == "node1" and status.phase == "idle" and there == set(online or ("node1", "node2"))
 
 
 @contextmanager

@@ -157,33 +157,29 @@ def test_files_with_marks_where_no_text_is_allowed(judge: Judge) -> None:
     assert judge.shown["a file"] >= {"Bundle.description", "StorageMapping.options"}
 
 
+@pytest.fixture(scope="module")
+def copied(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A tree with a copy of the shell."""
+    root = tmp_path_factory.mktemp("leaky")
+    shutil.copytree(ROOT / "hashell", root / "hashell", ignore=shutil.ignore_patterns("__pycache__"))
+    return root
+
+
 @pytest.mark.parametrize(
-    ("file", "old", "new", "found"),
+    ("value", "found"),
     [
-        (
-            "commands/status.py",
-            "    return report(",
-            "    print(session.status().nodes)\n    return report(",
-            "secret of .*a transient attribute of node1",
-        ),
-        (
-            "commands/status.py",
-            "    return report(",
-            "    print(*session.cib().find('x-plain').comments)\n    return report(",
-            "escape of Primitive.comments",
-        ),
+        ("session.status().nodes", "secret of .*a transient attribute of node1"),
+        ("*session.cib().find('x-plain').comments", "escape of Primitive.comments"),
     ],
     ids=("secret", "escape"),
 )
-def test_a_leak_that_is_put_in_is_found(
-    cluster: Scene, tmp_path: Path, file: str, old: str, new: str, found: str
-) -> None:
+def test_a_leak_that_is_put_in_is_found(cluster: Scene, copied: Path, value: str, found: str) -> None:
     """The command `status` of a copy of the product prints a raw value."""
-    shutil.copytree(ROOT / "hashell", tmp_path / "hashell", ignore=shutil.ignore_patterns("__pycache__"))
-    path = tmp_path / "hashell" / file
-    assert old in path.read_text()
-    path.write_text(path.read_text().replace(old, new, 1))
-    with runner(tmp_path) as leaky:
+    file, line = "hashell/commands/status.py", "    return report("
+    text = (ROOT / file).read_text()
+    assert line in text
+    (copied / file).write_text(text.replace(line, f"    print({value})\n{line}", 1))
+    with runner(copied, loaded=("hashell.commands.status",)) as leaky:
         judge = Judge(cluster, leaky)
         run_all(judge, "hashell", (COMMANDS["status"],), "terminal")
     with pytest.raises(AssertionError, match=f"status full' on a terminal: {found}"):
