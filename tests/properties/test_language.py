@@ -29,9 +29,10 @@ from tests.properties.statements import (
     templates,
     tickets,
 )
+from tests.searches import tries
 
 
-quick = settings(max_examples=40, deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
+quick = settings(max_examples=tries(40), deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
 
 
 @quick

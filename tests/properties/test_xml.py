@@ -13,9 +13,10 @@ from hashelld.cib.xml.document import read_document, write_document
 from hashelld.cib.xml.read import XmlRefused, read_xml
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.write import write_xml
+from tests.searches import tries
 
 
-quick = settings(max_examples=150, deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
+quick = settings(max_examples=tries(150), deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
 
 FOLDER = Path(__file__).parent.parent / "cib"
 CONFIGURED = (FOLDER / "everything.xml").read_text(encoding="utf-8")
