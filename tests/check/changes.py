@@ -17,7 +17,7 @@ from typing import Final
 
 import msgspec
 
-from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, is_within, modules
+from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, is_within, modules, nodes_of
 
 
 OF_EVERY_TEST: Final = ("pyproject.toml", "tests/conftest.py", "tests/isolation.py", "tests/needs.py", "tests/sizes.py")
@@ -172,7 +172,7 @@ def _commands() -> list[tuple[str, str, str]]:
 @cache
 def _strings(name: str) -> str:
     """The strings of a module, without its docstrings."""
-    nodes = list(ast.walk(_modules()[name].tree))
+    nodes = nodes_of(name)
     remarks = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}
     constants = (node for node in nodes if isinstance(node, ast.Constant) and id(node) not in remarks)
     return "\n".join(node.value for node in constants if isinstance(node.value, str))

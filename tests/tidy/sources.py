@@ -33,7 +33,11 @@ class Module(msgspec.Struct, frozen=True):
     name: str
     path: Path
     text: str
-    tree: ast.Module
+
+    @property
+    def tree(self) -> ast.Module:
+        """It is parsed at the first use: many tests need only names and texts."""
+        return _tree_of(self)
 
     @property
     def file(self) -> str:
@@ -46,18 +50,23 @@ class Module(msgspec.Struct, frozen=True):
 
 def modules(*packages: str) -> tuple[Module, ...]:
     """All modules of these top-level packages (the product's two by default)."""
-    return tuple(module for package in packages or OURS for module in _parsed(package))
+    return tuple(module for package in packages or OURS for module in _read(package))
 
 
 @cache
-def _parsed(package: str) -> tuple[Module, ...]:
+def _read(package: str) -> tuple[Module, ...]:
     found = []
     for path in sorted((ROOT / package).rglob("*.py")):
         parts = path.relative_to(ROOT).with_suffix("").parts
         name = ".".join(parts[:-1] if parts[-1] == "__init__" else parts)
         text = path.read_text(encoding="utf-8")
-        found.append(Module(name, path, text, ast.parse(text, filename=str(path))))
+        found.append(Module(name, path, text))
     return tuple(found)
+
+
+@cache
+def _tree_of(module: Module) -> ast.Module:
+    return ast.parse(module.text, filename=str(module.path))
 
 
 @cache
@@ -69,7 +78,20 @@ def _names() -> frozenset[str]:
 def nodes_of(name: str) -> tuple[ast.AST, ...]:
     """Every node of the module's syntax tree, cached, since many tests need all modules and a walk takes a second."""
     package = name.partition(".")[0]
-    return tuple(ast.walk(next(module.tree for module in modules(package) if module.name == name)))
+    return walked(next(module.tree for module in _read(package) if module.name == name))
+
+
+def walked(tree: ast.AST) -> tuple[ast.AST, ...]:
+    """Like `ast.walk`, but faster, and without the nodes `Load`, `Store` and `Del`, which are a third of all."""
+    nodes = [tree]
+    for node in nodes:
+        for name in node._fields:
+            value = getattr(node, name)
+            if isinstance(value, list):
+                nodes += [one for one in value if isinstance(one, ast.AST)]
+            elif name != "ctx" and isinstance(value, ast.AST):
+                nodes.append(value)
+    return tuple(nodes)
 
 
 def statements_of(node: ast.AST) -> Iterator[ast.stmt]:

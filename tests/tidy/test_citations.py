@@ -97,6 +97,11 @@ def _names() -> frozenset[str]:
     return frozenset(path.name for path in texts())
 
 
+@cache
+def _tests() -> frozenset[str]:
+    return frozenset(name for module in modules("tests") for name in re.findall(r"def (test_\w+)", module.text))
+
+
 def missing_documents(text: str) -> list[str]:
     """Names of Markdown files that the project does not have."""
     return [found for found in DOCUMENT.findall(text) if found not in _names()]
@@ -166,7 +171,6 @@ def test_code_that_pages_name_exists(path: Path) -> None:
     pattern = r"`([\w.-]+(?:/[\w.-]+)*(?:/|\.py))`" if base else r"`((?:hashelld?|tests)/[\w./-]+)`"
     places = (ROOT, ROOT / base[1]) if base else (ROOT,)
     assert [name for name in re.findall(pattern, text) if not any((place / name).exists() for place in places)] == []
-    tests = {name for module in modules("tests") for name in re.findall(r"def (test_\w+)", module.text)}
-    assert set(re.findall(r"`(test_\w+)`", text)) - tests == set()
+    assert set(re.findall(r"`(test_\w+)`", text)) - _tests() == set()
     guards = {name for found in GUARDS.findall(text) for name in re.findall(r"`([a-z-]+)`", found)}
     assert guards - {guard.value for guard in Guard} == set()

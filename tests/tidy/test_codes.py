@@ -26,8 +26,8 @@ def text_at(call: ast.Call, at: int) -> Iterator[str]:
 
 def codes_in(call: ast.Call, module: str) -> Iterator[str]:
     name = getattr(call.func, "attr", getattr(call.func, "id", ""))
-    severities = [ast.unparse(one) for one in (*call.args, *(word.value for word in call.keywords))]
-    if "Severity.WARNING" in severities:
+    given = (*call.args, *(word.value for word in call.keywords))
+    if "Severity.WARNING" in (ast.unparse(one) for one in given if isinstance(one, ast.Attribute)):
         return
     if name == "Refused" and len(call.args) > 1:  # That of the wire.
         yield from text_at(call, 0)

@@ -20,7 +20,8 @@ from tests.tidy.sources import ROOT
 
 
 README = ROOT / "README.md"
-PAGES = (README, *(path for path in sorted((ROOT / "man").glob("*.md")) if f"man/{path.name}" not in files()))
+GENERATED = frozenset(files())
+PAGES = (README, *(path for path in sorted((ROOT / "man").glob("*.md")) if f"man/{path.name}" not in GENERATED))
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", flags=re.DOTALL | re.MULTILINE)
 INLINE = re.compile(r"`((?:hashelld?|python -m) [^`\[]+)`")
 PROGRAMS = ("hashell", "hashelld", "python", "python3")

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import sys
-from pathlib import PurePath
+from pathlib import Path, PurePath
 
 import pytest
 
@@ -29,17 +30,30 @@ WITH_REAL_PEERS = {
     ),
 }
 """The folders of which every test needs real daemons, a browser, spin or the repository's history."""
+LISTS_MARKERS = """
+import gc, json, pathlib, sys, pytest
+class Lister:
+    def pytest_collection_finish(self, session):
+        markers = {item.nodeid: [marker.name for marker in item.iter_markers()] for item in session.items}
+        pathlib.Path(sys.argv[1]).write_text(json.dumps(markers))
+        gc.freeze()  # Otherwise pytest searches all tests for garbage before it ends.
+gc.disable()
+sys.exit(pytest.main(["--collect-only", "-q", "--short"], [Lister()]))
+"""
 
 
-def collected(*options: str) -> list[str]:
-    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", *options]
+def short_run(listing: Path) -> dict[str, list[str]]:
+    """The tests of the short run, with their markers."""
+    command = [sys.executable, "-c", LISTS_MARKERS, listing]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    return [line for line in done.stdout.splitlines() if line.startswith("tests/")]
+    assert done.returncode == 0, done.stdout[-5_000:] + done.stderr
+    return json.loads(listing.read_text())
 
 
 @pytest.mark.seeds
-def test_the_short_run() -> None:
-    short = collected("--short")
+def test_the_short_run(tmp_path: Path) -> None:
+    short = short_run(tmp_path / "short.json")
     folders = {str(path.parent.relative_to(ROOT)) for path in (ROOT / "tests").rglob("test_*.py")}
     assert folders - {str(PurePath(test.partition("::")[0]).parent) for test in short} == WITH_REAL_PEERS
-    assert collected("--short", "-m", "slow or needs") == ["tests/shell/demo/test_program.py::test_the_failover_script"]
+    demanding = [test for test, markers in short.items() if {"slow", "needs"}.intersection(markers)]
+    assert demanding == ["tests/shell/demo/test_program.py::test_the_failover_script"]

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -46,13 +47,14 @@ group shop db web
 RUN_AND_LIST = "import sys; from hashell.main import main; main(sys.argv[1:]); print(*sys.modules)"
 
 
-def loaded_after(*names: str) -> set[str]:
+@cache
+def loaded_after(*names: str) -> frozenset[str]:
     """Names of all modules that a fresh interpreter has after importing these."""
     code = "import sys\n" + "".join(f"import {name}\n" for name in names) + "print(*sys.modules)"
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True, timeout=30
     )
-    return set(done.stdout.split())
+    return frozenset(done.stdout.split())
 
 
 def test_the_model_loads_without_sockets_and_event_loops():
