@@ -6,6 +6,7 @@ import re
 import shlex
 from collections.abc import Iterator
 from difflib import unified_diff
+from functools import cache
 from pathlib import Path
 
 from hashelld.cib.document import Cib, key_of
@@ -37,8 +38,17 @@ def read(path: Path) -> Cib:
 
 def effect(path: Path) -> list[str]:
     """What differs from the configuration before: the lines of each object in the configure language."""
-    old, new = ({key_of(one): format_object(one).splitlines() for one in read(at).objects} for at in (BEFORE, path))
+    old, new = _before(), _lines_of_objects(path)
     return [line for key in old | new for line in _differences(old.get(key, []), new.get(key, []))]
+
+
+@cache
+def _before() -> dict[object, list[str]]:
+    return _lines_of_objects(BEFORE)
+
+
+def _lines_of_objects(path: Path) -> dict[object, list[str]]:
+    return {key_of(one): format_object(one).splitlines() for one in read(path).objects}
 
 
 def _differences(old: list[str], new: list[str]) -> list[str]:

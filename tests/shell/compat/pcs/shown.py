@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import io
+import json
 import shlex
+import subprocess
+from collections.abc import Iterable
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 
@@ -54,3 +57,10 @@ def check_transcript(name: str, file: Path, *, rewrite: bool) -> None:
     if rewrite:
         (SHOWN / name).write_text(found, encoding="utf-8")
     assert found == (SHOWN / name).read_text(encoding="utf-8")
+
+
+def by_original(lines: Iterable[tuple[Path, list[str]]], env: dict[str, str] | None = None) -> list[Ran]:
+    """Run the installed pcs on each file with its words, in this order."""
+    given = json.dumps([["-f", str(file), *words] for file, words in lines])
+    program = ["/usr/bin/python3", "-I", Path(__file__).with_name("original.py")]
+    return [Ran(*ended) for ended in json.loads(subprocess.check_output(program, input=given, text=True, env=env))]

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import json
 import os
-import shlex
 import subprocess
 from pathlib import Path
 
 import pytest
 
-from tests.shell.compat.pcs.shown import RICH, check_transcript, configured, pcs
+from tests.shell.compat.pcs.shown import RICH, by_original, check_transcript, configured, pcs
 
 
 NODES = "node 1: node1\nnode 2: node2\n"
@@ -52,6 +51,13 @@ def script(file: Path, *parts: str) -> str:
     return "".join(pcs(file, f"{part} --output-format=cmd").ok().out for part in parts)
 
 
+def calls_in(text: str) -> list[list[str]]:
+    """The words that sh gives to pcs in each line of a script."""
+    printing = r"""pcs() { printf '%s\0' "$@"; printf '\1'; }"""
+    printed = subprocess.check_output(["sh", "-ec", f"{printing}\n{text}"], text=True)
+    return [call.split("\0")[:-1] for call in printed.split("\1")[:-1]]
+
+
 def without_ids(data: object) -> object:
     """Parts get new ids, and pcs writes out what is the default."""
     if isinstance(data, list):
@@ -83,8 +89,9 @@ def test_the_commands_make_the_same_configuration(tmp_path: Path):
 def test_pcs_itself_takes_the_commands(tmp_path: Path):
     original, copy = configured(tmp_path), configured(tmp_path, NODES, "copy.xml")
     parts = ("resource config", "constraint config")
-    text = f'pcs() {{ command pcs -f {shlex.quote(str(copy))} "$@"; }}\n{script(original, *parts)}'
-    subprocess.run(["sh", "-ec", text], check=True, env={"PATH": f"{os.defpath}:/usr/sbin"})
+    lines = [(copy, words) for words in calls_in(script(original, *parts))]
+    for ran in by_original(lines, {"PATH": f"{os.defpath}:/usr/sbin"}):
+        ran.ok()
     assert content(copy, *parts) == content(original, *parts)
 
 

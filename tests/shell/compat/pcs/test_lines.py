@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
 
 from hashell.main import main
 from tests.shell.compat.pcs.lines import BEFORE, CASES, effect, meaning, typed, words_of
+from tests.shell.compat.pcs.shown import by_original
 
 
 def carried_out(line: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> str:
@@ -46,14 +46,14 @@ def test_lines_that_need_agents(tmp_path: Path, capsys: pytest.CaptureFixture[st
 @pytest.mark.parametrize("name", ["resources.txt", "constraints.txt", "others.txt", "agents.txt"])
 def test_pcs_makes_the_same_of_them(name: str, tmp_path: Path):
     """Every fifth line, judged by the program pcs. It knows neither its oldest words, nor units without systemd."""
-    cib, by_pcs = tmp_path / "cib.xml", tmp_path / "pcs.xml"
+    cib = tmp_path / "cib.xml"
     lines = [
         line for line in typed(name) if not any(old in line for old in (" master ", "cluster standby", "systemd:"))
     ]
-    for line in lines[::5]:
+    files = {shutil.copy(BEFORE, tmp_path / f"pcs-{at}.xml"): line for at, line in enumerate(lines[::5])}
+    answers = by_original((file, words_of(line)) for file, line in files.items())
+    for (by_pcs, line), theirs in zip(files.items(), answers, strict=True):
         shutil.copy(BEFORE, cib)
-        shutil.copy(BEFORE, by_pcs)
-        done = subprocess.run(["pcs", "-f", by_pcs, *words_of(line)], capture_output=True, text=True, check=False)
         code = main(["pcs", "-f", str(cib), *words_of(line)])
-        assert (code == 0) == (done.returncode == 0), f"{line}: {done.stderr}"
+        assert (code == 0) == (theirs.code == 0), f"{line}: {theirs.err}"
         assert meaning(cib) == meaning(by_pcs), line

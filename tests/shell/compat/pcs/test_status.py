@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -11,7 +10,7 @@ from hashell.errors import Refused
 from hashell.outcomes import Listing
 from hashelld.cib.xml.tree import read_tree
 from tests.shell.compat.pacemaker.scene import BUSY, MIXED
-from tests.shell.compat.pcs.shown import check_transcript, pcs, recorded
+from tests.shell.compat.pcs.shown import by_original, check_transcript, pcs, recorded
 from tests.shell.memory import Shell
 
 
@@ -58,9 +57,8 @@ def test_pcs_prints_the_same(tmp_path: Path):
         *("resource failcount show", "resource failcount show vip --full", "resource failcount show a node=n1"),
         "resource failcount show vip operation=monitor interval=10s",
     )
-    for line in lines:
-        done = subprocess.run(["pcs", "-f", file, *line.split()], capture_output=True, text=True, check=True)
-        assert pcs(file, line).ok().out == done.stdout, line
+    for line, theirs in zip(lines, by_original((file, line.split()) for line in lines), strict=True):
+        assert pcs(file, line).ok().out == theirs.ok().out, line
 
 
 @pytest.mark.parametrize(
