@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import pickle
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cache
+from hashlib import sha256
 
 from msgspec.structs import replace
 
@@ -50,14 +53,31 @@ group apps cache queue
 location web-prefers-node1 web 100: node1
 """
 SETTLE_ROUNDS_MAX = 20
+_SETTLED: dict[bytes, bytes] = {}
+"""Thousands of tests go through the same few states, so each is planned once. Each test gets a copy of the nodes."""
+
+
+def _settled(view: ClusterView) -> tuple[NodeView, ...]:
+    for _round in range(SETTLE_ROUNDS_MAX):
+        transition = plan(view)
+        if not transition.actions:
+            return view.nodes
+        view = replace(view, nodes=carry_out(view, transition).nodes)
+    raise AssertionError("the cluster does not settle")
+
+
+@cache
+def _pickled(text: str) -> bytes:
+    cib, found = read_cib(text)
+    assert not errors(found), found
+    return pickle.dumps(cib)
 
 
 class MemoryClient:
     """A cluster whose nodes carry out every action at once."""
 
     def __init__(self, text: str = WEB, nodes: Iterable[str] = NODES) -> None:
-        self.cib, found = read_cib(text)
-        assert not errors(found), found
+        self.cib: Cib = pickle.loads(_pickled(text))
         self.serial = 1
         self.now_ms = NOON_MS
         self.views = tuple(
@@ -174,13 +194,12 @@ class MemoryClient:
 
     def settle(self) -> None:
         """Plan and carry out actions until the cluster is idle."""
-        for _round in range(SETTLE_ROUNDS_MAX):
-            view = ClusterView(cib=self.cib, nodes=self.views, now_ms=self.now_ms, dc=NodeId("node1"))
-            transition = plan(replace(view, tickets=self.status.view.tickets) if self.status.view else view)
-            if not transition.actions:
-                return
-            self.views = carry_out(view, transition).nodes
-        raise AssertionError("the cluster does not settle")
+        view = ClusterView(cib=self.cib, nodes=self.views, now_ms=self.now_ms, dc=NodeId("node1"))
+        view = replace(view, tickets=self.status.view.tickets) if self.status.view else view
+        key = sha256(pickle.dumps(view)).digest()
+        if key not in _SETTLED:
+            _SETTLED[key] = pickle.dumps(_settled(view))
+        self.views = pickle.loads(_SETTLED[key])
 
     def lose(self, node: str) -> None:
         """Power a node off."""

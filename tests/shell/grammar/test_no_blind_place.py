@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 
 import pytest
 
@@ -35,6 +36,7 @@ ONLY_A_HINT = {
 """The only arguments for which nothing can be offered, and why. Any other needs a kind with `offer` or `is_path`."""
 
 
+@lru_cache(maxsize=1_000)
 def at(line: str) -> Choice:
     return choice_at(line, SESSION)
 

@@ -63,8 +63,9 @@ def outcome(lines: Iterable[str], folder: Path, rows: Mapping[str, Row] = ROWS) 
         settings = (session.shadow, session.window, session.lasting_options.wait, dict(os.environ))
         state = (shell.client.cib, changes, shell.programs.ran, files, texts, settings)
     finally:
-        os.environ.clear()
-        os.environ.update(environment)
+        for name in os.environ.keys() - environment.keys():
+            del os.environ[name]
+        os.environ.update(environment.items() - os.environ.items())
     return Outcome(is_good, out.getvalue()[start:] + err.getvalue(), state)
 
 
