@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+import signal
 from collections.abc import Iterable
 from pathlib import Path
 
 from tests.labs.hosts.netns import Host
+from tests.labs.stacks.processes import programs, send_signal
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S
 from tests.labs.waiting import wait_until
 from tests.vrrp.side import Condition, Side
@@ -33,7 +35,7 @@ class Original(Side):
             self._count_processes(name)
 
     def is_running(self, name: str) -> bool:
-        return bool(self._pids(name))
+        return "keepalived" in programs(self[name])
 
     def kill(self, name: str) -> None:
         self.run(name, "/srv/bin/killall", "--wait", "-KILL", "keepalived").ok()
@@ -45,16 +47,14 @@ class Original(Side):
     def log(self, name: str) -> Path:
         return self[name].path(LOG)
 
-    def _pids(self, name: str) -> list[int]:
-        return self[name].pids_of("keepalived") if self[name].pid else []
-
-    def _signal(self, name: str, signal: str) -> None:
-        self.run(name, "sh", "-c", f"kill -{signal} $(cat /run/keepalived.pid)").ok()
+    def _signal(self, name: str, number: signal.Signals) -> None:
+        host = self[name]
+        send_signal(host, int(Path(f"/proc/{host.pid}/root/run/keepalived.pid").read_text()), number)
 
     def _count_processes(self, name: str) -> None:
         """The kernel tells no namespace when processes begin and end. But keepalived counts them when it reloads."""
         if "track_process" in self.habit.text:
-            self._signal(name, "HUP")
+            self._signal(name, signal.SIGHUP)
 
     def _install(self) -> None:
         """keepalived needs only its file."""
@@ -72,7 +72,7 @@ class Original(Side):
         self._count_processes(host.name)
 
     def _ask_to_end(self, host: Host) -> None:
-        self._signal(host.name, "TERM")
+        self._signal(host.name, signal.SIGTERM)
 
     def _clear_up(self, host: Host) -> None:
         """The parent ends after its child."""
@@ -88,7 +88,8 @@ class Original(Side):
         names = {block["VRRP Instance"] for block in instances}
         if not all(_is_stable(block for block in instances if block["VRRP Instance"] == name) for name in names):
             return False
-        return all(len(self._pids(name)) == 2 for name in online)  # A third one is about to become a script.
+        # A third process is about to become a script.
+        return all(programs(self[name]).count("keepalived") == 2 for name in online)
 
     def _has_noticed(self, name: str, dump: list[Block]) -> bool:
         """Does each check say what is so?"""
@@ -109,9 +110,11 @@ class Original(Side):
         path.unlink(missing_ok=True)
 
         def written() -> str:
-            self._signal(name, "USR1")  # Again and again: during a reload, the signal is lost.
             text = path.read_text() if path.exists() else ""
-            return text if "< Interfaces >" in text else ""
+            if "< Interfaces >" in text:
+                return text
+            self._signal(name, signal.SIGUSR1)  # Again and again: during a reload, the signal is lost.
+            return ""
 
         text = wait_until(written, LIMIT_S, f"keepalived writes its data on {name}", LOOK_S)
         parts = re.split(r"^(?= \S)", text, flags=re.MULTILINE)

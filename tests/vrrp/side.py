@@ -11,6 +11,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from tests.labs.hosts.netns import Host, ip
+from tests.labs.stacks.processes import programs
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup, Stack
 from tests.labs.waiting import wait_until
 from tests.vrrp.habit import Habit
@@ -93,16 +94,14 @@ class Side(Stack):
             os.kill(pid, SIGNALS[condition])
         if not pids and not is_failing:
             self.run(name, "sh", "-c", SERVE).ok()
-        wait_until(lambda: len(host.pids_of(SERVICE)) == (not is_failing), LIMIT_S, f"{SERVICE} is {condition}")
+        wait_until(lambda: programs(host).count(SERVICE) == (not is_failing), LIMIT_S, f"{SERVICE} is {condition}")
 
     def settle(self) -> None:
         """Wait until all that follows from the events so far has happened."""
         self._await_reaction()
-        told = [Path(path).name[:15] for path in self.habit.scripts if not _is_check(path)]
+        told = {Path(path).name[:15] for path in self.habit.scripts if not _is_check(path)}
         hosts = [self[name] for name in self.names if self[name].pid]
-        wait_until(
-            lambda: not any(host.pids_of(script) for host in hosts for script in told), LIMIT_S, "scripts end", LOOK_S
-        )
+        wait_until(lambda: all(told.isdisjoint(programs(host)) for host in hosts), LIMIT_S, "scripts end", LOOK_S)
 
     def holders(self) -> dict[str, tuple[str, ...]]:
         """The hosts that have each address or route, beside their own."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 from contextlib import suppress
 
 from tests.labs.hosts.netns import Host
@@ -16,6 +17,15 @@ def programs(host: Host) -> list[str]:
 def command_lines(host: Host) -> list[list[str]]:
     """The words of each process, with paths cut down to their last part."""
     return [[word.rpartition("/")[2] for word in text.split("\0")] for text in _files(host, "cmdline")]
+
+
+def send_signal(host: Host, pid: int, number: int) -> None:
+    """Send a signal to the process that has this pid on the host."""
+    process = os.open(f"/proc/{host.pid}/root/proc/{pid}", os.O_RDONLY)
+    try:
+        signal.pidfd_send_signal(process, number)
+    finally:
+        os.close(process)
 
 
 def _files(host: Host, name: str) -> list[str]:
