@@ -10,7 +10,7 @@ import pytest
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.wire.client import StatusIs
 from tests.e2e.remote_nodes.labs import APP, FAR, NAMES, PAIR, PairLab, Witness, await_app
-from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
 from tests.labs.waiting import wait_until
 
 
@@ -85,6 +85,7 @@ def test_the_resource_runs_on_while_each_daemon_restarts_and_the_dc_is_lost(lab:
                 ),
                 LIMIT_S,
                 f"{name} has a new daemon",
+                LOOK_S,
             )
             await_whole(lab)
         assert lab.fenced[fenced:] == []
@@ -119,7 +120,9 @@ def test_alone_with_one_node_of_a_split_pair_it_changes_no_quorum(lab: PairLab):
     with Witness(lab) as witness:
         lab.cut(other_than(dc), FAR)
         for name in NAMES:
-            wait_until(lambda name=name: not status_of(lab, name).quorum.has_quorum, LIMIT_S, f"{name} has no quorum")
+            wait_until(
+                lambda name=name: not status_of(lab, name).quorum.has_quorum, LIMIT_S, f"{name} has no quorum", LOOK_S
+            )
         seen = {name: status_of(lab, name).quorum for name in PAIR}
         assert {(one.votes, one.total, one.decision) for one in seen.values()} == {(1, 2, "claim")}
         lab.mend()

@@ -12,7 +12,7 @@ from tests.labs.hosts.netns import GATEWAY, Host, file_of
 from tests.labs.stacks.servers import HashelldLab
 from tests.labs.stacks.stack import Setup
 from tests.stacks.readiness.cases import ADDRESS, AGENT, SCRIPT, SECRET, UNIT, Case
-from tests.stacks.sbd.lab import FILE, OWN_LINES, loop_devices, making, sh
+from tests.stacks.sbd.lab import FILE, OWN_LINES, loop_devices, making
 
 
 DEADTIME_S = 4
@@ -84,13 +84,10 @@ class CaseLab(HashelldLab):
             super()._found()
         self.await_idle()
         if self._case.has_quorum_disk:
-            sh(self, "node1", "hashell --yes cluster quorum set disk /dev/disk0")
-        if disks := " ".join(f"/dev/disk{number}" for number in range(self._case.sbd_disks)):
-            sh(
-                self,
-                "node1",
-                f"hashell --yes cluster sbd setup {disks} --watchdog /dev/null --watchdog-timeout {WATCHDOG_S}s",
-            )
+            self.shell("node1", "--yes", "cluster", "quorum", "set", "disk", "/dev/disk0").ok()
+        if disks := [f"/dev/disk{number}" for number in range(self._case.sbd_disks)]:
+            watchdog = ("--watchdog", "/dev/null", "--watchdog-timeout", f"{WATCHDOG_S}s")
+            self.shell("node1", "--yes", "cluster", "sbd", "setup", *disks, *watchdog).ok()
 
     def _is_idle(self, online: tuple[str, ...]) -> bool:
         return super()._is_idle(tuple(name for name in online if name in self.members))

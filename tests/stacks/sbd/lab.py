@@ -26,6 +26,7 @@ SBD_MOVE_TO_ROOT_CGROUP=no
 SBD_TIMEOUT_ACTION=noflush,reboot
 """
 APP = "primitive app ocf:heartbeat:Dummy op monitor interval=10s timeout=120s\nlocation home app 100: node2\n"
+_STATE = "/run/resource-agents/Dummy-app.state"
 _LOSETUP = "/usr/sbin/losetup"
 
 
@@ -92,12 +93,11 @@ def problems(lab: Lab, name: str = "node1") -> list[str]:
 
 def await_app(lab: Lab, name: str) -> None:
     """Wait until the resource runs on this node."""
-    runs = "ls /run/resource-agents/Dummy-app.state"
     wait_until(
-        lambda: lab[name].pid and lab.run(name, "sh", "-c", runs).code == 0, LIMIT_S, f"app runs on {name}", LOOK_S
+        lambda: os.access(f"/proc/{lab[name].pid}/root{_STATE}", os.F_OK), LIMIT_S, f"app runs on {name}", LOOK_S
     )
 
 
 def started(lab: Lab, name: str) -> str:
     """When the resource was started on this node."""
-    return sh(lab, name, "stat -c %z /run/resource-agents/Dummy-app.state")
+    return sh(lab, name, f"stat -c %z {_STATE}")
