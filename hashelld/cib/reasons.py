@@ -16,7 +16,8 @@ from hashelld.model.secrecy.values import secrets_in
 def known_in(*cibs: Cib, more: Iterable[str] = (), nodes: Iterable[str] = ()) -> Known:
     """The secrets of these configurations, and `more`. The names of their objects and of `nodes` stay readable."""
     names = (*nodes, *(found.id for cib in cibs for found in cib.objects))
-    return Known((*secrets_in(cibs), *more), names)
+    secrets = (secret for cib in cibs for secret in cib.derived(secrets_in))
+    return Known((*secrets, *more), names)
 
 
 def heard_nodes(nodes: tuple[NodeView, ...], cib: Cib) -> tuple[NodeView, ...]:
