@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import tempfile
 from collections.abc import Mapping
@@ -29,8 +30,7 @@ totem {{
     crypto_cipher: none
     crypto_hash: none
     token: {token_ms}
-    seqno_unchanged_const: 2
-}}
+{more}}}
 nodelist {{
 {nodes}}}
 quorum {{
@@ -47,7 +47,8 @@ logging {{
     logfile: /var/log/corosync/corosync.log
 }}
 """
-"""By default, the token makes 30 idle rounds after each message. That would double the work of Corosync."""
+IN_TESTS = "    seqno_unchanged_const: 2\n"
+"""By default, the token makes 30 idle rounds after each message: half of Corosync's work. Benchmarks keep that."""
 NODE = "    node {{\n        name: {name}\n        nodeid: {number}\n        ring0_addr: {address}\n    }}\n"
 TOKEN_MS = 3000
 """The default of Corosync."""
@@ -210,7 +211,8 @@ def install(network: Network, token_ms: int = TOKEN_MS, properties: Mapping[str,
     """Write the configuration of Corosync and the first CIB on the disk of every host."""
     hosts = network.hosts.values()
     members = (NODE.format(name=host.name, number=at, address=host.address) for at, host in enumerate(hosts, start=1))
-    corosync = COROSYNC.format(nodes="".join(members), two_node=int(len(hosts) == 2), token_ms=token_ms)
+    more = IN_TESTS if "PYTEST_CURRENT_TEST" in os.environ else ""
+    corosync = COROSYNC.format(nodes="".join(members), two_node=int(len(hosts) == 2), token_ms=token_ms, more=more)
     cib = _first_cib(properties, has_fencing=len(hosts) > 1)
     for host in hosts:
         for folder in OWN:
