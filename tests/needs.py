@@ -24,6 +24,7 @@ PACKAGES = {
     "nginx": "nginx-light",
     "ping": "iputils-ping",
     "ps": "procps",
+    "pidwait": "procps",
     "mandoc": "mandoc",
     "git": "git",
     "debootstrap": "debootstrap",
