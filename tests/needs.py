@@ -87,7 +87,7 @@ PACKAGES = {
     "modprobe": "kmod",
     "exportfs": "nfs-kernel-server",
     "python:*": "tests.install.pythons",
-    "ansible-playbook": "'.[ansible]'",
+    "ansible-playbook": "'.[test,ansible]'",
 }
 """What a test may need (`needs`), and the Debian package that provides it, or the extra of this project."""
 EXTRA_PROGRAMS = Path(sys.executable).parent

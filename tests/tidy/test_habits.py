@@ -176,7 +176,7 @@ def test_everything_that_tests_need_has_a_package():
 
 
 def test_ci_installs_everything_that_tests_need():
-    installed = re.split(r"[\s()]+", (ROOT / ".ci" / "run").read_text())
+    installed = re.split(r"[\s();]+", (ROOT / ".ci" / "run").read_text())
     assert {package_of(thing) for _, thing in needs()} - {"", *installed} == set()
 
 
