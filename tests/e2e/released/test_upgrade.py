@@ -26,13 +26,14 @@ from hashelld.wire.client import (
     StatusIs,
 )
 from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in, unpack
+from tests.labs.forks import forks
 from tests.labs.loopback import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow
 
-CALM = {**PATIENT, "warntime": "3s", "deadtime": "5s", "initdead": "10s"}
+CALM = {**PATIENT, "keepalive": "500ms", "warntime": "3s", "deadtime": "5s", "initdead": "10s"}
 """No node should be lost in these tests, even on a slow machine."""
 TRIES = 3
 """How often answers are compared. The cluster may have changed between the calls of the two shells."""
@@ -113,6 +114,14 @@ REFUSED = (
     (3, ("--socket", "/nowhere/s", "status")),
     (4, ("--socket", "/nowhere/s", "cluster", "wait_for_startup", "10ms")),
 )
+
+
+@pytest.fixture(scope="module")
+def released(released: Path) -> Iterator[Path]:
+    """These tests start its programs so often that forks are cheaper. The scope keeps them in one worker."""
+    forks.TREES.add(released)
+    yield released
+    forks.TREES.remove(released)
 
 
 @pytest.fixture
