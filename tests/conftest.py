@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import signal
 from collections.abc import Iterator
@@ -14,6 +15,7 @@ from hashell.start import collect_less_often
 from tests import isolation
 from tests.install.debian import Debian, in_memory
 from tests.needs import missing
+from tests.searches import tries
 from tests.sizes import Part, files_of_parts, group_of, part_of, rank_of, short_run
 
 
@@ -29,7 +31,9 @@ def pytest_configure(config: pytest.Config) -> None:
     signal.signal(signal.SIGINT, signal.default_int_handler)
     collect_less_often()  # With thousands of tests and syntax trees in memory, each search takes long.
     # How long an example takes says more about the machine's load than about the code.
-    settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+    settings.register_profile(
+        "untimed", max_examples=tries(100), deadline=None, suppress_health_check=[HealthCheck.too_slow]
+    )
     settings.load_profile("untimed")
     config.pluginmanager.register(isolation)
 
@@ -51,6 +55,11 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         items.sort(key=lambda item: not part_of(item).is_in_real_time)
     if listing := config.getoption("--list-parts"):
         listing.write_text(json.dumps(files_of_parts(items)))
+
+
+def pytest_collection_finish() -> None:
+    """The collected tests stay until the end, so Python need not search them for garbage."""
+    gc.freeze()
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
