@@ -17,13 +17,18 @@ from hashell.demo.nodes import DemoCluster, program
 PATIENCE_MS = 30_000
 
 
+def calm(text: str) -> str:
+    """The demo's configuration with fewer monitors of the web server, which fails in none of these tests."""
+    return text.replace("monitor interval=2s", "monitor interval=30s")
+
+
 @pytest.fixture(scope="package")
 def cluster() -> Iterator[DemoCluster]:
     with DemoCluster() as founded:
         founded.start()
         with Watcher(founded, founded.nodes[0]) as watcher:
             watcher.wait_founded()
-            watcher.configure(configuration(founded.web_port))
+            watcher.configure(calm(configuration(founded.web_port)))
             watcher.wait_idle()
         yield founded
 

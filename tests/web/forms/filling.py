@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from html.parser import HTMLParser
+
+from lxml import etree
 
 from tests.web.pages.scene import Reader
 from tests.web.server.site import Answer, Browser
 
 
-class Filling(HTMLParser):
+class Filling:
     """An open form. `seen` has all that the server has sent for it."""
 
     def __init__(self, browser: Browser, address: str, answers: Mapping[str, str] | None = None) -> None:
-        super().__init__()
         self.browser = browser
         self.fields: dict[str, str] = {}
         self.options: dict[str, list[str]] = {}
@@ -22,11 +22,11 @@ class Filling(HTMLParser):
         page = browser.get(address)
         assert page.status == 200, (address, Reader(page.text).text)
         self.seen = page.text
-        self.feed(page.text.partition('id="editor"')[2].partition("</form>")[0])
+        for element in etree.HTML(page.text).iterfind(".//form[@id='editor']//*"):
+            self._take(element.tag, element.attrib)
         self.fields |= answers or {}
 
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        found = dict(attrs)
+    def _take(self, tag: str, found: Mapping[str, str]) -> None:
         name, value = found.get("name") or "", found.get("value") or ""
         if tag in ("input", "select"):
             self._select = name if tag == "select" else ""

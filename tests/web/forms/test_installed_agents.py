@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from urllib.parse import unquote
 
 import pytest
@@ -16,6 +17,17 @@ from tests.web.server.site import Cluster, Site
 pytestmark = [pytest.mark.slow, pytest.mark.needs("pacemaker:Dummy", "fence_ipmilan")]
 
 
+class ListedOnce(InstalledAgents):
+    """Nothing is installed during a test, so the folders need not be searched again for each of hundreds of forms."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._offered = tuple(super().offered())
+
+    def offered(self) -> Iterator[tuple[str, str]]:
+        return iter(self._offered)
+
+
 def example(parameter: Parameter) -> str:
     by_type = {"integer": "1", "second": "1", "boolean": "true"}.get(parameter.type, "192.0.2.1")
     return parameter.values[0] if parameter.values else by_type
@@ -23,7 +35,7 @@ def example(parameter: Parameter) -> str:
 
 @pytest.mark.parametrize("kind", ["resource", "device"])
 def test_the_form_adds_it_and_an_unchanged_edit_commits_nothing(kind: str) -> None:
-    agents = InstalledAgents()
+    agents = ListedOnce()
     with Site(Cluster("node node1\nproperty stonith-enabled=false\n"), agents=agents) as site:
         browser = site.browser()
         links = [one for one in Reader(browser.get(f"/add/{kind}").text).links if one.startswith("/add/resource/")]
