@@ -27,7 +27,6 @@ ABANDONS = """\
 import os, sys
 from subprocess import DEVNULL
 from tests.labs.forks import forks
-from tests.labs.forks.scripts import fork_from
 forks.PROGRAMS[sys.argv[3]] = "daemon"
 process = forks.Popen(sys.argv[1:], env=os.environ, stdout=DEVNULL, stderr=DEVNULL)
 assert process.is_fork
@@ -37,8 +36,8 @@ os._exit(0)
 
 
 @pytest.fixture(autouse=True)
-def forked_witness(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(forks.PROGRAMS, WITNESS[2], "daemon")
+def forked_witness() -> None:
+    forks.PROGRAMS[WITNESS[2]] = "daemon"
 
 
 def told_by(*words: str, is_fork: bool, **options: object) -> dict:
