@@ -41,7 +41,8 @@ SSH = (
     *("LogLevel=ERROR", "ConnectTimeout=20", "ServerAliveInterval=5", "ServerAliveCountMax=12"),
 )
 DIES_WITH_US = ("setpriv", "--pdeathsig", "KILL")
-BOOT_LIMIT_S = 300.0
+BOOT_LIMIT_S = 900.0
+"""Without KVM and beside the other tests, a boot can take more than five minutes."""
 RUN_LIMIT_S = 900.0
 _EVENTS = {"WATCHDOG": Power.WATCHDOG, "RESET": Power.RESET, "SHUTDOWN": Power.HALTED}
 
