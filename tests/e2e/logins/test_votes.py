@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 
 import pytest
@@ -29,7 +30,7 @@ def walk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Walk]:
 
 def votes(walk: Walk) -> tuple[int, str | None, list[str]]:
     """How many votes node2 hears, its arbiter and its remote nodes."""
-    told = walk.json("cluster", "quorum", on="node2")["data"]
+    told = json.loads(walk.lab.shell("node2", "--json", "cluster", "quorum").ok().out)["data"]
     return told["votes"], told["arbiter"], told["remote_nodes"]
 
 
