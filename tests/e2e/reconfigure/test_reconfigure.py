@@ -153,6 +153,6 @@ def test_a_command_that_was_killed_is_taken_back_from_another_node(lab: Hashelld
             second = lab.shell("node3", "cluster", "reconfigure", "--back")
             assert "cluster reconfigure is running on node1" in second.err
             lab.run("node1", "sh", "-c", f"kill -KILL {pid}").ok()
-            command.wait(LIMIT_S)
+            command.communicate(timeout=LIMIT_S)
         lab.shell("node3", "cluster", "reconfigure", "--back", *LONG).ok()
     assert files(lab) == before
