@@ -173,7 +173,7 @@ def _origin(kind: str, variables: frozenset[tuple[str, str]], *_told_apart_by: o
     """Start an origin, and return the socket for requests. None if the kernel is not fit for it."""
     requests, theirs = socket.socketpair()
     with theirs:
-        process = subprocess.Popen(
+        said = subprocess.run(
             [sys.executable, origin.__file__, kind],
             stdin=theirs,
             stdout=subprocess.PIPE,
@@ -181,18 +181,16 @@ def _origin(kind: str, variables: frozenset[tuple[str, str]], *_told_apart_by: o
             env=dict(variables),
             cwd="/",
             start_new_session=True,
-        )
-    atexit.register(_end, process, requests)
-    with process.stdout as output:
-        said = output.read().decode()
+            check=False,
+        ).stdout.decode()
+    atexit.register(_end, requests)
     assert said in (origin.READY, origin.UNSUPPORTED), said
     return requests if said == origin.READY else None
 
 
-def _end(process: subprocess.Popen[bytes], requests: socket.socket) -> None:
+def _end(requests: socket.socket) -> None:
     with requests:
         requests.shutdown(socket.SHUT_RDWR)
-    process.wait()
 
 
 def is_readable(connection: socket.socket, limit_s: float | None) -> bool:

@@ -59,6 +59,8 @@ def main(kind: str) -> None:
     except (OSError, AttributeError):
         sys.stdout.write(UNSUPPORTED)
         return
+    if os.fork():  # Some tests wait for all their children, so the origin must not be one.
+        os._exit(0)
     gc.disable()
     if kind == "daemon":
         import_module("hashelld.cli")

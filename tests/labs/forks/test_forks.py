@@ -30,6 +30,7 @@ from tests.labs.forks import forks
 forks.PROGRAMS[sys.argv[3]] = "daemon"
 process = forks.Popen(sys.argv[1:], env=os.environ, stdout=DEVNULL, stderr=DEVNULL)
 assert process.is_fork
+assert not open("/proc/thread-self/children").read(), "the origin is a child"
 print(process.pid, flush=True)
 os._exit(0)
 """
