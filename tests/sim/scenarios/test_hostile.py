@@ -11,7 +11,6 @@ from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.model.ids import NUMBER_HIGHEST, Epoch, NodeId
 from hashelld.wire.codec import ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope, Handover, LeaveGranted, PreVoteAnswer, Refusal
-from tests.searches import some
 from tests.sim.modes import SIZES, Mode, some_clusters
 from tests.sim.runs import run_seed
 from tests.sim.scenarios.steps import finish, pair, settled, starts
@@ -32,7 +31,7 @@ def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
 
-@pytest.mark.parametrize(("seed", "nodes"), some([(3, 5), (4, 2), (6, 4), (32, 2), (47, 5)]))
+@pytest.mark.parametrize(("seed", "nodes"), [(3, 5), (4, 2), (6, 4), (32, 2), (47, 5)])
 def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes, tuple(Mode)[seed // len(SIZES) % len(Mode)])
 

@@ -10,7 +10,6 @@ import pytest
 from hashelld.cib.edit import Put
 from hashelld.model.node import Node
 from hashelld.wire.client import ChangeQuorum, Done
-from tests.searches import some
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
 from tests.sim.faults.guards import Guard, without
@@ -121,7 +120,7 @@ def test_a_removal_that_needs_a_dead_node_is_withdrawn(kind: Kind) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*some([7, 2, 6, 26]), 20162])
+@pytest.mark.parametrize("seed", [2, 6, 7, 26, 20162])
 def test_random_runs(seed: int) -> None:
     """In 20162, the arbiter's machine was replaced at the moment of the request."""
     verdict = PLAY.run(seed)
