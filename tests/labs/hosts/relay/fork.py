@@ -18,6 +18,10 @@ def replace_stub() -> None:
     with socket.socket(fileno=os.dup(0)) as stub:
         order, streams, *_ = socket.recv_fds(stub, MESSAGE_BYTES, 3)
         words, variables, folder, mask, ignored, is_service = marshal.loads(order)
+        os.environb.clear()
+        os.environb.update(variables)
+        show_in_proc(words, dict(os.environ))  # Before the stub ends, or the program would seem gone for a moment.
+        Path("/proc/self/comm").write_text(Path(words[1]).name)
         if not is_service:
             stub.send(b"pid %d" % os.getpid())
         elif pid := os.fork():
@@ -36,8 +40,4 @@ def replace_stub() -> None:
         signal.signal(number, signal.SIG_IGN if number in ignored else usual)
     os.chdir(folder)
     os.umask(mask)
-    os.environb.clear()
-    os.environb.update(variables)
     sys.executable, sys.orig_argv, sys.argv = words[0], words, words[1:]
-    show_in_proc(words, dict(os.environ))
-    Path("/proc/self/comm").write_text(Path(words[1]).name)
