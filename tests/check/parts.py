@@ -22,8 +22,8 @@ from tests.sizes import Part
 REPORTS: Final = ROOT / "build" / "tests"
 """The output of the last run, and the result and the duration of each test."""
 PROCESSORS: Final = min(len(os.sched_getaffinity(0)), 4)
-WORKERS: Final = {Part.SLOW: 2 * PROCESSORS, Part.TIMED: 2, Part.QUICK: 1, Part.VIRTUAL: PROCESSORS}
-"""So many tests of a part run at once. A slow test uses about a third of a processor.
+WORKERS: Final = {Part.SLOW: PROCESSORS + 1, Part.TIMED: 2, Part.QUICK: 1, Part.VIRTUAL: PROCESSORS}
+"""So many tests of a part run at once. A slow test uses a third to a half of a processor.
 
 More slow tests at once would cost more in all: each takes longer, and its daemons work for as long as it lasts.
 """
