@@ -37,7 +37,6 @@ class Lister:
     def pytest_collection_finish(self, session):
         markers = {item.nodeid: [marker.name for marker in item.iter_markers()] for item in session.items}
         pathlib.Path(sys.argv[1]).write_text(json.dumps(markers))
-        gc.freeze()  # Otherwise pytest searches all tests for garbage before it ends.
 gc.disable()
 sys.exit(pytest.main(["--collect-only", "-q", "--short"], [Lister()]))
 """

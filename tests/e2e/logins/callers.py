@@ -36,7 +36,7 @@ def _uses(module: str, tree: ast.Module) -> Iterator[tuple[Name, Name]]:
     """Each definition of a module, with each name that it uses."""
     imported = {
         (alias.asname or alias.name, (node.module or "", alias.name))
-        for node in _statements(tree)
+        for node in ast.walk(tree)
         if isinstance(node, ast.ImportFrom)
         for alias in node.names
     }
@@ -52,14 +52,6 @@ def _uses(module: str, tree: ast.Module) -> Iterator[tuple[Name, Name]]:
                     yield (module, name), (modules[owner], used)
                 case ast.Call(func=ast.Attribute(attr=method)) if has_machines:
                     yield (module, name), (MACHINES, f".{method}")
-
-
-def _statements(node: ast.AST) -> Iterator[ast.AST]:
-    """All statements below a node. It leaves out the expressions, which are most of a tree."""
-    for field in ("body", "orelse", "finalbody", "handlers", "cases"):
-        for inner in getattr(node, field, ()):
-            yield inner
-            yield from _statements(inner)
 
 
 def _definitions(module: str, tree: ast.Module) -> Iterator[tuple[str, ast.AST]]:

@@ -83,9 +83,7 @@ def after(*lines: str, stored: tuple[Constraint, ...] = ()) -> tuple[Constraint,
     return tuple(one for one in cluster.cib.constraints if one.id != "all")
 
 
-@cache
 def check_cleared(whole: tuple[str, ...], stored: tuple[Constraint, ...]) -> None:
-    """Equal constraints that have passed are not checked again."""
     assert len(stored) == 1
     for line in (clearer.format(name) for clearer in CLEARERS for name in whole):
         assert after(line, stored=stored) == (), f"{line} leaves {stored[0].id}"

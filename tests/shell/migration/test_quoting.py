@@ -107,16 +107,6 @@ def accepted(kind: str, cib: Cib) -> Iterator[tuple[str, str, str, Files]]:
                     yield found.id, name, value, files
 
 
-@cache
-def accepted_for_keepalived() -> tuple[tuple[str, str, str, Files], ...]:
-    return tuple(accepted("keepalived", router()))
-
-
-@cache
-def with_plain_value(resource: str, name: str) -> str:
-    return written("keepalived", with_parameter(router(), resource, name, PLAIN))[0]["n1/keepalived.conf"]
-
-
 def by_sh(script: str) -> list[str]:
     """What a script prints with `put`."""
     ran = subprocess.run(["sh"], input=f"put() {{ printf '%s\\0' \"$@\"; }}\n{script}".encode(), capture_output=True)
@@ -126,9 +116,9 @@ def by_sh(script: str) -> list[str]:
 
 def check_keepalived() -> None:
     carried = set()
-    for resource, name, value, files in accepted_for_keepalived():
+    for resource, name, value, files in accepted("keepalived", router()):
         text = files["n1/keepalived.conf"]
-        usual = with_plain_value(resource, name)
+        usual = written("keepalived", with_parameter(router(), resource, name, PLAIN))[0]["n1/keepalived.conf"]
         if (resource, name) in QUOTED_FOR_KEEPALIVED:
             again = params(imported(text), resource)[name]
             assert again == value or by_sh(f"put {again}") == ["/bin/sh", "-c", value], (name, value)
@@ -186,7 +176,7 @@ def test_a_parameter_is_read_back_or_refused(kind: str) -> None:
 @pytest.mark.needs("root", "keepalived")
 def test_keepalived_finds_no_other_statement_in_a_value(tmp_path: Path) -> None:
     (tmp_path / "n1").mkdir()
-    for resource, name, _value, files in accepted_for_keepalived():
+    for resource, name, _value, files in accepted("keepalived", router()):
         if (resource, name) in QUOTED_FOR_KEEPALIVED or name == "arguments":
             (tmp_path / "n1" / "keepalived.conf").write_text(files["n1/keepalived.conf"])
             assert not re.search("Unknown keyword|Unexpected|[mM]issing|Unmatched", accepted_by("keepalived", tmp_path))

@@ -19,8 +19,6 @@ from tests.sim.checks.witness import runs_on
 from tests.sim.scenarios.steps import status_of
 
 
-RARE_BEATS = {"keepalive_ms": 500, "warntime_ms": 1_500, "deadtime_ms": 2_000}
-"""These tests let minutes pass, and heartbeats are much of the work of an idle cluster."""
 SERVICE = """
 primitive db ocf:heartbeat:Dummy op monitor interval=10s
 primitive app ocf:heartbeat:Dummy op monitor interval=10s
@@ -33,7 +31,7 @@ class Site(Scene):
     """`db` needs the ticket, and `app` needs `db`."""
 
     def __init__(self, service: str = SERVICE) -> None:
-        super().__init__(**RARE_BEATS)
+        super().__init__()
         self.configure(service)
 
     @property

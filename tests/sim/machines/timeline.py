@@ -37,7 +37,7 @@ class Timeline:
     def at(self, moment: Millis, happening: Happening) -> None:
         """Plan an event for this time (not earlier than now)."""
         self._counter += 1
-        heappush(self._heap, (max(self.now, moment), self._counter, happening))
+        heappush(self._heap, (max(moment, self.now), self._counter, happening))
 
     def after(self, delay_ms: Millis, happening: Happening) -> None:
         """Plan an event after a delay."""

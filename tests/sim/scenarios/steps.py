@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session.session import Session
@@ -139,11 +137,9 @@ def mark_commit(world: SimWorld, by: str, name: str) -> Asked:
 
 
 def commit_many(world: SimWorld, by: str, count: int) -> None:
-    """Make the log longer, but not the document. Three commits are sent at once, which takes fewer steps."""
-    for left in range(count, 0, -3):
-        shown_by(world, by)
-        for asked in [world.commit(by, mark(f"mark-same{number}")) for number in range(min(left, 3))]:
-            world.until(partial(was_acknowledged, asked), 3_000, "the commit is acknowledged")
+    """Make the log longer, but not the document."""
+    for number in range(count):
+        world.committed(by, mark(f"mark-same{number % 3}"), within_ms=3_000)
 
 
 def was_acknowledged(asked: Asked) -> bool:

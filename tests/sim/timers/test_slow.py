@@ -6,9 +6,8 @@ import pytest
 
 from hashelld.wire.client import Done, ForceStart
 from hashelld.wire.peer import Envelope, Vote, VoteAnswer
-from tests.sim.configuration import mark
 from tests.sim.modes import Mode, clusters
-from tests.sim.scenarios.steps import other, settled, shots, status_of
+from tests.sim.scenarios.steps import commit_many, other, settled, shots, status_of
 from tests.sim.timers.slow import SETS, Slow, has_dc, live, slow_down
 from tests.sim.timers.steps import timers_of
 from tests.sim.world import SimWorld
@@ -19,11 +18,6 @@ LIVES = [
 ]
 """Each mode once; sizes, timers and what is slow take turns. The longest timers cost most, and have two runs."""
 LIVES += [(2, Mode.PLAIN, "cloud", Slow.DISKS), (3, Mode.ARBITER, "cloud", Slow.LOOPS)]
-
-
-def commit_three_times(world: SimWorld) -> None:
-    for number in range(3):
-        world.committed("n1", mark(f"mark-same{number}"), within_ms=3_000)
 
 
 @pytest.mark.parametrize(("nodes", "mode", "timers", "what"), LIVES)
@@ -57,11 +51,11 @@ def test_slow_writes_are_reported_on_every_node_until_they_are_quick_again() -> 
     world = settled(3)
     warned = world.timeline.watch("note node.slow")
     world.host("n2").disk.stall(2_000)
-    commit_three_times(world)
+    commit_many(world, "n1", 3)
     world.run(3_000)
     assert (warned, status_of(world, "n1").notices) == ([], ())
     world.host("n2").disk.slow_ms = 400
-    commit_three_times(world)
+    commit_many(world, "n1", 3)
     world.run(3_000)
     assert [node for node, _, _ in warned] == ["n2"]
     for name in world.names:
@@ -69,7 +63,7 @@ def test_slow_writes_are_reported_on_every_node_until_they_are_quick_again() -> 
         assert notice.startswith("n2 takes up to 40")
         assert "cluster reconfigure --timers" in notice
     world.host("n2").disk.mend()
-    commit_three_times(world)
+    commit_many(world, "n1", 3)
     world.run(1_000)
     assert status_of(world, "n1").notices == ()
 

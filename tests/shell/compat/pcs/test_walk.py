@@ -40,10 +40,9 @@ def editor() -> Iterator[None]:
 def test_what_is_not_declared_is_refused_before_the_cluster_is_asked():
     shell = Shell()
     for row, examples in BY_ROW.items():
-        declared = row.carried_out | harmless(row)
         for option in OPTIONS:
             is_keyword = row.path == "resource create" and option in ("--clone", "--master")
-            if not is_keyword and name_of(option) not in declared:
+            if not is_keyword and name_of(option) not in row.carried_out | harmless(row):
                 with pytest.raises(Refused, match=f"'{name_of(option)}' is not supported in this command"):
                     shell.run(f"pcs {examples[0].line(option)}")
     assert not shell.client.asked
@@ -62,7 +61,7 @@ def test_each_harmless_option_has_one_reason():
 @ROWS
 def test_harmless_options_change_nothing_and_no_word_is_dropped(row: Row, tmp_path: Path):
     example = BY_ROW[row][0]
-    plain = example.plain(tmp_path)
+    plain = example.run(tmp_path)
     assert example.run(tmp_path, " ".join(one for one in OPTIONS if name_of(one) in harmless(row))) == plain
     for word in ("surplus", "surplus=1"):
         assert example.run(tmp_path, word) != plain, word

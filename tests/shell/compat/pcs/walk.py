@@ -44,7 +44,6 @@ def listed(name: str) -> list[str]:
 CLUSTER = "\n".join(listed("cluster.crm"))
 OPTIONS = listed("options.txt")
 _QUESTIONS = (wire.GetCib, wire.GetStatus, wire.GetHistory, wire.GetLog)
-_PLAIN: dict[Example, Result] = {}
 _TRIED = re.compile(r" \[(\S+)\]")
 
 
@@ -127,12 +126,6 @@ class Example(msgspec.Struct, frozen=True):
         assert found is not None, self.text
         return found[0]
 
-    def plain(self, folder: Path) -> Result:
-        """The result without any further word. All others are compared with it, so it is kept."""
-        if self not in _PLAIN:
-            _PLAIN[self] = self.run(folder)
-        return _PLAIN[self]
-
     def run(self, folder: Path, word: str = "", *, is_busy: bool = False) -> Result:
         """Run the line on a new cluster, in a new folder in which cib.xml has the same configuration."""
         cluster, programs = copy(_settled()), Programs()
@@ -170,7 +163,6 @@ def _said(session: Session, line: str) -> tuple[str, str]:
 EXAMPLES = [Example(line) for line in listed("lines.txt")]
 
 
-@cache
 def name_of(word: str) -> str:
     """The option or the setting in a word: `--group`, `-f`, `node=`."""
     return next(iter(parse((word,)).options)) if word.startswith("-") else f"{word.partition('=')[0]}="
@@ -180,7 +172,7 @@ def unread(row: Row, examples: list[Example], folder: Path) -> Iterator[str]:
     """The options and settings that the row declares, but that are not seen to make a difference."""
     declared = (row.carried_out - {"-f", "--wait"}) | set(re.findall(r"\b[a-z][a-z-]*=", row.arguments))
     for example in examples:
-        plain = example.plain(folder) if example.tried else None
+        plain = example.run(folder) if example.tried else None
         for word in example.tried:
             result = example.run(folder, word)
             if result == plain or "not supported in this command" in result.error:
@@ -192,6 +184,6 @@ def unread(row: Row, examples: list[Example], folder: Path) -> Iterator[str]:
         if "after 2ms" not in error:
             yield f"--wait does not wait in: {examples[0].text}: {error}"
     if "-f" in row.carried_out:
-        plain, result = examples[0].plain(folder), examples[0].run(folder, "-fcib.xml")
+        plain, result = examples[0].run(folder), examples[0].run(folder, "-fcib.xml")
         if result.deeds or (result.error and not plain.error):
             yield f"-f does not work on the file in: {examples[0].text}: {result.error}"

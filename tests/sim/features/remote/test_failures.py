@@ -222,7 +222,7 @@ def test_random_runs(seed: int) -> None:
     ("guard", "found", "first"), [(Guard.REMOTE_NEVER_DC, "acts as DC", 4), (Guard.REMOTE_ACCOUNTED, "starts ", 3)]
 )
 def test_a_missing_guard_is_found(guard: Guard, found: str, first: int) -> None:
-    assert any(found in REMOTE.run(seed, 4, guard=guard).failure for seed in range(first, first + 30))
+    assert any(found in REMOTE.run(seed, 4, guard=guard).failure for seed in range(first, 30))
 
 
 @pytest.mark.parametrize("full", [1, 2, 3])
