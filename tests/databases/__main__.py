@@ -53,6 +53,8 @@ def run_day(kind: type[Database], software: type[Stack], number: int, options: a
                 results.append(done := day.live(name, STEPS[name]))
                 load.append(os.getloadavg()[0])
                 _tell(f"{title}: {done}")
+                if options.timeline and software is Hashelld:
+                    _tell(day.timeline())
     except (AssertionError, subprocess.SubprocessError) as failure:
         _tell(f"{title}: FAILED, see {folder}\n{traceback.format_exc()}")
         return DayReport(kind.name, software.name, tuple(results), round(max(load), 1), str(failure) or "failed")
@@ -88,6 +90,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument(
         "--step", action="append", choices=STEPS, metavar="NAME", help=f"only this step, or several: {', '.join(STEPS)}"
     )
+    parser.add_argument("--timeline", action="store_true", help="tell what happened when in each step on hashelld")
     parser.add_argument("--json", action="store_true", help="print the results as JSON")
     return parser
 

@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import os
 import select
+import socket
 import subprocess
 import time
 from collections.abc import Sequence
+from pathlib import Path
 
 from tests.labs.loopback import environment
+
+
+CONNECT_LIMIT_S = 0.05
 
 
 class NoAnswer(Exception):
@@ -22,6 +27,11 @@ class Connection:
         self._command = command
         self._limit_s = limit_s
         self._process: subprocess.Popen[bytes] | None = None
+
+    @property
+    def is_open(self) -> bool:
+        """Does the program run?"""
+        return self._process is not None
 
     def ask(self, statement: str) -> str:
         """The answer. Without one the program is ended, so that a late answer is never taken for the next one."""
@@ -59,3 +69,10 @@ class Connection:
                 raise NoAnswer(more.decode(errors="replace").strip() or "the client program has ended")
             answer += more
         return answer.decode().strip()
+
+
+def is_listening(address: Path | tuple[str, int]) -> bool:
+    """Does a server accept connections on this socket or port? That is much cheaper than to start a client program."""
+    with socket.socket(socket.AF_UNIX if isinstance(address, Path) else socket.AF_INET) as probe:
+        probe.settimeout(CONNECT_LIMIT_S)
+        return probe.connect_ex(str(address) if isinstance(address, Path) else address) == 0

@@ -29,6 +29,7 @@ class Database(ABC):
     """What systemd would do for the package at every boot."""
     pid_file: ClassVar[str]
     socket: ClassVar[str]
+    port: ClassVar[int]
     moved_by_switchover: ClassVar[str] = CLONE
     failures_of_a_crash: ClassVar[int] = 1
     stops_former_primary: ClassVar[bool] = False
@@ -80,11 +81,11 @@ class Database(ABC):
 
     def socket_of(self, node: str) -> Path:
         """The socket of a server, as the real machine sees it."""
-        return Path(f"/proc/{self.stack[node].pid}/root{self.socket}")
+        return self._file_of(node, self.socket)
 
-    def pid_of(self, node: str) -> str:
+    def pid_of(self, node: str) -> int:
         """The process of a server, as its host sees it."""
-        return self.stack.run(node, "head", "-n", "1", self.pid_file).ok().out.strip()
+        return int(self._file_of(node, self.pid_file).read_text().split()[0])
 
     def sh(self, node: str, script: str) -> str:
         """Run a script as root on a host."""
@@ -93,6 +94,9 @@ class Database(ABC):
     def node_at(self, address: str) -> str:
         """The node that has this address."""
         return next((name for name in self.stack.names if self.stack[name].address == address), address)
+
+    def _file_of(self, node: str, path: str) -> Path:
+        return Path(f"/proc/{self.stack[node].pid}/root{path}")
 
 
 def numbers(line: str) -> set[int]:

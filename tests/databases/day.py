@@ -15,6 +15,7 @@ from tests.databases.client import Client
 from tests.databases.database import RESOURCE, Database
 from tests.databases.judge import Broken, check_rows, is_whole, longest_wait
 from tests.databases.servers import Servers
+from tests.databases.timeline import timeline
 from tests.labs.hosts.client import Watch
 from tests.labs.hosts.netns import FLOATING
 from tests.labs.stacks.pacemaker import Pacemaker
@@ -57,12 +58,13 @@ class Day:
         self.failures: Counter[str] = Counter()
         """The fail counts of each node at that time."""
         self.may_be_fenced: set[str] = set()
+        self._began = 0.0
         self._fencings_seen = 0
         self._waiting_for = ""
 
     def live(self, name: str, step: Callable[[Day], None]) -> Result:
         """Take a step, which ends with a settled cluster. Then no acknowledged row may be missing on any server."""
-        began = time.monotonic()
+        began = self._began = time.monotonic()
         try:
             step(self)
             self._check_safety()
@@ -72,6 +74,11 @@ class Day:
             raise
         wait_s = longest_wait(self.client.writes[:], began)
         return Result(name, round(wait_s, 2), round(time.monotonic() - began, 1), rows, self.primary)
+
+    def timeline(self) -> str:
+        """What happened when in the last step."""
+        logs = {node: self.stack.log(node).read_text(errors="replace") for node in self.stack.names}
+        return timeline(logs, self.client.writes[:], self._began, self._began + time.time() - time.monotonic())
 
     def hashell(self, *words: str) -> str:
         """Run the shell as an administrator would. It must succeed."""
@@ -115,14 +122,20 @@ class Day:
             raise Broken(f"{', '.join(sorted(healthy))} was fenced without need")
 
     def _is_settled(self, nodes: list[str], since: float) -> bool:
-        """The cheap questions come first. PAF serves in the middle of a recovery, so the last ones are repeated."""
-        servers, holders = self.servers.look(), self.stack.network.holders()
+        """The cheap questions come first, and none while the client waits: they would slow the recovery down.
+
+        PAF serves in the middle of a recovery, so the last ones are repeated.
+        """
+        self._waiting_for = "the client is served"
+        if not self.client.was_served(since) or not self.client.is_served():
+            return False
+        servers, holders = self.servers.look(), list(self.addresses.held)
         writers = {node for node, server in servers.items() if server.writes_with}
         self._waiting_for = "all servers replicate, and a primary has the address"
         if not is_whole(servers, nodes) or len(holders) != 1 or holders[0] not in writers:
             return False
-        self._waiting_for, looked = "the client is served, and the cluster is idle", time.monotonic()
-        if not self.client.was_served(since) or not self.stack.is_idle():
+        self._waiting_for, looked = "the cluster is idle", time.monotonic()
+        if not self.stack.is_idle():
             return False
         self._waiting_for = "the agent knows the standbys"
         self.primary = holders[0]

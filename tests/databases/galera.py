@@ -53,6 +53,7 @@ class Galera(Database):
     own = (DATA, "/etc/mysql", "/var/log")
     at_boot = "install -d -o mysql /run/mysqld"
     pid_file = "/run/mysqld/mysqld.pid"
+    port = 3306
     socket = "/run/mysqld/mysqld.sock"
     moved_by_switchover = ADDRESS
 

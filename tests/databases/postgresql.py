@@ -63,6 +63,7 @@ class PostgreSQL(Database):
     own = ("/etc/postgresql", "/var/lib/postgresql", "/var/log/postgresql")
     at_boot = "install -d -m 2775 -o postgres -g postgres /run/postgresql"
     pid_file = f"{DATA}/postmaster.pid"
+    port = 5432
     socket = "/run/postgresql/.s.PGSQL.5432"
     settings: ClassVar[str]
 

@@ -27,6 +27,7 @@ class Redis(Database):
     own = ("/etc/redis", "/var/lib/redis", "/var/log/redis")
     at_boot = ""
     pid_file = "/run/redis/redis-server.pid"
+    port = 6379
     socket = "/run/redis/redis.sock"
     failures_of_a_crash = 2  # The monitor, and the demote of a server that does not run.
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from tests.databases.connection import Connection, NoAnswer
+from tests.databases.connection import Connection, NoAnswer, is_listening
 from tests.databases.database import Database
 from tests.databases.judge import Server, rivals
 from tests.e2e.background import Background
@@ -58,7 +58,8 @@ class Servers(Background):
                 socket.stat()
                 if socket not in self._connections:
                     self._connections[socket] = Connection(self._database.local_client(socket), ANSWER_LIMIT_S)
-                return question(self._connections[socket])
+                connection = self._connections[socket]
+                return question(connection) if connection.is_open or is_listening(socket) else None
             except (NoAnswer, OSError):
                 return None
 

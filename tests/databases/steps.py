@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
@@ -11,6 +12,7 @@ from tests.databases.judge import Broken
 from tests.databases.postgresql import Paf
 from tests.labs.hosts.netns import FLOATING
 from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.processes import send_signal
 
 
 Step = Callable[[Day], None]
@@ -20,6 +22,7 @@ LAG_ROWS = 20
 def switchover(day: Day) -> None:
     old, new, moved = day.primary, day.successors[0], day.database.moved_by_switchover
     day.hashell("resource", "move", moved, new, "--keep")
+    day.wait(lambda: old not in day.addresses.held, f"{old} has given up the address")
     if day.database.stops_former_primary:
         _readmit(day, old)
     day.settle(also=lambda: day.primary == new)
@@ -31,7 +34,7 @@ def switchover(day: Day) -> None:
 def killed_server(day: Day) -> None:
     """The agent's monitor finds it. Each operation that fails counts once, however long the recovery takes."""
     old = day.primary
-    day.database.sh(old, f"kill -KILL {day.database.pid_of(old)}")
+    send_signal(day.stack[old], day.database.pid_of(old), signal.SIGKILL)
     without = old if day.database.stops_former_primary else ""
     day.settle(without=without, also=lambda: bool(day.failures))
     most = day.database.failures_of_a_crash + 1  # A monitor that runs just then gives another error than the next.

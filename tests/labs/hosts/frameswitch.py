@@ -16,7 +16,8 @@ import struct
 import subprocess
 import sys
 import time
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
@@ -40,26 +41,26 @@ END_LIMIT_S: Final = 10.0
 
 def open_tap(namespace: str, device: str) -> int:
     """Create a TAP device in a network namespace. It disappears when the returned handle is closed."""
-    libc = ctypes.CDLL(None, use_errno=True)
-    own = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-    try:
-        other = os.open(NAMESPACES / namespace, os.O_RDONLY)
+    with in_network(namespace):
+        opened = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
         try:
-            _enter(libc, other)
-        finally:
-            os.close(other)
-        try:
-            opened = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK | os.O_CLOEXEC)
-            try:
-                fcntl.ioctl(opened, TUNSETIFF, struct.pack("16sH14x", device.encode(), IFF_TAP_NO_PI))
-            except OSError:
-                os.close(opened)
-                raise
-        finally:
-            _enter(libc, own)
-    finally:
-        os.close(own)
+            fcntl.ioctl(opened, TUNSETIFF, struct.pack("16sH14x", device.encode(), IFF_TAP_NO_PI))
+        except OSError:
+            os.close(opened)
+            raise
     return opened
+
+
+@contextmanager
+def in_network(namespace: str) -> Iterator[None]:
+    """This thread is in a network namespace for the time, with the programs that it starts."""
+    libc = ctypes.CDLL(None, use_errno=True)
+    with Path("/proc/thread-self/ns/net").open("rb") as own, (NAMESPACES / namespace).open("rb") as other:
+        _enter(libc, other.fileno())
+        try:
+            yield
+        finally:
+            _enter(libc, own.fileno())
 
 
 def _enter(libc: ctypes.CDLL, namespace: int) -> None:
