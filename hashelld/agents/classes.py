@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from hashelld.agents import fence, heartbeat, lsb, ocf, systemd
 from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings, agent_type, exists_nowhere
-from hashelld.agents.signs import Sign, address_sign, process_sign
+from hashelld.agents.signs import MarkedSign, Sign, address_sign, process_sign
 from hashelld.model.action import Action
 from hashelld.model.floating import ADDRESS
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, ActionResult
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.unsupported import never_run
 
 
 STANDARDS = ("ocf", "systemd", "lsb", "service", "heartbeat", "stonith")
+_UNMARKED = frozenset({ADDRESS.type, "IPaddr", "IPaddr2", "IPv6addr"})
+"""These agents leave only a program behind that announces the address, and then ends."""
+_LEAVING = frozenset({"start", "promote", "demote", "notify", "migrate_from", "reload", "reload-agent"})
+"""Operations that may start a server. Not the monitor: the end of what it leaves would make it run again."""
 
 
 def invocation(action: Action, node: NodeId, around: Surroundings, exists: Exists = exists_nowhere) -> Invocation:
@@ -61,9 +65,20 @@ def sign_of(action: Action, result: ActionResult, stdout: str, exists: Exists = 
         case "ocf" if action.agent == ADDRESS:
             return address_sign(stdout)
         case "ocf":
-            return process_sign(stdout, ocf.PID_PREFIX)
+            return process_sign(stdout, ocf.PID_PREFIX) or marked_sign(action, exists)
         case _:
-            return None
+            return marked_sign(action, exists)
+
+
+def marked_sign(action: Action, exists: Exists) -> MarkedSign | None:
+    """What to watch of a resource whose monitor names nothing."""
+    is_script = _standard(action, exists) in ("ocf", "lsb", "heartbeat")
+    return MarkedSign() if is_script and agent_type(action) not in _UNMARKED else None
+
+
+def marked_as(action: Action, exists: Exists) -> ResourceId | None:
+    """The resource whose mark the agent of this action gets, if it gets one."""
+    return action.resource if action.operation in _LEAVING and marked_sign(action, exists) else None
 
 
 def _standard(action: Action, exists: Exists) -> str:

@@ -20,6 +20,10 @@ class ProcessSign(msgspec.Struct, frozen=True):
     pid: int
 
 
+class MarkedSign(msgspec.Struct, frozen=True):
+    """The main processes that the resource's agent has left behind live. There may be none."""
+
+
 class AddressSign(msgspec.Struct, frozen=True):
     """The interface with this index has the address."""
 
@@ -44,7 +48,7 @@ def address_sign(output: str) -> AddressSign | None:
             return None
 
 
-Sign: TypeAlias = AddressSign | ProcessSign
+Sign: TypeAlias = AddressSign | MarkedSign | ProcessSign
 
 
 def process_sign(output: str, prefix: str) -> ProcessSign | None:

@@ -163,9 +163,18 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     urgency: Urgency = Urgency.USUAL
     disks_parameter: str | None = None
     """See `Invocation`."""
+    marked_as: ResourceId | None = None
+    """The processes that it leaves behind are the `MarkedSign` of this resource."""
 
     @classmethod
-    def of(cls, called: Invocation, run: int, label: str, urgency: Urgency = Urgency.USUAL) -> RunAgent:
+    def of(
+        cls,
+        called: Invocation,
+        run: int,
+        label: str,
+        urgency: Urgency = Urgency.USUAL,
+        marked_as: ResourceId | None = None,
+    ) -> RunAgent:
         """How to run an agent, as its class defines it."""
         return cls(
             run=run,
@@ -177,6 +186,7 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
             label=label,
             urgency=urgency,
             disks_parameter=called.disks_parameter,
+            marked_as=marked_as,
         )
 
 

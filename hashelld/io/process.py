@@ -18,6 +18,7 @@ from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.marks import mark_of, mark_variables, open_mark
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.unprivileged import Account, Accounts, launcher_input
@@ -152,10 +153,13 @@ class Processes:
             return AgentEnded(run=effect.run, rc=None, error=error)
         token = self._journal.begin(effect.run, effect.argv)
         own = {TOKEN_VARIABLE: token, NODE_VARIABLE: self._journal.state}
+        mark = "" if effect.marked_as is None else mark_of(self._journal.state, effect.marked_as)
+        if mark:
+            own |= mark_variables(mark)
         environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
         try:
             if account is None:
-                pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment)
+                pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment, mark)
             else:
                 wanted = launcher_input(effect.argv, environment)
                 pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
@@ -296,7 +300,7 @@ class Processes:
 
 
 def _spawn(
-    files: OpenFiles, argv: tuple[str, ...], stdin: str, environment: dict[str, str]
+    files: OpenFiles, argv: tuple[str, ...], stdin: str, environment: dict[str, str], mark: str = ""
 ) -> tuple[int, tuple[_Output, _Output]]:
     opened: list[int] = []
     try:
@@ -306,12 +310,16 @@ def _spawn(
         opened += [stdout, stdout_end]
         stderr, stderr_end = os.pipe2(os.O_CLOEXEC)
         opened += [stderr, stderr_end]
-        pid = files.spawn(argv, environment, (source, stdout_end, stderr_end))
+        given = [source, stdout_end, stderr_end]
+        if mark and (marked := open_mark(mark)) is not None:
+            opened.append(marked)
+            given.append(marked)
+        pid = files.spawn(argv, environment, given)
     except BaseException:
         for handle in opened:
             os.close(handle)
         raise
-    for handle in (source, stdout_end, stderr_end):
+    for handle in given:
         os.close(handle)
     os.set_blocking(stdout, False)
     os.set_blocking(stderr, False)

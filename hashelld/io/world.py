@@ -82,7 +82,7 @@ from hashelld.io.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.store import Store
 from hashelld.io.stored.disk_errors import failure_text, is_disk_error
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
-from hashelld.model.ids import Millis
+from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import LogIs
 from hashelld.wire.drops import Dropped
 
@@ -150,7 +150,7 @@ class World:
         secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
         self.processes = Processes(self.journal, secrets, self._files, self._room, TURN_SHARE_MS)
         opened.callback(self.processes.close)
-        self.signs = opened.enter_context(closing(Signs(self._files)))
+        self.signs = opened.enter_context(closing(Signs(self._files, config.state, self._tell_unwatched)))
         addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
         self.addresses = opened.enter_context(closing(addresses))
         checker = Checker(self.clock, Files(config.secrets), self.inbox.wake, has_stand_in=bool(config.stand_in))
@@ -427,10 +427,13 @@ class World:
             gone = self.signs.watch(effect)
             self.addresses.watch(effect)
         except OSError as failure:
-            self.note("io.unwatched", resource=effect.resource, reason=failure.strerror)
+            self._tell_unwatched(effect.resource, failure)
             return
         if gone is not None:
             self._failed_at_once.append(gone)
+
+    def _tell_unwatched(self, resource: ResourceId, failure: OSError) -> None:
+        self.note("io.unwatched", resource=resource, reason=failure.strerror)
 
     def _announce(self, effect: Announce) -> None:
         if self.config.stand_in:

@@ -14,6 +14,8 @@ LEFT_RUNNING: Final = "left-running"
 """Key in the meta of a SHUTDOWN: the unmanaged resources that stay running on the node."""
 INTERVAL_ORIGIN: Final = "interval_origin"
 """Key in the meta of a recurring monitor: its interval-origin, as it is written."""
+UNWATCHED: Final = "unwatched"
+"""Key in the meta of a recurring monitor: its resource has `watch=false`."""
 FINAL_STOP: Final = "final-stop"
 """Key in the meta of a stop after which the resource stays stopped (multiple-active=stop_only)."""
 

@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.classes import invocation, sign_of
+from hashelld.agents.classes import invocation, marked_as, marked_sign, sign_of
 from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
 from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
@@ -37,7 +37,6 @@ from hashelld.core.lrm.queues import (
 )
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
-    RELOADS,
     UNRECORDED,
     Began,
     as_heard,
@@ -152,15 +151,15 @@ class Lrm:
         return self._flush()
 
     def on_sign_gone(self, now: Millis, wall_ms: int, event: SignGone) -> list[LrmOutput]:
-        """Make the resource's monitor due. If it is running already, it names its sign again when it ends."""
+        """Make the resource's monitor due. If it is running already, it soon runs again if it succeeds."""
         watched = self._watches.on_gone(now, event)
         if watched is None:
             return []
         watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
         if watched.monitor.due is not None:
             self._wake_at(min(watched.monitor.due, now + watched.pause_ms), event.resource, watched.monitor)
-        is_reloading = any(one.resource == event.resource and one.operation in RELOADS for one in self.in_flight())
-        if watched.alarms > 1 or is_reloading:
+        is_at_work = any(one.resource == event.resource and one.operation != "monitor" for one in self.in_flight())
+        if watched.alarms > 1 or is_at_work:  # A reload or a notification may restart the server.
             return []
         return [Note("watch.noticed", {"resource": event.resource, "reason": event.reason})]
 
@@ -320,7 +319,10 @@ class Lrm:
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})
-        self._out.append(RunAgent.of(called, queue.run, action.label, _URGENCIES.get(action.operation, Urgency.USUAL)))
+        urgency = _URGENCIES.get(action.operation, Urgency.USUAL)
+        self._out.append(RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists)))
+        if job.recurring is not None and job.key is not None:
+            self._out += self._watches.on_first_run(now, run, marked_sign(action, self._exists))
 
     # Results.
 
@@ -391,7 +393,10 @@ class Lrm:
             return
         recurring.key = None
         at = max(now, run.started + recurring.action.interval_ms)
-        self._wake_at(at, resource_of(recurring.action), recurring, recurring.early_ms)
+        if (recheck_ms := self._watches.take_recheck(recurring)) is not None:
+            self._wake_at(min(at, now + recheck_ms), resource_of(recurring.action), recurring)
+        else:
+            self._wake_at(at, resource_of(recurring.action), recurring, recurring.early_ms)
 
     def _wake_at(self, at: Millis, resource: ResourceId, recurring: Recurring, early_ms: Millis = 0) -> None:
         recurring.due = at

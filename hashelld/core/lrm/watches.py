@@ -9,10 +9,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from hashelld.agents.signs import Sign
+from hashelld.agents.signs import MarkedSign, Sign
 from hashelld.core.effects import Watch
 from hashelld.core.events import SignGone
 from hashelld.core.lrm.queues import Recurring, Run, resource_of
+from hashelld.model.action import UNWATCHED
+from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import Millis, ResourceId
 
 
@@ -20,6 +22,12 @@ STEADY_MS: Final[Millis] = 1_000
 """A sign that goes sooner than this after the monitor saw it continues a series of alarms."""
 PAUSE_MS: Final[Millis] = 20
 """From the third alarm of a series, the monitor waits: so long at first, then twice as long each time."""
+RECHECKS_MS: Final = (100, 1_000, 5_000)
+"""A monitor that succeeds after the end of a marked process runs again after each of these pauses.
+
+A process that is not reaped yet answers `kill -0`, and its workers may serve on for a while. A named sign needs none of
+this: the monitor names it again, which is the next alarm.
+"""
 
 
 @dataclass(slots=True)
@@ -31,6 +39,7 @@ class Watched:
     """None: it has gone, and the monitor has not answered since."""
     since: Millis
     alarms: int = 0
+    rechecks_ms: tuple[Millis, ...] = ()
 
     @property
     def pause_ms(self) -> Millis:
@@ -48,11 +57,18 @@ class Watches:
     def __init__(self) -> None:
         self._watched: dict[ResourceId, Watched] = {}
 
+    def on_first_run(self, now: Millis, run: Run, sign: MarkedSign | None) -> list[Watch]:
+        """A recurring monitor begins. A process that ends right after it has looked could not be found afterwards."""
+        action = run.job.action
+        if action.resource in self._watched or action.expected_rc == OCF_NOT_RUNNING:
+            return []
+        return self.on_monitored(now, run, sign)
+
     def on_monitored(self, now: Millis, run: Run, sign: Sign | None) -> list[Watch]:
         """A recurring monitor has ended, and has seen this sign; None if it has failed or names none."""
         monitor = run.job.recurring
         assert monitor is not None, run.job.action.label
-        if sign is None:
+        if sign is None or UNWATCHED in monitor.action.meta:
             return self.end(monitor)
         resource = resource_of(monitor.action)
         known = self._watched.setdefault(resource, Watched(monitor, None, now))
@@ -70,12 +86,22 @@ class Watches:
             return None
         known.sign = None
         known.alarms = known.alarms + 1 if now - known.since < STEADY_MS else 1
+        if isinstance(event.sign, MarkedSign):
+            known.rechecks_ms = RECHECKS_MS
         return known
 
+    def take_recheck(self, monitor: Recurring) -> Millis | None:
+        """How soon a monitor that has just ended runs again; None: after its interval."""
+        known = self._watched.get(resource_of(monitor.action))
+        if known is None or known.monitor is not monitor or not known.rechecks_ms:
+            return None
+        pause_ms, known.rechecks_ms = known.rechecks_ms[0], known.rechecks_ms[1:]
+        return max(pause_ms, known.pause_ms)
+
     def has_sign(self, resource: ResourceId) -> bool:
-        """Is a sign of this resource watched, and still there?"""
+        """Is a sign of this resource watched, and still there? A mark proves nothing: no process may have it."""
         known = self._watched.get(resource)
-        return known is not None and known.sign is not None
+        return known is not None and known.sign is not None and not isinstance(known.sign, MarkedSign)
 
     def end(self, monitor: Recurring) -> list[Watch]:
         """End the watch that belongs to this monitor, if there is one."""

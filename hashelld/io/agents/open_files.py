@@ -15,6 +15,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import AGENTS_MAX
+from hashelld.io.agents.marks import MARK_HANDLE
 from hashelld.io.agents.spawning import spawn, spawn_with_libc
 
 
@@ -63,6 +64,8 @@ class OpenFiles:
 
     def spawn(self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
         """Start a program with the agents' limit; see `spawning.spawn`."""
+        if self._of_agents <= MARK_HANDLE:
+            streams = streams[:3]
         if self.limit == self._of_agents:
             return self._spawn(argv, environment, streams)
         if max(streams) >= self._of_agents:  # The C library would refuse these handles.

@@ -13,7 +13,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from typing import Final
 
+from hashelld.io.agents.marks import MARK_HANDLE
 
+
+_NUMBERS: Final = (0, 1, 2, MARK_HANDLE)
 _RESET_SIGNALS: Final = (signal.SIGPIPE, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGXFSZ)
 _SETPGROUP, _SETSIGDEF, _SETSIGMASK, _SETSID = 0x02, 0x04, 0x08, 0x80
 """The flags POSIX_SPAWN_* of glibc and musl."""
@@ -25,9 +28,10 @@ _LIBC: Final = ctypes.CDLL(None)
 def spawn(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
     """Start a program with these handles as 0, 1 and 2, and with no signal blocked. Returns its process id.
 
-    It leads its own process group before this returns. `OSError` or `ValueError` if it cannot be started.
+    A fourth handle is its mark. It leads its own process group before this returns.
+    `OSError` or `ValueError` if it cannot be started.
     """
-    actions = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in enumerate(streams)]
+    actions = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in zip(_NUMBERS, streams, strict=False)]
     try:
         return os.posix_spawn(
             argv[0],
@@ -54,7 +58,7 @@ def spawn_with_libc(argv: Sequence[str], environment: Mapping[str, str], streams
         stack.callback(_LIBC.posix_spawn_file_actions_destroy, actions)
         _check(_LIBC.posix_spawnattr_init(attributes))
         stack.callback(_LIBC.posix_spawnattr_destroy, attributes)
-        for number, handle in enumerate(streams):
+        for number, handle in zip(_NUMBERS, streams, strict=False):
             _check(_LIBC.posix_spawn_file_actions_adddup2(actions, handle, number))
         _check(_LIBC.posix_spawnattr_setsigmask(attributes, _signal_set(())))
         _check(_LIBC.posix_spawnattr_setsigdefault(attributes, _signal_set(_RESET_SIGNALS)))

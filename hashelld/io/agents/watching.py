@@ -63,8 +63,13 @@ def watch_with_thread(pid: int) -> int:
 def started_ms(pid: int) -> Millis | None:
     """When the process began, in the time of `Clock.now` and rounded down; None if there is no such process."""
     with suppress(OSError):
-        return int(_state_and_start(pid)[1]) * 1_000 // os.sysconf("SC_CLK_TCK")
+        return ticks_ms(int(_state_and_start(pid)[1]))
     return None
+
+
+def ticks_ms(ticks: int) -> Millis:
+    """A start time of /proc/PID/stat, in the time of `Clock.now`."""
+    return ticks * 1_000 // os.sysconf("SC_CLK_TCK")
 
 
 def _wait(pid: int, start: bytes, end: int) -> None:

@@ -72,6 +72,7 @@ class Item(msgspec.Struct, eq=False):
     notifies: bool = False
     is_interleaved: bool = False
     allows_migration: bool = False
+    is_watched: bool = True
     allows_unhealthy: bool = False
     is_device: bool = False
     is_remote_connection: bool = False

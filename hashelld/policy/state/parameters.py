@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.digest import digest, restart_digest
+from hashelld.model.action import UNWATCHED
 from hashelld.model.history import ActionResult
 from hashelld.policy.digests import covered
 from hashelld.policy.rules import Facts
@@ -82,4 +83,5 @@ def own_operation_digest(situation: Situation, item: Item, op: Op, node: int) ->
     """The same of a recurring operation."""
     own = own_digest(situation, item, node)
     origin = (op.origin,) if op.origin else ()  # Without one, the digest is that of earlier releases.
-    return digest((own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params, *origin))
+    unwatched = () if item.is_watched else (UNWATCHED,)
+    return digest((own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params, *origin, *unwatched))

@@ -30,6 +30,7 @@ from hashelld.core.effects import (
     SelfFence,
     Send,
     SetBeat,
+    Watch,
 )
 from hashelld.core.events import (
     AgentEnded,
@@ -286,7 +287,7 @@ class Daemon:
                     listener(host.name, effect)
             case CheckMachine():
                 host.equipment.check(effect, self.take)
-            case PeersAccept():
+            case PeersAccept() | Watch():
                 pass
             case Arm():
                 host.watchdog.arm(self)
