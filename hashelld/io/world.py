@@ -160,7 +160,7 @@ class World:
         settings = to_settings(self.config)
         shims, self._state_folder = Path(settings.shims_dir), Path(settings.state_dir or SYSTEM)
         for folder, prepare in (
-            (shims, partial(write_shims, shims, self.config.socket)),
+            (shims, partial(write_shims, shims, self.config.socket, self.config.node)),
             (self._state_folder, partial(open_state_folder, Path(self.config.state), self._state_folder)),
         ):
             try:

@@ -41,7 +41,7 @@ class Desk:
         self.asked: list[ClientAsked] = []
         self._context: Context = zmq.Context()
         self._socket = ClientSocket(self._context, str(folder / "run" / "s"), NodeId("n"))
-        write_shims(self.folder, str(folder / "run" / "s"))
+        write_shims(self.folder, str(folder / "run" / "s"), "n")
 
     def close(self) -> None:
         self._socket.close()
@@ -106,10 +106,17 @@ def test_it_tries_again_after_a_conflict(desk):
 
 
 def test_without_a_daemon_it_prints_an_error(desk, tmp_path):
-    write_shims(desk.folder, str(tmp_path / "nobody"))
+    write_shims(desk.folder, str(tmp_path / "nobody"), "n")
     code, out, err = desk.call("attrd_updater", "-n", "x", "-Q")
     assert (code, out) == (102, "")
     assert err.startswith("attrd_updater: Transport endpoint is not connected")
+
+
+@pytest.mark.parametrize("option", ["-n", "--name"])
+def test_the_name_of_the_node_needs_no_daemon(desk, tmp_path, option):
+    write_shims(desk.folder, str(tmp_path / "nobody"), "it's $x %s")
+    assert desk.call("crm_node", option) == (0, "it's $x %s\n", "")
+    assert desk.call("crm_node", option, "-l")[0] == 102
 
 
 def test_the_daemon_answers_crm_mon(desk):
@@ -167,7 +174,7 @@ def test_agents_in_bash_also_find_the_commands_by_their_path(desk, user):
 
 
 def test_other_files_are_replaced_and_unchanged_scripts_are_kept(tmp_path):
-    write_shims(tmp_path, "/run/a")
+    write_shims(tmp_path, "/run/a", "n")
     victim = tmp_path / "victim"
     victim.write_text("mine")
     for name, what in (("crm_mon", b"#!/bin/sh\nexit 0\n"), ("crm_node", b"\xff")):
@@ -176,7 +183,7 @@ def test_other_files_are_replaced_and_unchanged_scripts_are_kept(tmp_path):
     (tmp_path / "crm_master").symlink_to(victim)
     (tmp_path / "crm_resource").chmod(0o600)
     before = (tmp_path / "crm_attribute").stat().st_mtime_ns
-    write_shims(tmp_path, "/run/a")
+    write_shims(tmp_path, "/run/a", "n")
     assert victim.read_text() == "mine"
     assert (tmp_path / "crm_attribute").stat().st_mtime_ns == before
     assert all(os.access(tmp_path / name, os.X_OK) and not (tmp_path / name).is_symlink() for name in shims.NAMES)
@@ -222,11 +229,11 @@ def test_a_probe_sets_the_score_again_but_a_recurring_monitor_does_not(desk, tmp
 WITH_NOEXEC = """
 mount -t tmpfs -o noexec tmpfs "$1"
 "$2" -c 'import pathlib, sys; from hashelld.io.agents.shims import write_shims
-for socket in ("old", sys.argv[2]): write_shims(pathlib.Path(sys.argv[1]), socket)' "$1/it's" "$3"
+for socket in ("old", sys.argv[2]): write_shims(pathlib.Path(sys.argv[1]), socket, "n")' "$1/it's" "$3"
 ln -s "../var/it's/crm_node" "$1/../run/relative"
 ln -s relative "$1/../run/link"
-PATH="$1/it's:$PATH" crm_node -n
-env -i "$1/../run/link" -n
+PATH="$1/it's:$PATH" crm_node -p
+env -i "$1/../run/link" -p
 bash -c '. "$0"; /usr/sbin/crm_error --exit 7' "$1/it's/called-by-path.bash"
 """
 

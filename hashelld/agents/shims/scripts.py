@@ -22,6 +22,7 @@ done
 shift $((OPTIND - 1))
 printf '%s%s\\n' {prefix} "$*" >&2
 """
+_OWN_NAME: Final = """case "$*" in -n | --name) printf '%s\\n' {}; exit ;; esac\n"""
 _DAEMON: Final = """case "$*" in
 '-$' | --version | -F | --features) printf '%s' {} ;;
 *) echo "pacemakerd: only --version is offered: use hashell cluster start or stop" >&2; exit 64 ;;
@@ -44,6 +45,11 @@ def body_of(name: str, installed: Installed, socket: str) -> str:
     if name in shims.SHOWN:
         return module_call("hashell.compat.pacemaker", f"{socket} {name}", installed)
     return _LOGGER.format(prefix=shims.LOG_PREFIX) if name == "ha_logger" else _DAEMON.format(shlex.quote(VERSION))
+
+
+def known_answers(name: str, node: str) -> str:
+    """Lines that answer without the daemon. Agents of databases ask for the node's name in every operation."""
+    return _OWN_NAME.format(shlex.quote(node)) if name == "crm_node" else ""
 
 
 def module_call(module: str, words: str, installed: Installed) -> str:

@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Final
 
 from hashelld.agents import shims
-from hashelld.agents.shims.scripts import Installed, body_of
+from hashelld.agents.shims.scripts import Installed, body_of, known_answers
 from hashelld.config.reading import content_of
 
 
 _PACKAGES: Final = str(Path(shims.__file__).parents[3])
 
 
-def write_shims(folder: Path, socket: str) -> None:
+def write_shims(folder: Path, socket: str, node: str) -> None:
     """Write the scripts into a folder that is used for nothing else. `OSError` if that is not possible.
 
     They contain the paths of this interpreter and this daemon's socket, and do not depend on the environment.
@@ -29,7 +29,8 @@ def write_shims(folder: Path, socket: str) -> None:
     installed = Installed(sys.executable, _PACKAGES)
     is_noexec = bool(os.statvfs(folder).f_flag & os.ST_NOEXEC)
     for name in shims.NAMES:
-        _write(folder / (f".{name}.sh" if is_noexec else name), body_of(name, installed, shlex.quote(socket)))
+        body = known_answers(name, node) + body_of(name, installed, shlex.quote(socket))
+        _write(folder / (f".{name}.sh" if is_noexec else name), body)
         if is_noexec:
             _link(folder / name, Path(shims.__file__).with_name("launch").resolve())
     _write(folder / shims.BY_PATH, "".join(_function(folder, name) for name in shims.NAMES))
