@@ -144,6 +144,21 @@ def the_daemon_restarts_where_the_fencing_device_is() -> None:
     harmless.play(harmless.restart_one, harmless.restart_all)
 
 
+def test_only_what_is_ordered_after_a_slow_demote_waits_for_it() -> None:
+    text = f"{DATABASE}primitive base {PLAIN}\nprimitive app {PLAIN}\norder below Mandatory: base:start dbs:promote\n"
+    text += "location base-here base 100: n1\nlocation app-here app 100: n1"
+    world = cluster(3, text, (DBS, FS, BASE, APP))
+    world.host(N1).agents.slow_ms["db", "demote"] = 10_000
+    (there,) = configuration("location first dbs rule $role=Promoted 100: #uname eq n2").objects
+    world.committed(world.dc(), Put(there))
+    world.run(2_000)
+    world.committed(world.dc(), with_attribute(world.known_cib, N1, "standby", "on"))
+    world.run(4_000)
+    assert world.active_on("app") in ([N2], [N3])
+    assert (world.active_on("base"), world.active_on("fs")) == ([N1], [])
+    world.until(lambda: world.active_on("fs") == [N2], LIMIT_MS, "fs has moved")
+
+
 CASES: Final = (
     (the_promoted_role_moves, Guard.BEHIND_DEMOTE, "promotes db, which is promoted on"),
     (the_promoted_node_goes_to_standby, Guard.BEHIND_DEMOTE, "A2: n1 stops db"),

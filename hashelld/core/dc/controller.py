@@ -457,7 +457,7 @@ class Controller:
     def _walk(self, now: Millis, wall_ms: int) -> None:
         """Begin the actions that are ready, and those that become ready because others end at once."""
         while (execution := self._execution) is not None:
-            ending = self.orders.unsettled(self.transition_number, execution)
+            ending = self.orders.unsettled(self.transition_number, execution, self._state.log.cib)
             ready = execution.ready(ending, self.orders.looked_at, self._pace.left_over(self.transition_number))
             for index, action in ready:
                 if self._execution is not execution:

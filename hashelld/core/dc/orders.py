@@ -17,6 +17,8 @@ from typing import Final, TypeVar
 
 import msgspec
 
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import is_promotable
 from hashelld.cib.view import NodeView
 from hashelld.core.load import is_limited
 from hashelld.core.lrm.first_run import first_delay_ms
@@ -25,7 +27,7 @@ from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
-from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
+from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, without_number
 from hashelld.wire.work import UnderWay
 
 
@@ -164,13 +166,13 @@ class Orders:
         """The orders that count against the limits, of other transitions than the one with this number."""
         return [order for other, orders in self._limited.items() if other != number for order in orders.values()]
 
-    def unsettled(self, number: int, execution: TransitionRun) -> frozenset[NodeId | None]:
+    def unsettled(self, number: int, execution: TransitionRun, cib: Cib) -> frozenset[NodeId | None]:
         """The nodes on which the transition with this number must not begin a stop, a demote or a migration yet.
 
         There, such an order of an earlier transition is still open, and is no action of this one. So this transition
         cannot make its own actions wait for it, and resources could stop in the wrong order.
         """
-        ending = (order for order in self.earlier(number) if order.action.operation in ENDING)
+        ending = (order for order in self.earlier(number) if _holds_its_node(order.action, cib))
         return frozenset(one.action.node for one in ending if not any(map(one.is_same, execution.like(one.action))))
 
     def take_endings(self) -> list[Action]:
@@ -257,6 +259,16 @@ class Orders:
         kept = (r for r in view.status.operations if r.interval_ms or (r.resource, r.operation) not in pending)
         status = msgspec.structs.replace(view.status, operations=(*kept, *pending.values()))
         return msgspec.structs.replace(view, status=status)
+
+
+def _holds_its_node(action: Action, cib: Cib) -> bool:
+    """A demote does not: a crashed database may recover in it for minutes, and its address must not wait for that.
+
+    Plans leave out what has to follow a demote (`policy.ordering.under_way`), for as long as its clone is configured.
+    """
+    if action.operation == "demote":
+        return not is_promotable(cib, without_number(action.resource or ""))
+    return action.operation in ENDING
 
 
 def _discard(groups: dict[_Group, dict[int, Ordered]], group: _Group, call: int) -> None:

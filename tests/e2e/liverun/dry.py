@@ -155,7 +155,7 @@ class DryRun:
                 self._transition = plan(self.view())
                 self._execution = TransitionRun(self._transition, Limits(RESULTS_MAX))
                 self.log.append(f"- plan {self._plans}")
-            ending = self._orders.unsettled(self._plans, self._execution)
+            ending = self._orders.unsettled(self._plans, self._execution, self._cib)
             ready = self._execution.ready(ending, self._orders.looked_at)
             for index, action in ready:
                 self._order(index, action)
