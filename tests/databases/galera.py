@@ -12,19 +12,24 @@ from tests.databases.judge import Server
 
 DATA = "/var/lib/mysql"
 MARIADB = ("mariadb", "--no-defaults", "--batch", "--skip-column-names", "--unbuffered", "--skip-reconnect")
-SETTINGS = """\
+TIMERS = (
+    "evs.suspect_timeout=PT1S;evs.keepalive_period=PT0.25S;"
+    "evs.inactive_check_period=PT0.25S;evs.join_retrans_period=PT0.25S"
+)
+SETTINGS = f"""\
 [mysqld]
 bind-address = 0.0.0.0
 binlog_format = ROW
 wsrep_on = ON
 wsrep_provider = /usr/lib/galera/libgalera_smm.so
-wsrep_cluster_address = gcomm://{nodes}
-wsrep_node_address = {address}
+wsrep_cluster_address = gcomm://{{nodes}}
+wsrep_node_address = {{address}}
 wsrep_sst_method = rsync
+wsrep_provider_options = "{TIMERS}"
 """
-OF_THE_TEST = """\
+OF_THE_TEST = f"""\
 innodb_log_file_size = 8M
-wsrep_provider_options = gcache.size=16M
+wsrep_provider_options = "{TIMERS};gcache.size=16M"
 skip-name-resolve
 tmpdir = /run/mysqld
 """

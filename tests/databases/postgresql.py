@@ -25,7 +25,8 @@ wal_keep_size = 1GB
 wal_receiver_timeout = 6s
 """
 PAF_SETTINGS = """\
-primary_conninfo = 'host={ip} application_name={node}'
+wal_retrieve_retry_interval = 200ms
+primary_conninfo = 'host={ip} application_name={node} keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=2000'
 synchronous_standby_names = 'ANY 1 (*)'
 """
 ACCESS = """\
@@ -129,6 +130,7 @@ class Pgsql(PostgreSQL):
     recipe = "postgresql-pgsql"
     needs = ("pg_createcluster", "heartbeat:pgsql")
     settings = SETTINGS
+    failures_of_a_crash = 2  # The monitors of both roles.
     stops_former_primary = True
 
     @staticmethod

@@ -10,9 +10,12 @@ from tests.databases.judge import Server
 
 
 CONFIG = "/etc/redis/redis.conf"
+CLIENT = ("redis-cli", "--csv", "--no-auth-warning", "--pass", "PASSWORD")
 SETTINGS = """\
 bind * -::*
-protected-mode no
+requirepass PASSWORD
+masterauth PASSWORD
+user default on >PASSWORD ~* &* +@all -client|pause
 appendonly yes
 appendfsync always
 repl-diskless-sync-delay 0
@@ -37,10 +40,10 @@ class Redis(Database):
             self.sh(node, f"chown redis: {' '.join(self.own)}")
 
     def remote_client(self, address: str) -> list[str]:
-        return ["redis-cli", "--csv", "-h", address]
+        return [*CLIENT, "-h", address]
 
     def local_client(self, socket: Path) -> list[str]:
-        return ["redis-cli", "--csv", "-s", str(socket)]
+        return [*CLIENT, "-s", str(socket)]
 
     def write(self, connection: Connection, row: int) -> None:
         for statement in (f"SADD written {row}", "WAIT 1 1000"):

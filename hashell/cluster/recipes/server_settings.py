@@ -76,6 +76,8 @@ def _redis(facts: Facts, path: str, above: tuple[str, ...] = ()) -> Pairs:
     way = (*above, path)
     for _number, line in _lines(facts, way):
         name, *values = (word.text for word in split(line))
+        if name.lower() == "user" and values:
+            yield f"user-{values[0]}", " ".join(values[1:])
         if name.lower() != "include" or not values:
             yield "replicaof" if name.lower() == "slaveof" else name, " ".join(values)
             continue

@@ -16,7 +16,7 @@ from hashelld.model.wording import listed
 _TESTS: Final = {"set": "is set", "unset": "is not set", "is": "is", "is-not": "is not", "has": "has"}
 _WITHOUT_VALUES: Final = ("set", "unset")
 _SAME: Final = dict.fromkeys(("true", "yes", "1"), "on") | dict.fromkeys(("false", "no", "0"), "off")
-_SECRET: Final = re.compile(r"pass|auth|conninfo|secret|key")
+_SECRET: Final = re.compile(r"pass|auth|conninfo|secret|key|^user")
 
 
 class Or(str):
@@ -37,8 +37,9 @@ class _Test(msgspec.Struct, frozen=True):
         if self.how in _WITHOUT_VALUES:
             return bool(value) == (self.how == "set")
         if self.how == "has":
-            parts = re.split(r"[ \t,]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
-            return not set(self.values).isdisjoint(parts)
+            parts = re.split(r"[ \t,;]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
+            names = (part[: part.index("=") + 1] for part in parts if "=" in part)
+            return not set(self.values).isdisjoint((*parts, *names))
         return (_plain(value) in map(_plain, self.values)) == (self.how == "is")
 
     def __str__(self) -> str:

@@ -79,6 +79,9 @@ def test_mariadb_reads_the_same(nodes: Nodes, files: dict[str, str]) -> None:
         ("a = ''", "a set", "a is not set in conf"),
         ("a = 'localhost, *'", "a has * ::", ""),
         ("a = 'x\xa0y'", "a has y", "a is 'x\xa0y' in conf"),
+        ("a = 'x=1; y = 2;z=3'", "a has z=", ""),
+        ("a = 'x=1; y = 2;z=3'", "a has y=2", ""),
+        ("a = 'xy=1 y'", "a has y=", "a is 'xy=1 y' in conf"),
         ("a = 5", "a unset or a is 6", "a is '5' in conf"),
         ("b = 1", "a set or b set", ""),
         ("conninfo = 'name = ''@NODE@'' host=x'", "conninfo has name={this.node}", ""),
@@ -96,6 +99,12 @@ def test_settings_are_compared(nodes: Nodes, text: str, tests: str, expected: st
     nodes.write({"conf": text})
     found = nodes.findings(f"needs setting postgresql {EACH}/conf {tests}", nodes=ONE)
     assert "".join(found).removeprefix("on node1: ") == expected
+
+
+def test_each_user_of_redis_has_its_own_rules_and_no_password_is_shown(nodes: Nodes) -> None:
+    nodes.write({"conf": "user default on >s3cret +@all -client|pause\nuser app on >s3cret +@all"})
+    lines = (f"needs setting redis {EACH}/conf user-{name} has -client|pause" for name in ("default", "app"))
+    assert nodes.findings(*lines, nodes=ONE) == ["on node1: user-app lacks -client|pause in conf"]
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
