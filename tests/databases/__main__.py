@@ -1,7 +1,7 @@
-"""Runs days with real databases: `python -m tests.databases [paf pgsql galera redis] [--pacemaker]`, as root.
+"""Runs days with real databases: `python -m tests.databases [paf pgsql galera redis] [OPTIONS]`, as root.
 
 After each step of a day, every row that was acknowledged to the client must be on every server. Prints how long the
-client waited at most in each step. The folder of a day that fails is kept, with the logs of its hosts.
+client waited in each step. The folder of a day that fails is kept, with the logs of its hosts.
 """
 
 from __future__ import annotations
@@ -17,19 +17,23 @@ import tempfile
 import traceback
 from multiprocessing import Pool
 from pathlib import Path
+from random import Random
 
 import msgspec
 
 from tests.databases.database import Database
 from tests.databases.day import Result, morning
 from tests.databases.galera import Galera
+from tests.databases.patroni import UnderPatroni
 from tests.databases.postgresql import Paf, Pgsql
 from tests.databases.redis import Redis
 from tests.databases.report import DayReport, table
-from tests.databases.steps import STEPS, steps_of
+from tests.databases.steps import STEPS, pauses, steps_of
 from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.patroni import TTL_MIN_S, Patroni, TunedPatroni
 from tests.labs.stacks.stack import Stack
+from tests.labs.waiting import let_pass
 from tests.needs import missing
 
 
@@ -46,10 +50,12 @@ def run_day(kind: type[Database], software: type[Stack], number: int, options: a
         with (
             (folder / "ends-of-logs").open("w") as logs,
             contextlib.redirect_stdout(logs),
-            morning(kind, software, folder, options.deadtime) as day,
+            morning(kind, software, folder, options.ttl if software is TunedPatroni else options.deadtime) as day,
         ):
             _tell(f"{title}: started, {day.primary} is the primary")
-            for name in steps_of(kind, options.step):
+            steps = steps_of(kind, options.step, options.rounds)
+            for name, pause_s in zip(steps, pauses(steps, Random()), strict=True):
+                let_pass(pause_s)
                 results.append(done := day.live(name, STEPS[name]))
                 load.append(os.getloadavg()[0])
                 _tell(f"{title}: {done}")
@@ -67,10 +73,13 @@ def main(argv: list[str]) -> int:
     options = _parser().parse_args(argv)
     kinds = [DATABASES[name] for name in options.databases or DATABASES]
     stacks = [Hashelld, Pacemaker] if options.pacemaker else [Hashelld]
-    if lacking := {reason for one in (*kinds, *stacks) for thing in one.needs if (reason := missing(thing))}:
+    pairs: list[tuple[type[Database], type[Stack]]] = [(kind, software) for kind in kinds for software in stacks]
+    if options.patroni:  # First, because these days are the longest.
+        pairs = [(UnderPatroni, Patroni), (UnderPatroni, TunedPatroni), *pairs]
+    if lacking := {reason for pair in pairs for one in pair for thing in one.needs if (reason := missing(thing))}:
         _tell("\n".join(sorted(lacking)))
         return 1
-    days = [(kind, software, number) for number in range(1, options.times + 1) for kind in kinds for software in stacks]
+    days = [(kind, software, number) for number in range(1, options.times + 1) for kind, software in pairs]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # The pool ends its workers so, and they remove their hosts.
     with Pool(options.jobs, _leave_interrupts_to_the_pool) as pool:
         reports = pool.starmap(run_day, [(*day, options) for day in days], chunksize=1)
@@ -82,6 +91,11 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="python -m tests.databases", description=__doc__)
     parser.add_argument("databases", nargs="*", type=_known, metavar="DATABASE", help="by default all four")
     parser.add_argument("--pacemaker", action="store_true", help="run each day on Pacemaker, too")
+    parser.add_argument("--patroni", action="store_true", help="run PostgreSQL on Patroni, too: by default, and tuned")
+    parser.add_argument(
+        "--ttl", type=int, default=TTL_MIN_S, metavar="SECONDS", help=f"of the tuned Patroni (default: {TTL_MIN_S})"
+    )
+    parser.add_argument("--rounds", type=int, default=1, metavar="N", help="take the steps N times a day (default: 1)")
     parser.add_argument("--times", type=int, default=1, metavar="N", help="days of each kind (default: 1)")
     parser.add_argument("--jobs", type=int, default=2, metavar="N", help="days at the same time (default: 2)")
     parser.add_argument(
@@ -91,7 +105,7 @@ def _parser() -> argparse.ArgumentParser:
         "--step", action="append", choices=STEPS, metavar="NAME", help=f"only this step, or several: {', '.join(STEPS)}"
     )
     parser.add_argument("--timeline", action="store_true", help="tell what happened when in each step on hashelld")
-    parser.add_argument("--json", action="store_true", help="print the results as JSON")
+    parser.add_argument("--json", action="store_true", help="print every result, as JSON")
     return parser
 
 

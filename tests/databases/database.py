@@ -32,15 +32,16 @@ class Database(ABC):
     port: ClassVar[int]
     moved_by_switchover: ClassVar[str] = CLONE
     failures_of_a_crash: ClassVar[int] = 1
+    """How many failures the cluster counts for a killed server; 0 if it keeps no count."""
     stops_former_primary: ClassVar[bool] = False
     """The agent never makes a standby of a primary: the administrator has to `rebuild` it, and clear its failure."""
 
     def __init__(self, stack: Stack) -> None:
         self.stack = stack
 
-    @staticmethod
-    def prepare_for_pacemaker(host: Host) -> None:
-        """Write to the disk of a host what only Pacemaker needs."""
+    @classmethod
+    def prepare(cls, software: type[Stack], host: Host) -> None:
+        """Write to the disk of a host what this software needs before its first start."""
         return
 
     @abstractmethod

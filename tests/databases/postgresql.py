@@ -10,6 +10,8 @@ from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import RESOURCE, Database, append, numbers
 from tests.databases.judge import Server
 from tests.labs.hosts.netns import FLOATING, NET, Host
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.stack import Stack
 
 
 VERSION = 15
@@ -133,9 +135,11 @@ class Pgsql(PostgreSQL):
     failures_of_a_crash = 2  # The monitors of both roles.
     stops_former_primary = True
 
-    @staticmethod
-    def prepare_for_pacemaker(host: Host) -> None:
+    @classmethod
+    def prepare(cls, software: type[Stack], host: Host) -> None:
         """Pacemaker 2.1.5 takes the score in `crm_attribute -p -v -INFINITY` for the resource, unless that is named."""
+        if software is not Pacemaker:
+            return
         functions = Path(SHELL_FUNCTIONS).read_text()
         named = functions.replace("crm_attribute -p $@", "crm_attribute -p ${OCF_RESOURCE_INSTANCE%%:*} $@")
         host.write(SHELL_FUNCTIONS, named)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from statistics import median
 
 import msgspec
 
@@ -22,21 +23,21 @@ class DayReport(msgspec.Struct, frozen=True):
 
 
 def table(reports: Sequence[DayReport]) -> str:
-    """The client's longest wait in each step, of all days of a database on a cluster; then how each day ended."""
+    """The median of the client's waits in each step, over all rounds and days; then how each day ended."""
     columns: dict[str, list[Result]] = {}
     for report in reports:
         columns.setdefault(f"{report.database}/{report.cluster}", []).extend(report.steps)
     steps = dict.fromkeys(result.step for results in columns.values() for result in results)
-    rows = [["longest wait in seconds", *columns]]
-    rows += [[step, *(_longest(results, step) for results in columns.values())] for step in steps]
+    rows = [["median wait in seconds", *columns]]
+    rows += [[step, *(_median(results, step) for results in columns.values())] for step in steps]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     lines = ["  ".join([row[0].ljust(widths[0]), *map(str.rjust, row[1:], widths[1:])]) for row in rows]
     return "\n".join([*lines, "", *map(_ending, reports)])
 
 
-def _longest(results: Sequence[Result], step: str) -> str:
+def _median(results: Sequence[Result], step: str) -> str:
     waits = [result.wait_s for result in results if result.step == step]
-    return f"{max(waits):.1f}" if waits else "-"
+    return f"{median(waits):.1f}" if waits else "-"
 
 
 def _ending(report: DayReport) -> str:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import signal
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from random import Random
 
 from tests.databases.database import RESOURCE, Database
 from tests.databases.day import Day
 from tests.databases.judge import Broken
+from tests.databases.patroni import UnderPatroni
 from tests.databases.postgresql import Paf
 from tests.labs.hosts.netns import FLOATING
 from tests.labs.stacks.hashelld import Hashelld
@@ -20,21 +22,23 @@ LAG_ROWS = 20
 
 
 def switchover(day: Day) -> None:
-    old, new, moved = day.primary, day.successors[0], day.database.moved_by_switchover
-    day.hashell("resource", "move", moved, new, "--keep")
-    day.wait(lambda: old not in day.addresses.held, f"{old} has given up the address")
-    if day.database.stops_former_primary:
-        _readmit(day, old)
-    day.settle(also=lambda: day.primary == new)
-    day.hashell("resource", "clear", moved)
+    old, new = day.primary, day.successors[0]
+    with day.controls.moving_to(new):
+        day.wait(lambda: old not in day.addresses.held, f"{old} has given up the address")
+        if day.database.stops_former_primary:
+            _readmit(day, old)
+        day.settle(also=lambda: day.primary == new)
     day.settle()
     _expect_no_failure(day)
 
 
 def killed_server(day: Day) -> None:
     """The agent's monitor finds it. Each operation that fails counts once, however long the recovery takes."""
-    old = day.primary
-    send_signal(day.stack[old], day.database.pid_of(old), signal.SIGKILL)
+    old, pid = day.primary, day.database.pid_of(day.primary)
+    send_signal(day.stack[old], pid, signal.SIGKILL)
+    if not day.database.failures_of_a_crash:
+        day.settle(also=lambda: day.database.pid_of(old) != pid)
+        return
     without = old if day.database.stops_former_primary else ""
     day.settle(without=without, also=lambda: bool(day.failures))
     most = day.database.failures_of_a_crash + 1  # A monitor that runs just then gives another error than the next.
@@ -148,21 +152,43 @@ STEPS: dict[str, Step] = {
     "lagging-favourite": lagging_favourite,
 }
 LOSSES = ("power-cut", "network-cut", "lagging-favourite")
+OF_PATRONI = ("switchover", "killed-server", "power-cut")
+PERIOD_S = 10.0
+"""Patroni's default loop. The interval of the primary's monitor in the recipes divides it."""
 
 
-def steps_of(kind: type[Database], wanted: Sequence[str] | None = None) -> list[str]:
+def steps_of(kind: type[Database], wanted: Sequence[str] | None = None, rounds: int = 1) -> list[str]:
     """The steps of a day, by default all. A lost host returns before the next step."""
-    names = [name for name in wanted or STEPS if name != "return" and (name != "lagging-favourite" or kind is Paf)]
+    names = [name for name in wanted or STEPS if _is_possible(kind, name)] * rounds
     steps = [step for name in names for step in ((name, "return") if name in LOSSES else (name,))]
     return steps[:-1] if steps[-1:] == ["return"] else steps
 
 
+def pauses(steps: Sequence[str], chance: Random) -> list[float]:
+    """How long the client writes before each step. The rounds of a step are spread evenly over `PERIOD_S`.
+
+    A cluster settles just after a monitor or a turn of its loop. Without a pause, every accident would come then.
+    """
+    offsets = {name: chance.random() for name in steps}
+    return [
+        0.0 if name == "return" else PERIOD_S * (steps[:at].count(name) + offsets[name]) / steps.count(name)
+        for at, name in enumerate(steps)
+    ]
+
+
+def _is_possible(kind: type[Database], name: str) -> bool:
+    if kind is UnderPatroni:
+        return name in OF_PATRONI
+    return name != "return" and (name != "lagging-favourite" or kind is Paf)
+
+
 def _lose(day: Day, accident: Callable[[str], object]) -> None:
-    """The primary's node has an accident, and must be fenced."""
+    """The primary's node has an accident, and a cluster with fencing must fence it."""
     old, before = day.primary, len(day.stack.fenced)
     day.may_be_fenced.add(old)
     accident(old)
-    day.wait(lambda: old in day.stack.fenced[before:], f"{old} is fenced")
+    if day.stack.is_fencing:
+        day.wait(lambda: old in day.stack.fenced[before:], f"{old} is fenced")
     day.settle(without=old)
 
 

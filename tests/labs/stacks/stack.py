@@ -37,7 +37,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     names: tuple[str, ...] = THREE
     deadtime_s: int = 8
-    """After this silence a node is lost: `deadtime` of hashelld, `token` of Corosync."""
+    """After this silence a node is lost: `deadtime` of hashelld, `token` of Corosync, `ttl` of a tuned Patroni."""
     restart_grace_s: int = 20
     """How long hashelld waits for a killed daemon before it fences the node. Pacemaker does not wait."""
     own: tuple[str, ...] = ()
@@ -59,6 +59,8 @@ class Stack(ABC):
     name: ClassVar[str]
     needs: ClassVar[tuple[str, ...]] = ("root", "ip", "fence_dummy")
     """For the marker `needs`."""
+    is_fencing: ClassVar[bool] = True
+    """False for a cluster that only waits until the lease of a lost node has run out."""
 
     def __init__(self, folder: Path, setup: Setup | None = None) -> None:
         self.folder = folder
