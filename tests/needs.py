@@ -85,6 +85,7 @@ PACKAGES = {
     "ldconfig": "libc-bin",
     "redis-server": "redis-server",
     "haproxy": "haproxy",
+    "apache2": "apache2",
     "mkfs.xfs": "xfsprogs",
     "mkfs.ext4": "e2fsprogs",
     "losetup": "mount",

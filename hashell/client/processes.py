@@ -13,8 +13,9 @@ from typing import Final
 import msgspec
 
 from hashell.client.demo_folder import MARK
+from hashelld.config.marks import mark_of, read_mark, state_of
 from hashelld.config.reading import text_in
-from hashelld.model.ids import without_number
+from hashelld.model.ids import ResourceId, without_number
 
 
 PROC: Final = Path("/proc")
@@ -68,15 +69,27 @@ def _pidfd(pid: int) -> int | None:
 def processes_of(
     resource: str, node: str, daemon: int | None, marks: Mapping[str, str] | None = None
 ) -> tuple[int, ...]:
-    """The processes that agents of a resource started on a node and left running, found by their environment.
+    """The processes that agents of a resource started on a node and left running, found by environment or mark.
 
     An agent that is still at work is a child of the daemon; its whole process group is left out. `marks` are further
     variables that they must have. Without any, the processes of demos are left out.
     """
     wanted = {os.fsencode(name): os.fsencode(value) for name, value in (marks or {MARK: ""}).items()}
-    found = [one for one in _processes() if _belongs(_environment(one.pid), resource, node, wanted)]
+    marked = _marked(resource, daemon)
+    found = [
+        one for one in _processes() if one.pid in marked or _belongs(_environment(one.pid), resource, node, wanted)
+    ]
     at_work = {one.group for one in found if one.parent == daemon}
     return tuple(sorted(one.pid for one in found if one.group not in at_work))
+
+
+def _marked(resource: str, daemon: int | None) -> set[int]:
+    """The processes with the daemon's mark for the resource. Redis, nginx and MariaDB have lost their environment."""
+    state = None if daemon is None else state_of(daemon)
+    if state is None:
+        return set()
+    mark = mark_of(state, ResourceId(resource))
+    return {one.pid for one in _processes() if read_mark(one.pid) == mark}
 
 
 def _belongs(environment: dict[bytes, bytes], resource: str, node: str, marks: dict[bytes, bytes]) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final, TypeAlias
 
 import msgspec
@@ -12,6 +13,7 @@ from hashelld.model.pattern import pattern
 
 
 _PID: Final = pattern(r"[1-9][0-9]{0,6}\Z")
+_PID_PARAMETERS: Final = ("pid", "pidfile", "pid_file")
 
 
 class ProcessSign(msgspec.Struct, frozen=True):
@@ -22,6 +24,9 @@ class ProcessSign(msgspec.Struct, frozen=True):
 
 class MarkedSign(msgspec.Struct, frozen=True):
     """The main processes that the resource's agent has left behind live. There may be none."""
+
+    pid_files: tuple[str, ...] = ()
+    """These may name a server without the mark, such as one that was started by hand."""
 
 
 class AddressSign(msgspec.Struct, frozen=True):
@@ -49,6 +54,14 @@ def address_sign(output: str) -> AddressSign | None:
 
 
 Sign: TypeAlias = AddressSign | MarkedSign | ProcessSign
+
+
+def pid_files(parameters: Mapping[str, str]) -> tuple[str, ...]:
+    """The pid files that the parameters of a resource name."""
+    paths = [parameters[name] for name in _PID_PARAMETERS if name in parameters]
+    if "pgdata" in parameters:
+        paths.append(f"{parameters.get('datadir', parameters['pgdata'])}/postmaster.pid")
+    return tuple(path for path in paths if path.startswith("/"))
 
 
 def process_sign(output: str, prefix: str) -> ProcessSign | None:

@@ -14,13 +14,14 @@ from typing import Final
 import msgspec
 
 from hashelld.config.limits import KILL_AFTER_MS, ORPHANS_GONE_MS
+from hashelld.config.marks import JOURNAL_NAME
 from hashelld.config.reading import content_of, text_in
 from hashelld.io.clock import Clock
 from hashelld.io.stored.disk_errors import is_disk_error
 from hashelld.model.ids import Millis
 
 
-FILE_NAME: Final = "agents.journal"
+FILE_NAME: Final = JOURNAL_NAME
 TOKEN_VARIABLE: Final = "HASHELL_RUN"  # noqa: S105 - it marks the agent's processes, and is not a secret
 NODE_VARIABLE: Final = "HASHELL_STATE"
 """The state directory of the daemon, in the environment of every agent and of all processes that it starts."""

@@ -16,11 +16,12 @@ from typing import Final
 
 from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
+from hashelld.config.marks import mark_of, mark_variables
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.io.agents.marks import mark_of, mark_variables, open_mark
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
+from hashelld.io.agents.spawning import open_mark
 from hashelld.io.agents.unprivileged import Account, Accounts, launcher_input
 from hashelld.io.agents.waiting import Waiting
 from hashelld.io.agents.watching import watch

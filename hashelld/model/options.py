@@ -279,7 +279,6 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "Number of failures after which the resource moves to another node; 0 means never.",
     ),
     _duration("failure-timeout", "0", "Forget failures that are older than this; 0 means never."),
-    _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _boolean("allow-migrate", "false", "Use live migration to move the resource, if its agent supports it."),
     _boolean("allow-unhealthy-nodes", "false", "Allow the resource to run on unhealthy nodes."),
     _boolean(
@@ -312,6 +311,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "For fencing devices: a node must be unfenced (the device's `on` action) before resources that require it may "
         "start there.",
     ),
+    _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _text(
         COMPARE_FILES,
         None,

@@ -2,7 +2,7 @@
 
 A cluster of one node in namespaces runs a resource that is monitored once an hour. Its process is killed, or its
 address or link is taken away. The times run from then until the lines in the daemon's log: the daemon has noticed, and
-the monitor that it then runs has failed.
+the monitor that it then runs has failed. Of a real server, the process in its pid file is killed.
 """
 
 from __future__ import annotations
@@ -22,6 +22,7 @@ from pathlib import Path
 
 import msgspec
 
+from tests.bench.killed_servers import SERVERS, Server
 from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
 from tests.bench.usage import family_of
 from tests.labs.hosts.netns import Host, Network
@@ -29,7 +30,7 @@ from tests.labs.hosts.systemd import SystemdHost, cgroups
 from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 
-LIMIT_S = 30.0
+LIMIT_S = 60.0
 REST_S = 0.3
 CABLE_REST_S = 1.2
 """The kernel reports a lost carrier at most once a second."""
@@ -51,6 +52,11 @@ class Case(msgspec.Struct, frozen=True):
     """A command of `ip`; without one, the process is killed."""
     repair: str = ""
     rest_s: float = REST_S
+    server: Server | None = None
+
+    @property
+    def promotable(self) -> str:
+        return "" if self.server is None else self.server.promotable
 
 
 CASES = {
@@ -59,7 +65,10 @@ CASES = {
     "address": Case("Address is removed", ADDRESS, "address delete 192.0.2.24/24 dev lan0"),
     "link": Case("link is set down", ADDRESS, "link set lan0 down", "link set lan0 up"),
     "cable": Case("link loses its carrier", ADDRESS, "link set lan1 down", "link set lan1 up", CABLE_REST_S),
+    **{name: Case(f"{one.label} is killed", one.resource, server=one) for name, one in SERVERS.items()},
 }
+USUAL = tuple(name for name in CASES if name not in ("pgsql", "galera"))
+"""One agent for each server."""
 
 
 class Bench:
@@ -73,13 +82,18 @@ class Bench:
         host.run("sh", "-c", f'setsid "{sys.executable}" -m hashelld run </dev/null >{LOG} 2>&1 &').ok()
         host.shell("cluster", "wait_for_startup").ok()
         host.shell("configure", "property", "stonith-enabled=false").ok()
+        host.shell("configure", "op_defaults", "timeout=60s").ok()
 
     def measure(self, name: str, runs: int) -> list[tuple[float, ...]]:
         """The milliseconds until each of the `EVENTS`, in each run. The first run that fails is the last."""
         case, found = CASES[name], []
-        line = f"primitive {name} {case.resource} op monitor interval=1h\n"
+        line = f"primitive {name} {case.resource} op monitor interval=1h"
+        if case.promotable:
+            line += f" op monitor interval=59m role=Promoted\nclone {name}-ha {name} meta {case.promotable}"
+        if case.server is not None:
+            self._host.run("sh", "-ec", case.server.setup).ok()
         mark = self._log.stat().st_size
-        self._host.shell("configure", "load", "update", "-", text=line).ok()
+        self._host.shell("configure", "load", "update", "-", text=f"{line}\n").ok()
         for number in range(1, runs + 1):
             wait_until(partial(self._is_watched, name, mark), LIMIT_S, f"{name} runs, and is monitored", 0.1)
             self._host.shell("--wait", "resource", "cleanup", name).ok()  # Failures in a row would bring pauses.
@@ -96,14 +110,20 @@ class Bench:
             if FAILED in found[-1]:
                 break
         self._host.shell("--wait", "resource", "stop", name).ok()
-        self._host.shell("configure", "delete", name).ok()
+        self._host.shell("configure", "delete", "--cascade", name).ok()
         return found
 
     @contextmanager
     def _harming(self, case: Case) -> Iterator[Callable[[], object]]:
         """Prepare the harm, so that no search and no start of a program counts."""
+        if case.server is not None:
+            pid = self._host.run("head", "-n", "1", case.server.pid_file).ok().out.strip()
+            server = self._process_known_as(pid)
+            workers = set(family_of(server)) - {server} if case.server.leaves_workers else ()
+            yield partial(kill, server, *workers)
+            return
         if not case.harm:
-            yield partial(os.kill, self._process(), signal.SIGKILL)
+            yield partial(kill, self._process())
             return
         line = ["nsenter", f"--target={self._host.pid}", "--net", "ip", "-batch", "-"]
         with subprocess.Popen(line, stdin=subprocess.PIPE, bufsize=0) as ip:
@@ -118,12 +138,20 @@ class Bench:
                     return pid
         raise AssertionError("the resource's process does not run")
 
+    def _process_known_as(self, inner: str) -> int:
+        for pid in family_of(self._host.pid):
+            with suppress(OSError):
+                if re.search(rf"(?m)^NSpid:.*\t{inner}$", Path(f"/proc/{pid}/status").read_text()):
+                    return pid
+        raise AssertionError("the process of the pid file does not run")
+
     def _told(self, mark: int) -> str:
         return self._log.read_bytes()[mark:].decode(errors="replace")
 
     def _is_watched(self, resource: str, mark: int) -> bool:
         """Has the resource been started, and has that transition ended with its first monitor?"""
-        pattern = rf"(?s)event=agent\.done action={resource}_start_0@.*event=plan\.done"
+        operation = "promote" if CASES[resource].promotable else "start"
+        pattern = rf"(?s)event=agent\.done action={resource}_{operation}_0@.*event=plan\.done"
         return bool(re.search(pattern, self._told(mark)))
 
     def _ms_until(self, event: str, resource: str, mark: int, began: float) -> float:
@@ -152,25 +180,34 @@ def machine(folder: Path, *, has_systemd: bool) -> Iterator[Machine]:
             yield network["node1"]
 
 
+def kill(*pids: int) -> None:
+    for pid in pids:
+        with suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
+
+
 def words(milliseconds: float) -> str:
     return "never" if milliseconds == FAILED else f"{milliseconds:.0f}"
 
 
 def can_have_systemd() -> bool:
     if cgroups() is None:
-        say("systemd is left out: it needs a cgroup2 file system that can be changed")
+        say("systemd and the servers are left out: they need a cgroup2 file system that can be changed")
     return cgroups() is not None and can_run("systemd", "systemctl")
 
 
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.noticing", description=__doc__)
-    parser.add_argument("--runs", type=count_in, default=5)
-    parser.add_argument("--cases", type=some_of(CASES), default=tuple(CASES), help=f"some of {','.join(CASES)}")
+    parser.add_argument("--runs", type=count_in, default=3)
+    parser.add_argument("--cases", type=some_of(CASES), default=USUAL, help=f"some of {','.join(CASES)}")
     options = parser.parse_args(argv)
     if not can_run("everything", "root", "ip"):
         return 1
-    names = [name for name in options.cases if name != "systemd" or can_have_systemd()]
-    with workplace() as folder, machine(folder, has_systemd="systemd" in names) as host:
+    with_systemd = {"systemd", *SERVERS}  # Only that host has a disk of its own for all that a server writes.
+    has_systemd = not with_systemd.isdisjoint(options.cases) and can_have_systemd()
+    names = [name for name in options.cases if has_systemd or name not in with_systemd]
+    names = [name for name in names if name not in SERVERS or can_run(name, *SERVERS[name].needs)]
+    with workplace() as folder, machine(folder, has_systemd=has_systemd) as host:
         bench = Bench(host)
         try:
             found = {name: bench.measure(name, options.runs) for name in names}

@@ -14,11 +14,14 @@ from typing import Final
 
 import msgspec
 
+from hashelld.agents.signs import process_sign
+from hashelld.config.reading import content_of
 from hashelld.io.agents.watching import ticks_ms
 from hashelld.io.journal import ProcessStat, read_stat
 from hashelld.model.ids import Millis
 
 
+PID_FILE_BYTES_MAX: Final = 4_096
 _WRAPPERS: Final = frozenset({"su", "runuser", "sudo", "sh", "dash", "bash", "ksh", "ksh93", "mksh", "zsh", "busybox"})
 
 
@@ -54,6 +57,17 @@ def main_processes(pids: Iterable[int], adopters: set[int]) -> list[MainProcess]
         if stat.pid in children and _is_wrapper(stat.pid):
             waiting += children.pop(stat.pid)
     return sorted(found)
+
+
+def with_named(found: list[MainProcess], pid_files: Iterable[str]) -> list[MainProcess]:
+    """Put the process first that one of these files names, if it lives."""
+    for path in pid_files:
+        with suppress(OSError):
+            sign = process_sign(content_of(path, PID_FILE_BYTES_MAX).decode(errors="replace").lstrip(), "")
+            if sign is not None and (stat := read_stat(sign.pid)) is not None and stat.state not in "ZX":
+                named = MainProcess(ticks_ms(stat.start), is_wrapped=False, pid=stat.pid)
+                return [named, *(one for one in found if one.pid != named.pid)]
+    return found
 
 
 def _is_wrapper(pid: int) -> bool:

@@ -15,7 +15,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import AGENTS_MAX
-from hashelld.io.agents.marks import MARK_HANDLE
+from hashelld.config.marks import MARK_HANDLE
 from hashelld.io.agents.spawning import spawn, spawn_with_libc
 
 

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 import errno
 import os
+import select
 import threading
 import time
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
-from hashelld.io.agents.main_processes import MainProcess, main_processes, reapers
-from hashelld.io.agents.marks import read_mark
+from hashelld.config.marks import read_mark
+from hashelld.io.agents.main_processes import MainProcess, main_processes, reapers, with_named
 from hashelld.io.clock import Clock
 from hashelld.io.privileges import follow_loop
 from hashelld.model.ids import Millis, ResourceId
@@ -24,6 +25,11 @@ from hashelld.model.ids import Millis, ResourceId
 _REST_FACTOR: Final = 30
 """After a pass, the thread rests for so many times the processor time that the pass took."""
 _REST_MS_HIGHEST: Final[Millis] = 500
+"""No search waits longer. It only sets a pace."""
+_RESTED_MS_HIGHEST: Final[Millis] = 3_000
+"""So much idle time before a pass counts as rest, so that only a long series of starts has to wait."""
+_PROCESSES_IN_A_ROW: Final = 200
+"""Then the thread pauses for a millisecond: it has the loop's real-time priority, and would keep their processor."""
 _READS: Final = 2
 """A process counts as unmarked after so many passes. During an `exec`, its environment reads as empty."""
 
@@ -34,6 +40,7 @@ class Search:
 
     resource: ResourceId
     mark: str
+    pid_files: tuple[str, ...]
     due_ms: Millis
 
 
@@ -90,10 +97,14 @@ class Searcher:
         while due := self._await_due():
             began_s = time.thread_time()
             marked, adopters = self._marked(), reapers()
-            answers = {search: main_processes(marked.get(search.mark, ()), adopters) for search in due}
+            answers = {
+                one: with_named(main_processes(marked.get(one.mark, ()), adopters), one.pid_files) for one in due
+            }
             rest_ms = round((time.thread_time() - began_s) * 1_000 * _REST_FACTOR)
             with self._changed:
-                self._rests_until_ms = self._clock.now() + min(rest_ms, _REST_MS_HIGHEST)
+                now = self._clock.now()
+                rests_from_ms = max(self._rests_until_ms, now - _RESTED_MS_HIGHEST)
+                self._rests_until_ms = min(rests_from_ms + rest_ms, now + _REST_MS_HIGHEST)
                 self._answers |= answers
                 if not self._is_closed:
                     os.eventfd_write(self._bell, 1)
@@ -122,4 +133,6 @@ class Searcher:
                 self._known[key] = mark, reads
                 if mark:
                     marked.setdefault(mark, []).append(int(key[0]))
+                if len(self._known) % _PROCESSES_IN_A_ROW == 0:
+                    select.poll().poll(1)
         return marked

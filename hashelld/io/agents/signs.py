@@ -9,10 +9,10 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from hashelld.agents.signs import MarkedSign, ProcessSign
+from hashelld.config.marks import mark_of
 from hashelld.core.effects import Watch
 from hashelld.core.events import SignGone
 from hashelld.io.agents.main_processes import MainProcess
-from hashelld.io.agents.marks import mark_of
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.searching import Search, Searcher
 from hashelld.io.agents.watching import started_ms, watch
@@ -22,7 +22,7 @@ from hashelld.model.ids import Millis, ResourceId
 
 _SHARE_OF_FILES: Final = 8
 """Watches take at most one of so many handles: agents and shells need them more."""
-_PROCESSES_MAX: Final = 8
+PROCESSES_MAX: Final = 8
 """So many processes of one resource are watched."""
 _SETTLED_MS: Final[Millis] = 1_000
 """A wrapper's child that has run for so long is taken for its server."""
@@ -44,9 +44,9 @@ class _Watched:
     is_searched: bool = False
 
     def chosen(self, now: Millis, found: list[MainProcess]) -> list[MainProcess]:
-        """What to add: the oldest, and then the newest, because earlier starts may have left processes, too."""
+        """What to add: the first, and then the newest, because earlier starts may have left processes, too."""
         others = [one for one in found[:0:-1] if now - one.started_ms >= self.age_ms(is_wrapped=one.is_wrapped)]
-        return [one for one in found[:1] + others if one not in self.handles][: _PROCESSES_MAX - len(self.handles)]
+        return [one for one in found[:1] + others if one not in self.handles][: PROCESSES_MAX - len(self.handles)]
 
     def age_ms(self, *, is_wrapped: bool) -> Millis:
         return max(_AGES_MS[min(self.young_ends, len(_AGES_MS) - 1)], _SETTLED_MS if is_wrapped else 0)
@@ -110,9 +110,10 @@ class Signs:
         self._epoll.close()
 
     def _search(self, resource: ResourceId, delay_ms: Millis) -> None:
-        search = Search(resource, mark_of(self._state, resource), self._clock.now() + delay_ms)
-        self._watched[resource].search = search
-        self._searcher.ask(search)
+        watched, due_ms = self._watched[resource], self._clock.now() + delay_ms
+        assert isinstance(watched.sign, MarkedSign), resource
+        watched.search = Search(resource, mark_of(self._state, resource), watched.sign.pid_files, due_ms)
+        self._searcher.ask(watched.search)
 
     def _on_found(self, search: Search, found: list[MainProcess]) -> SignGone | None:
         watched = self._watched.get(search.resource)

@@ -13,7 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from contextlib import ExitStack
 from typing import Final
 
-from hashelld.io.agents.marks import MARK_HANDLE
+from hashelld.config.marks import MARK_HANDLE, MARK_PREFIX
 
 
 _NUMBERS: Final = (0, 1, 2, MARK_HANDLE)
@@ -22,6 +22,7 @@ _SETPGROUP, _SETSIGDEF, _SETSIGMASK, _SETSID = 0x02, 0x04, 0x08, 0x80
 """The flags POSIX_SPAWN_* of glibc and musl."""
 _Opaque: Final = ctypes.c_uint64 * 128
 """Room for any structure that only the C library looks into. The largest has 336 bytes."""
+_MFD_CLOEXEC: Final = 1
 _LIBC: Final = ctypes.CDLL(None)
 
 
@@ -67,6 +68,13 @@ def spawn_with_libc(argv: Sequence[str], environment: Mapping[str, str], streams
             _check(_LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETPGROUP))
         _check(_LIBC.posix_spawn(ctypes.byref(pid), arguments[0], actions, attributes, arguments, variables))
     return pid.value
+
+
+def open_mark(mark: str) -> int | None:
+    """The file that a marked agent gets as `MARK_HANDLE`; None if the system cannot make it."""
+    create = getattr(_LIBC, "memfd_create", None)  # Portable builds of Python lack `os.memfd_create`.
+    handle: int = -1 if create is None else create(f"{MARK_PREFIX}{mark}".encode(), _MFD_CLOEXEC)
+    return None if handle < 0 else handle
 
 
 def _strings(texts: Iterable[str]) -> ctypes.Array[ctypes.c_char_p]:

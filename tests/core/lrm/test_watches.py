@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.agents.signs import ProcessSign
-from hashelld.model.action import ActionKind
+from hashelld.agents.signs import MarkedSign, ProcessSign
+from hashelld.model.action import UNWATCHED, ActionKind
 from hashelld.model.resource import Agent
 from tests.core.lrm.lrm_rig import VIP, WALL_MS, Rig, act, probe, watch
 
 
 MONITOR = "vip_monitor_10000@node1"
+SERVER = Agent("ocf", "heartbeat", "redis")
 SIGN, NAMED = ProcessSign(42), "hashell-watch-pid:42\n"
 
 
@@ -125,3 +126,41 @@ def test_the_sign_of_a_unit_is_its_main_process(pid: str, sign: ProcessSign | No
     rig.order(watch(agent=Agent("systemd", "", "web")))
     rig.end(MONITOR, stdout=f"MainPID={pid}\nLoadState=loaded\nActiveState=active\nSubState=running\n")
     assert rig.watched.get(VIP) == sign
+
+
+@pytest.mark.parametrize(
+    ("agent", "is_marked"),
+    [
+        (SERVER, True),
+        (Agent("lsb", "", "web"), True),
+        (Agent("heartbeat", "", "web"), True),
+        (Agent("systemd", "", "web"), False),
+        (Agent("ocf", "heartbeat", "IPaddr2"), False),
+    ],
+)
+def test_what_a_start_leaves_behind_is_watched_from_the_beginning_of_the_first_monitor(agent: Agent, is_marked: bool):
+    rig = Rig()
+    rig.order(act("start", agent=agent, parameters={}))
+    assert [run.marked_as for run in rig.running.values()] == [VIP if is_marked else None]
+    rig.end("vip_start")
+    rig.order(watch(agent=agent, parameters={}))
+    assert [run.marked_as for run in rig.running.values()] == [None]
+    assert rig.watched == ({VIP: MarkedSign()} if is_marked else {})
+
+
+def test_a_monitor_that_succeeds_after_a_death_runs_three_more_times_before_its_interval():
+    rig = Rig()
+    rig.order(watch(agent=SERVER))
+    rig.end(MONITOR)
+    assert rig.lose(MarkedSign()) == [MONITOR]
+    for due in (100, 1_100, 6_100, 16_100):
+        rig.end(MONITOR)
+        assert (rig.watched, rig.lrm.deadline()) == ({VIP: MarkedSign()}, due)
+        assert rig.at(due) == [MONITOR]
+
+
+@pytest.mark.parametrize("stdout", ["", NAMED])
+def test_a_monitor_of_an_unwatched_resource_ends_the_watch(rig: Rig, stdout: str):
+    rig.order(watch(agent=SERVER, meta={UNWATCHED: "true"}))
+    rig.end(MONITOR, stdout=stdout)
+    assert rig.watched == {VIP: None}

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 import signal
-import subprocess
 from pathlib import Path
 
 import pytest
 
 from tests.labs.loopback import Daemon, LoopbackCluster
+from tests.labs.pidfds import watched_by
 from tests.labs.waiting import wait_until
 
 
@@ -21,13 +21,23 @@ property stonith-enabled=false
 primitive app ocf:hashell:Process params command="sleep 1000" start_wait=0 op monitor interval=1h timeout=60s
 commit
 """
+AGENT = """\
+#!/bin/sh
+file=$HA_RSCTMP/Process-app
+case $1 in
+start) setsid sh -c 'while sleep 0.1; do true; done' >/dev/null 2>&1 & echo $! >"$file" ;;
+stop) kill "$(cat "$file")"; rm -f "$file" ;;
+monitor) grep -qs sleep "/proc/$(cat "$file")/cmdline" || exit 7 ;;
+*) exit 3 ;;
+esac
+"""
+"""It names no process, and its server's children come and go."""
 
 
 def pid_of(daemon: Daemon) -> int:
     """The pid of the program that has started, once the daemon has a pidfd for it."""
     pid = int((daemon.folder / "state/run/Process-app").read_text().split()[0])
-    search = ["grep", "-rqsx", f"Pid:.{pid}", f"/proc/{daemon.pid}/fdinfo"]
-    wait_until(lambda: subprocess.run(search, check=False).returncode == 0, LIMIT_S, "app is watched")
+    wait_until(lambda: pid in watched_by(daemon.pid), LIMIT_S, "app is watched")
     return pid
 
 
@@ -62,6 +72,32 @@ def test_a_killed_process_is_recovered_also_by_the_next_daemon_and_a_restart_is_
         assert pid_of(daemon) == pid
         kill_and_await_recovery(daemon)
         assert (count(daemon, "watch.noticed resource=app"), count(daemon, "agent.failed")) == (2, 2)
+
+
+@pytest.mark.slow
+@pytest.mark.option("meta watch")
+def test_the_server_of_any_agent_is_watched_also_by_the_next_daemon_unless_that_is_switched_off(tmp_path: Path):
+    agent = tmp_path / "ocf/resource.d/test/Server"
+    agent.parent.mkdir(parents=True)
+    agent.write_text(AGENT)
+    agent.chmod(0o755)
+    with LoopbackCluster(tmp_path, ("node1",), f'[agents]\nocf_root = "{tmp_path / "ocf"}"', timers=SLOW) as cluster:
+        cluster.start()
+        daemon = cluster["node1"]
+        text = "property stonith-enabled=false\nprimitive app ocf:test:Server op monitor interval=1h\nclone apps app\n"
+        daemon.shell("--force", "configure", "load", "update", "-", text=text).ok()
+        wait_until(lambda: count(daemon, "agent.done action=app_start_0"), LIMIT_S, "app has started")
+        pid = pid_of(daemon)
+        daemon.shell("--wait", "resource", "meta", "apps", "set", "watch", "false").ok()
+        assert pid not in watched_by(daemon.pid)
+        daemon.shell("resource", "meta", "apps", "delete", "watch").ok()
+        assert pid_of(daemon) == pid
+
+        daemon.end(signal.SIGKILL)
+        daemon.start()
+        assert pid_of(daemon) == pid
+        kill_and_await_recovery(daemon)
+        assert count(daemon, "agent.failed") == 1
 
 
 @pytest.mark.slow

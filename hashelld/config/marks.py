@@ -6,27 +6,33 @@ file in memory that it has open. hashelld-architecture(7) says why this is no co
 
 from __future__ import annotations
 
-import ctypes
 import os
 from contextlib import suppress
-from hashlib import blake2b
+from functools import cache
+from pathlib import Path
 from typing import Final
 
+from hashelld.cib.digest import digest
 from hashelld.config.reading import content_of
 from hashelld.model.ids import ResourceId
 
 
 MARK_HANDLE: Final = 123
 """Shells and scripts take the lowest numbers, 63 and below, 255 and below, or a round number."""
+MARK_PREFIX: Final = "hashell-"
+JOURNAL_NAME: Final = "agents.journal"
+"""A daemon keeps this file of its state directory open."""
 _VARIABLE: Final = "HASHELL_MARK"
-_NAME: Final = "hashell-"
-_MFD_CLOEXEC: Final = 1
-_LIBC: Final = ctypes.CDLL(None)
 
 
 def mark_of(state: str, resource: ResourceId) -> str:
     """The mark of a resource. The state directory tells the daemons of one machine apart."""
-    return blake2b(os.fsencode(f"{state}\0{resource}"), digest_size=12).hexdigest()
+    return digest((os.fsencode(_real_path(state)), resource))
+
+
+@cache
+def _real_path(path: str) -> str:
+    return os.path.realpath(path)
 
 
 def mark_variables(mark: str) -> dict[str, str]:
@@ -34,18 +40,21 @@ def mark_variables(mark: str) -> dict[str, str]:
     return {_VARIABLE: mark, "LVM_SUPPRESS_FD_WARNINGS": "1"}
 
 
-def open_mark(mark: str) -> int | None:
-    """The file that a marked agent gets as `MARK_HANDLE`; None if the system cannot make it."""
-    create = getattr(_LIBC, "memfd_create", None)  # Portable builds of Python lack `os.memfd_create`.
-    handle: int = -1 if create is None else create(f"{_NAME}{mark}".encode(), _MFD_CLOEXEC)
-    return None if handle < 0 else handle
+def state_of(daemon: int) -> str | None:
+    """The state directory of a running daemon; None if that cannot be read."""
+    with suppress(OSError):
+        for handle in Path(f"/proc/{daemon}/fd").iterdir():
+            with suppress(OSError):
+                if (path := handle.readlink()).name == JOURNAL_NAME:
+                    return str(path.parent)
+    return None
 
 
 def read_mark(pid: int) -> str:
     """The mark of a process; empty if it has none. This can block while the process hangs in the kernel."""
     with suppress(OSError):
         name = os.readlink(f"/proc/{pid}/fd/{MARK_HANDLE}")  # noqa: PTH115 - a Path costs more than the call
-        if name.startswith(prefix := f"/memfd:{_NAME}"):
+        if name.startswith(prefix := f"/memfd:{MARK_PREFIX}"):
             return name.removeprefix(prefix).partition(" ")[0]
     with suppress(OSError):
         rest = (b"\0" + content_of(f"/proc/{pid}/environ")).partition(f"\0{_VARIABLE}=".encode())[2]

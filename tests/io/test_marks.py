@@ -1,0 +1,122 @@
+"""The main processes that real scripts leave behind are found by their marks, and watched."""
+
+from __future__ import annotations
+
+import os
+import select
+import signal
+from collections.abc import Iterator
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import pytest
+
+from hashell.client.processes import processes_of
+from hashelld.agents.signs import MarkedSign, pid_files
+from hashelld.config.marks import MARK_HANDLE
+from hashelld.core.effects import RunAgent, Watch
+from hashelld.io.agents.open_files import OpenFiles
+from hashelld.io.agents.signs import Signs
+from hashelld.io.clock import Clock
+from hashelld.io.journal import Journal, signal_group
+from hashelld.io.process import Processes
+from hashelld.model.ids import ResourceId
+from tests.labs.pidfds import watched_by
+from tests.labs.waiting import wait_until
+
+
+WEB = ResourceId("web")
+LIMIT_S = 120
+
+
+class Node:
+    """What a daemon has for running agents and for watching."""
+
+    def __init__(self, folder: Path, stack: ExitStack) -> None:
+        folder.mkdir()
+        self._folder, self._stack = folder, stack
+        journal = stack.enter_context(closing(Journal(str(folder), Clock())))
+        self._agents = stack.enter_context(closing(Processes(journal)))
+        self.signs = stack.enter_context(closing(Signs(OpenFiles(), str(folder))))
+
+    def start(self, script: str, resource: ResourceId | None = WEB) -> int:
+        """Let an agent leave this script behind. Returns its pid."""
+        argv = ("/bin/bash", "-c", f"cd {self._folder}; ({script}) >/dev/null 2>&1 & echo $$ $!")
+        assert self._agents.spawn(0, RunAgent(run=1, argv=argv, timeout_ms=1, marked_as=resource)) is None
+        (ended,) = wait_until(lambda: self._agents.on_ready(0), LIMIT_S, "the agent has ended")
+        group, pid = map(int, ended.stdout.split())
+        self._stack.callback(signal_group, group, signal.SIGKILL)
+        return pid
+
+    def serve(self, script: str = "exec sleep 1000", resource: ResourceId | None = WEB) -> int:
+        """The same for a script that becomes `sleep`."""
+        pid = self.start(script, resource)
+        wait_until(lambda: Path(f"/proc/{pid}/comm").read_text() == "sleep\n", LIMIT_S, "the server runs")
+        return pid
+
+    def watch(self, pid: int, *files: str) -> set[int]:
+        """Begin the watch. Returns all that is watched, once this process is."""
+        self.signs.watch(Watch(WEB, MarkedSign(files)))
+        while pid not in watched_by(os.getpid()):
+            assert self._reasons() == []
+        return watched_by(os.getpid())
+
+    def kill(self, pid: int) -> None:
+        """Kill a process, and expect the alarm."""
+        os.kill(pid, signal.SIGKILL)
+        assert wait_until(self._reasons, LIMIT_S, "the alarm") == [f"process {pid} has ended"]
+
+    def _reasons(self) -> list[str]:
+        assert select.select([self.signs], [], [], LIMIT_S)[0]
+        return [event.reason for event in self.signs.on_ready()]
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> Iterator[Node]:
+    with ExitStack() as stack:
+        yield Node(tmp_path / "node1", stack)
+
+
+def child_of(pid: int, *, but: int = 0) -> int:
+    children = Path(f"/proc/{pid}/task/{pid}/children")
+    return wait_until(lambda: set(map(int, children.read_text().split())) - {but}, LIMIT_S, "it has a child").pop()
+
+
+@pytest.mark.parametrize("script", ["exec env -i sleep 1000", f"exec sleep 1000 {MARK_HANDLE}>&-"])
+def test_a_server_that_drops_its_environment_or_its_files_is_watched(node: Node, script: str):
+    pid = node.serve(script)
+    node.watch(pid)
+    node.kill(pid)
+
+
+def test_a_crash_test_finds_a_server_without_an_environment(node: Node):
+    node.serve(resource=ResourceId("db"))
+    pid = node.serve("exec env -i sleep 1000")
+    assert processes_of(WEB, "node1", os.getpid()) == (pid,)
+
+
+def test_workers_and_the_servers_of_other_resources_and_daemons_are_not_watched(node: Node, tmp_path: Path):
+    with ExitStack() as stack:
+        others = {node.serve(resource=ResourceId("db")), Node(tmp_path / "node2", stack).serve()}
+        pid = node.serve("sleep 1000 & exec sleep 1000")
+        late = child_of(node.start("sleep 1000; true"))  # When this is watched, the worker is old enough, too.
+        assert node.watch(late) & {pid, child_of(pid), *others} == {pid}
+
+
+def test_the_server_of_a_wrapper_is_watched_and_so_is_the_next_one(node: Node):
+    wrapper, server = node.start("while true; do sleep 1000; done"), 0
+    for _ in range(2):
+        server = child_of(wrapper, but=server)
+        assert wrapper in node.watch(server)
+        node.kill(server)
+        assert wrapper not in watched_by(os.getpid())
+
+
+def test_a_server_without_a_mark_is_found_by_its_pid_file(node: Node, tmp_path: Path):
+    pid = node.serve(resource=None)
+    (tmp_path / "postmaster.pid").write_text(f"{pid}\n{tmp_path}\n5432\n")
+    (tmp_path / "garbage").write_bytes(b"\xff-1\n")
+    os.mkfifo(tmp_path / "pipe")
+    wrong = {"pid": f"{tmp_path}/garbage", "pidfile": f"{tmp_path}/pipe", "pid_file": f"{tmp_path}/missing"}
+    node.watch(pid, *pid_files(wrong | {"pgdata": str(tmp_path)}))
+    node.kill(pid)
