@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from hashelld.io.logs import format_note
-
 from hashelld.core.effects import Level, Note
+from hashelld.io.logs import format_note
 from tests.databases.judge import Write
 from tests.databases.timeline import timeline
 
