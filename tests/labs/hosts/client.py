@@ -40,6 +40,7 @@ class ClientProgram(ABC):
             text=True,
             env=environment(),
         )
+        self.pid = self._process.pid
         self._thread = threading.Thread(target=self._read, daemon=True)
         self._thread.start()
 

@@ -19,7 +19,7 @@ from pathlib import Path
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.io import keys
 from tests.labs.forks import forks
-from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment
+from tests.labs.loopback import ROOT, SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment
 from tests.labs.waiting import wait_until
 
 
@@ -200,7 +200,7 @@ class Host:
         """The same for any command that only asks the daemon. It is much cheaper than `shell`."""
         return answer_at(Path(f"/proc/{self.pid}/root{SOCKET_DEFAULT}"), line)
 
-    def start_daemon(self, command: str = "run") -> None:
+    def start_daemon(self, command: str = "run", root: Path = ROOT) -> None:
         """Start `hashelld run` (or `arbiter`) as a child of PID 1. It logs to the host's disk."""
         words = self.inside("setsid", "--fork", sys.executable, "-m", "hashelld", *command.split())
         try:
@@ -208,7 +208,7 @@ class Host:
         except OSError as failure:
             raise AssertionError(f"{self.name} has just been switched off") from failure
         with log:
-            starter = forks.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment())
+            starter = forks.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment(root))
         assert starter.wait(SHELL_LIMIT_S) == 0
 
     def has(self, address: str) -> bool:

@@ -12,6 +12,7 @@ from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
 from tests.labs.hosts.netns import Host, file_of
 from tests.labs.hosts.pair import Pair
+from tests.labs.loopback import ROOT
 from tests.labs.stacks.processes import command_lines
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Stack
 from tests.labs.waiting import wait_until
@@ -26,6 +27,8 @@ FENCING = "primitive power stonith:fence_dummy\nproperty stonith-enabled=true\n"
 class Hashelld(Stack):
     name = "hashelld"
     log_level = "info"
+    root = ROOT
+    """The source that the daemons run."""
 
     def is_running(self, name: str) -> bool:
         return any("hashelld" in words and "run" in words for words in command_lines(self[name]))
@@ -84,7 +87,7 @@ class Hashelld(Stack):
         self.configure(FENCING)
 
     def _start(self, host: Host) -> None:
-        host.start_daemon(f"run --level {self.log_level}")
+        host.start_daemon(f"run --level {self.log_level}", self.root)
         wait_until(lambda: self.is_running(host.name), LIMIT_S, f"hashelld runs on {host.name}", LOOK_S)
 
     def _ask_to_end(self, host: Host) -> None:
