@@ -107,7 +107,9 @@ class Messages:
         if isinstance(body, ResultHeard):
             return True
         if isinstance(body, Appended):
-            return dc is not None and dc.nodes.replication.is_known(envelope.sender, body)
+            if dc is None or dc.controller.disk_wait.until_ms is not None:
+                return False
+            return dc.nodes.replication.is_known(envelope.sender, body)
         if not isinstance(body, Append) or body.entries or envelope.sender != self._machines.member.dc:
             return False
         return body.previous == body.acknowledged == state.log.acknowledged == state.log.version

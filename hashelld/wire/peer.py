@@ -153,6 +153,8 @@ class Appended(msgspec.Struct, frozen=True, array_like=True, tag="appended"):
     matches: bool
     refused: Version = NO_VERSION
     """If `matches` is False: the `previous` version of the DC's entries, which is missing in this log."""
+    applied: Number | None = None
+    """The serial that the disk has as acknowledged (`core.dc.disk_wait`). None: not told, as by an older daemon."""
 
 
 class LeftRunning(msgspec.Struct, frozen=True, kw_only=True):

@@ -11,7 +11,7 @@ import pytest
 
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
-from tests.sim.faults.guards import REPLACED, Guard, without
+from tests.sim.faults.guards import REPLACED, Guard, without, without_disk_wait
 from tests.sim.modes import Mode
 from tests.sim.runs import faults_of, run_seed
 from tests.sim.scenarios.steps import pair, settled
@@ -43,7 +43,8 @@ def seeds_for(guard: Guard, first: int) -> Iterator[int]:
 
 @cache
 def failure_with_all_guards(seed: int, nodes: int, mode: Mode) -> str:
-    return run_seed(seed, nodes, mode, has_reforms=False).failure
+    with without_disk_wait():
+        return run_seed(seed, nodes, mode, has_reforms=False).failure
 
 
 @pytest.mark.seeds

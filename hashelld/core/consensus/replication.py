@@ -53,13 +53,15 @@ _ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - (128 << 10)
 class _Progress:
     """Up to where a node's log is known to equal the DC's."""
 
-    __slots__ = ("incarnation_token", "matched", "needs_all", "needs_install", "sent_ms")
+    __slots__ = ("applied", "incarnation_token", "matched", "needs_all", "needs_install", "sent_ms")
 
     def __init__(self) -> None:
         self.matched: int | None = None
         """The node has reported all entries up to this serial as stored; None: unknown. Only an answer raises it, never
         sending, because `holders` counts it as a copy on disk.
         """
+        self.applied: int | None = None
+        """The serial that the node has last reported as acknowledged on its disk; None: unknown."""
         self.incarnation_token = ""
         """The incarnation that reported `matched`. A later one may have started with an older or an empty store."""
         self.needs_all = False
@@ -136,6 +138,11 @@ class DcReplication:
     def has_stored(self, peer: NodeId, version: Version) -> bool:
         """Has the present incarnation of a peer reported this log as stored, up to this version?"""
         return (self._fresh(peer).matched or 0) >= version.serial
+
+    def is_applying(self, peer: NodeId) -> bool:
+        """Has the peer yet to store what is acknowledged? False if it does not report that."""
+        applied = self._fresh(peer).applied
+        return applied is not None and applied < self._state.log.acknowledged.serial
 
     def holders(self, serial: int) -> frozenset[NodeId]:
         """The nodes whose copies of all entries up to this serial count, and the quorum disk if it vouches for them."""
@@ -257,6 +264,7 @@ class DcReplication:
                 return
             state.has_log(peer)
             progress.matched = max(progress.matched or 0, serial)
+            progress.applied = answer.applied
             progress.needs_all = progress.needs_install = False
             if progress.matched < log.version.serial:
                 self.send(now, peer)
@@ -330,7 +338,7 @@ class MemberReplication:
             state.persist(write)
         self._take_effect(acknowledged)
         self._readmit_early()
-        state.send(peer, Appended(last, matches=True))
+        state.send(peer, Appended(last, matches=True, applied=log.acknowledged.serial))
         return acknowledged
 
     def on_install(self, peer: NodeId, epoch: Epoch, message: Install) -> tuple[Entry, ...]:

@@ -22,6 +22,7 @@ import msgspec
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.core import clean_stops
 from hashelld.core.dc.attempts import Attempts
+from hashelld.core.dc.disk_wait import DiskWait
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.migration_targets import MigrationTargets
 from hashelld.core.dc.moves import Moves
@@ -109,7 +110,7 @@ class Controller:
         """When the newest plan was made."""
         self._plan_after_ms: Millis = 0
         """No new plan before this time, whatever changes."""
-        self._pace = Pace(state, cluster_nodes)
+        self._pace, self.disk_wait = Pace(state, cluster_nodes), DiskWait(state, cluster_nodes)
         self._wake_wall_ms: int | None = None
         """When the newest plan becomes outdated by time alone, for example by a rule or a failure-timeout."""
         self.dc_fencing = DcFencing(self, state, cluster_nodes, fencer)
@@ -425,6 +426,7 @@ class Controller:
             self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._pace.on_planned()
+        self.disk_wait.on_plan(now, made.transition.actions, self.plan_reasons, was_busy=self._is_abandoned)
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
             self.nodes.replan("attributes or results of monitors changed while the plan was made")
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
@@ -456,7 +458,7 @@ class Controller:
 
     def _walk(self, now: Millis, wall_ms: int) -> None:
         """Begin the actions that are ready, and those that become ready because others end at once."""
-        while (execution := self._execution) is not None:
+        while not self.disk_wait.holds(now) and (execution := self._execution) is not None:
             ending = self.orders.unsettled(self.transition_number, execution, self._state.log.cib)
             ready = execution.ready(ending, self.orders.looked_at, self._pace.left_over(self.transition_number))
             for index, action in ready:

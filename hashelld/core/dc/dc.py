@@ -211,7 +211,7 @@ class Dc:
     def deadline(self, now: Millis) -> Millis | None:
         """When there is work because time has passed."""
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
-        moments.append(self.pictures.deadline())
+        moments += [self.pictures.deadline(), self.controller.disk_wait.until_ms]
         moments += [self.commits.deadline(now), self.quorum_changes.deadline(now)]
         moments.append(self.tickets.deadline(now))
         return min((m for m in moments if m is not None), default=None)

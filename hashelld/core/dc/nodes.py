@@ -57,6 +57,8 @@ from hashelld.wire.marks import is_command_record
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
 
 
+COMMITTED = "the configuration changed"
+"""The reason for the plan that follows a commit."""
 CANNOT_LEAVE = "cannot leave"
 
 
@@ -506,7 +508,7 @@ def _replan_reason(change: Change) -> str:
     """What an acknowledged entry has changed, for people."""
     match change:
         case Commit():
-            reason = "the configuration changed"
+            reason = COMMITTED
         case Departure(node=node):
             reason = f"{node} left"
         case Confirmation(node=node):

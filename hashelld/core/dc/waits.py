@@ -197,7 +197,7 @@ class Waits:
         begun = controller.begun_actions()
         if begun is None or controller.orders or log.acknowledged != log.version:
             return
-        if not any(action.kind is ActionKind.FENCE for action in begun):
+        if controller.disk_wait.until_ms is None and not any(action.kind is ActionKind.FENCE for action in begun):
             names = shortened((action.label for action in begun), SHOWN_MAX) or "its next action"
             what = f"{names}, which no node carries out"
             way_out = f"see the log of {self._state.node}; resource refresh has the DC plan again"

@@ -8,7 +8,7 @@ repeat a guard are silenced with it, so that the run finds the damage.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from enum import Enum
 from types import ModuleType
 from typing import Any, Final
@@ -20,6 +20,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.core import transition
 from hashelld.core.attributes.own import OwnAttributes
 from hashelld.core.consensus.disk_sectors import Sectors
+from hashelld.core.dc.disk_wait import DiskWait
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.notifications import Notifications
 from hashelld.core.effects import Effect, Stored
@@ -353,14 +354,26 @@ def without(guard: Guard | None) -> Iterator[None]:
     if guard is None:
         yield
         return
-    replaced = REPLACED[guard]
+    REMOVED.append(guard)
+    try:
+        with without_disk_wait(), _replacing(*REPLACED[guard]):
+            yield
+    finally:
+        REMOVED.remove(guard)
+
+
+def without_disk_wait() -> AbstractContextManager[None]:
+    """Let plans begin at once, as under an older DC. The wait is no guard, and must not hide that one is missing."""
+    return _replacing((DiskWait, "on_plan", lambda *_, **__: None))
+
+
+@contextmanager
+def _replacing(*replaced: tuple[type | ModuleType, str, object]) -> Iterator[None]:
     kept = [(owner, name, owner.__dict__[name]) for owner, name, _ in replaced]
     for owner, name, method in replaced:
         setattr(owner, name, method)
-    REMOVED.append(guard)
     try:
         yield
     finally:
-        REMOVED.remove(guard)
         for owner, name, method in kept:
             setattr(owner, name, method)

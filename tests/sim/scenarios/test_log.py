@@ -304,10 +304,11 @@ def test_late_entries_from_before_the_checkpoint_change_nothing() -> None:
     stored = world.host(follower).disk.content
     checkpoint, entries = stored.checkpoint, stored.entries
     assert checkpoint is not None
+    matched = Appended(old[-1].version, matches=True, applied=entries[-1].version.serial)
     for late, expected in (
         (Append(NO_VERSION, "", old[:5], old[4].version), []),
         (Append(old[4].version, digest(old[4]), (), old[4].version), []),
-        (Append(NO_VERSION, "", old, old[-1].version), [Appended(old[-1].version, matches=True)]),
+        (Append(NO_VERSION, "", old, old[-1].version), [matched]),
     ):
         assert answers_to(world, dc, follower, late) == expected
         stored = world.host(follower).disk.content
