@@ -96,9 +96,11 @@ def _differing(before: Mapping[_Name, object], after: Mapping[_Name, object]) ->
     return [*(before.keys() - after.keys()), *[name for name, value in after.items() if before.get(name) != value]]
 
 
-def _without(status: NodeStatus, names: set[str]) -> list[ActionResult]:
-    """The results of the other resources. Their order counts: it decides which instance a history belongs to."""
-    return [one for one in status.operations if without_number(one.resource) not in names]
+def _without(status: NodeStatus, names: set[str]) -> list[str]:
+    """The other resources, by their first results. This order decides which instance a history belongs to."""
+    return [
+        name for name in dict.fromkeys([one.resource for one in status.operations]) if without_number(name) not in names
+    ]
 
 
 def _changed_objects(before: Cib, after: Cib) -> list[Object] | None:
