@@ -226,12 +226,18 @@ def tree_of(commit: str) -> Path:
     return unpack(found.stdout.strip(), cache)
 
 
-def contenders(options: argparse.Namespace) -> Iterator[tuple[str, Size, Opener, int]]:
-    """Each column of the table: its software, its size, how to start it, and the number of its runs."""
-    trees = {OURS: ROOT, **{commit: tree_of(commit) for commit in options.against}}
-    for name, root in trees.items():
+def compiled_trees(commits: Collection[str]) -> dict[str, Path]:
+    """This tree and those of the commits, compiled as an installation is."""
+    trees = {OURS: ROOT, **{commit: tree_of(commit) for commit in commits}}
+    for root in trees.values():
         compiling = [sys.executable, "-m", "compileall", "-q", root / "hashell", root / "hashelld"]
         subprocess.run(compiling, check=True, env=environment(root))
+    return trees
+
+
+def contenders(options: argparse.Namespace) -> Iterator[tuple[str, Size, Opener, int]]:
+    """Each column of the table: its software, its size, how to start it, and the number of its runs."""
+    for name, root in compiled_trees(options.against).items():
         opener = partial(on_loopback, root=root, timers=options.timers, is_realtime=options.realtime)
         yield from ((name, size, opener, options.runs) for size in options.sizes)
     small = [size for size in options.sizes if size.nodes == NODES and size.resources <= options.pacemaker_up_to]

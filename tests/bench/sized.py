@@ -118,11 +118,15 @@ class OnLoopback(Sized):
         self._dc = size.names[0]
 
     def load(self) -> None:
-        lines = ["property stonith-enabled=false"]
+        self.load_with("property stonith-enabled=false", MONITOR_S)
+
+    def load_with(self, statements: str, monitor_s: int, *options: str) -> None:
+        """Commit the resources of the size, together with these statements."""
+        lines = [statements]
         for group, members, node in self.size.groups():
-            lines += [f"primitive {name} ocf:hashell:Dummy op monitor interval={MONITOR_S}s" for name in members]
+            lines += [f"primitive {name} ocf:hashell:Dummy op monitor interval={monitor_s}s" for name in members]
             lines += [f"group {group} {' '.join(members)}", f"location {group}-home {group} {PREFERENCE}: {node}"]
-        self._shell("configure", "load", "update", "-", text="\n".join([*lines, ""]))
+        self._shell(*options, "configure", "load", "update", "-", text="\n".join([*lines, ""]))
 
     def status(self) -> None:
         self._shell("status")
@@ -176,7 +180,11 @@ class OnLoopback(Sized):
         return "".join(daemon.log.read_text(errors="replace") for daemon in self._cluster.daemons.values())
 
     def _shell(self, *words: str, text: str = "") -> None:
-        line = [sys.executable, "-m", "hashell", "--socket", str(self._cluster[self.alive[0]].socket), *words]
+        self.shell_on(self.alive[0], *words, text=text).ok()
+
+    def shell_on(self, node: str, *words: str, text: str = "") -> Ran:
+        """Really start the shell. Its cache is in the node's folder."""
+        line = [sys.executable, "-m", "hashell", "--socket", str(self._cluster[node].socket), *words]
         done = subprocess.run(
             line,
             input=text,
@@ -184,9 +192,9 @@ class OnLoopback(Sized):
             text=True,
             check=False,
             timeout=self.limit_s,
-            env=environment(self._root),
+            env=environment(self._root, XDG_CACHE_HOME=str(self._cluster[node].folder)),
         )
-        Ran(done.returncode, "", done.stderr).ok()
+        return Ran(done.returncode, done.stdout, done.stderr)
 
 
 class OnPacemaker(Sized):
@@ -249,11 +257,18 @@ class OnPacemaker(Sized):
 
 @contextmanager
 def on_loopback(
-    folder: Path, size: Size, limit_s: float, *, root: Path, timers: Mapping[str, str], is_realtime: bool
+    folder: Path,
+    size: Size,
+    limit_s: float,
+    *,
+    root: Path,
+    timers: Mapping[str, str],
+    is_realtime: bool,
+    first_address: int = 1,
 ) -> Iterator[OnLoopback]:
     """Daemons that have just been started. In the end they are killed, because an orderly end takes long."""
     defaulted = (TIMERS.keys() - timers) | ({"realtime"} if is_realtime else set())
-    with LoopbackCluster(folder, size.names, timers=timers) as cluster:
+    with LoopbackCluster(folder, size.names, timers=timers, first_address=first_address) as cluster:
         daemons = cluster.daemons.values()
         try:
             for daemon in daemons:

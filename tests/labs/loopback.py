@@ -160,13 +160,14 @@ class LoopbackCluster:
         names: tuple[str, ...] = ("node1", "node2", "node3"),
         quorum: str = "",
         timers: Mapping[str, str] = MappingProxyType({}),
+        first_address: int = 1,
     ) -> None:
         self.folder = folder
         self._quorum = quorum
         self._timers = {**CALM, **timers}
         pid = os.getpid()
         net = f"127.{64 + pid % 128}.{pid // 128 % 256}"
-        self.addresses = {name: f"{net}.{at}" for at, name in enumerate(names, start=1)}
+        self.addresses = {name: f"{net}.{at}" for at, name in enumerate(names, start=first_address)}
         self.daemons = {name: Daemon(name, folder / name) for name in names}
         self.key = folder / "cluster.key"
 
