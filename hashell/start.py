@@ -19,7 +19,7 @@ COLLECTED_AFTER: Final = 50_000
 """New objects before the next search for garbage. Imports and parsers create many objects and no garbage."""
 COLLECTED_FIRST_AFTER: Final = 500_000
 """The same before the first search. Most commands end earlier, even with a thousand resources."""
-_OF_DAEMON: Final = ("model", "cib", "wire", "policy", "agents", "takeover", "answers", "config")
+_OF_DAEMON: Final = ("model", "cib", "wire", "policy", "agents", "takeover", "answers", "forecast", "config")
 """The packages of hashelld that the shell uses."""
 _NOT_LOADED: Final = ("hashell.generate", "hashell.packaging", "hashell.web.server")
 """The tools of developers, and what needs Tornado: `web` imports that itself."""

@@ -14,6 +14,7 @@ from hashell.configuration.gate.sentences import as_groups
 from hashell.configuration.objects import resource_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Change, Message, Outcome, Table
+from hashell.planning.changes import planned
 from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
 from hashell.planning.failback.failovers import Past, read_past
 from hashell.planning.failback.way_home import (
@@ -26,7 +27,7 @@ from hashell.planning.failback.way_home import (
 )
 from hashell.planning.failures import failures_of
 from hashell.planning.interruptions import Interruption, interrupted, measured
-from hashell.planning.preview import active, planned, until_idle
+from hashell.planning.preview import active, until_idle
 from hashell.planning.wait import settle
 from hashell.session.draft import Conflicted
 from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session

@@ -10,7 +10,6 @@ from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.unsupported import obstacles_in
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.node import Node
 from hashelld.model.resource import Resource, value_of, with_value
@@ -30,6 +29,8 @@ def resource_of(cib: Cib, name: str) -> Resource:
 
 def obstacles_to(session: Session, cib: Cib, name: str) -> list[str]:
     """A sentence for the resource, or each part of it, that this cluster never runs."""
+    from hashelld.cib.unsupported import obstacles_in
+
     found = obstacles_in(cib, name) if session.client.software == HASHELLD else {}
     return [f"{part}: {text}" for part, text in found.items()]
 

@@ -15,14 +15,13 @@ from hashell.configuration.objects import carry_out
 from hashell.errors import NoSuch, Refused, TimedOut, Unreachable
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.wait import settle
-from hashell.session.intent import Event
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.change import delete, set_property
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import FENCING, properties
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
 from hashelld.policy import whatif
 from hashelld.wire.client import StatusIs

@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from hashelld.model.ids import NodeId
+
 
 if TYPE_CHECKING:
-    # Outcomes are only encoded, which needs no types; most commands need none of these modules.
+    # Outcomes with these are only encoded, which needs no types; most commands need none of these modules.
     from collections.abc import Collection
 
     from hashell.outcomes.deep_check import DeepCheck
@@ -17,7 +19,6 @@ if TYPE_CHECKING:
     from hashell.outcomes.objects import ObjectData
     from hashell.outcomes.obstacles import Obstacle
     from hashell.outcomes.readiness import Loss
-    from hashelld.model.ids import NodeId
     from hashelld.model.incident import Incident
     from hashelld.policy.explanation import Explanation
     from hashelld.policy.graph import Blocked, Transition

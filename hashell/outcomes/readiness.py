@@ -1,7 +1,5 @@
 """What the loss of one part would do to a cluster: the values in the outcome of `cluster readiness`."""
 
-from __future__ import annotations
-
 import enum
 from typing import Final
 
@@ -104,3 +102,14 @@ class Loss(msgspec.Struct, frozen=True, kw_only=True):
     def called(self) -> str:
         """Its name in sentences."""
         return self.name if self.kind is LossKind.NODE or self.name == QUORUM_DISK else f"{self.kind.value} {self.name}"
+
+
+class QuickReadiness(msgspec.Struct, frozen=True):
+    """The fields of `Readiness` that a quick search fills. That class cannot be decoded: it does not load its types."""
+
+    is_ready: bool
+    summary: str
+    losses: tuple[Loss, ...]
+    placement: tuple[tuple[str, str, str], ...]
+    assumed: tuple[str, ...]
+    notes: tuple[str, ...]

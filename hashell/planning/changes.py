@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-import msgspec
+from msgspec.structs import replace
 
-from hashell.outcomes import Change
+from hashell.outcomes import Change, Planned
+from hashelld.forecast.course import Placement
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.policy.graph import Transition
@@ -18,8 +19,6 @@ _MOVES: Final = frozenset(
 )
 _RELOADS: Final = frozenset({"reload", "reload-agent"})
 _FENCINGS: Final = {"on": "unfence", "off": "fence", "reboot": "fence"}
-
-Placement = tuple[tuple[str, str, str], ...]
 
 
 class _Work:
@@ -50,6 +49,34 @@ class _Work:
     @property
     def leaves(self) -> bool:
         return bool(self.operations & {"stop", "migrate_to"}) and "start" not in self.operations
+
+
+def planned(transition: Transition, before: Placement, diff: str = "") -> Planned:
+    """A plan with its summary; `before` says where resources were active before it."""
+    steps = steps_of(transition)
+    changes = changes_of(transition, steps)
+    return Planned(transition=transition, diff=diff, changes=changes, steps=steps, unchanged=untouched(before, changes))
+
+
+def joined(transitions: Sequence[Transition]) -> Transition:
+    """Transitions that follow each other, as one."""
+    actions: list[Action] = []
+    for transition in transitions:
+        if transition.actions:
+            _append(actions, transition)
+    return replace(transitions[-1], actions=tuple(actions), wake_ms=transitions[0].wake_ms)
+
+
+def _append(actions: list[Action], transition: Transition) -> None:
+    """Append the actions of the next plan; they wait for all earlier ones."""
+    offset = len(actions)
+    ends = set(range(offset)).difference(*(action.after for action in actions))
+    if offset:
+        actions.append(Action(kind=ActionKind.PSEUDO, operation="plan", after=tuple(sorted(ends))))
+    start = len(actions)
+    for action in transition.actions:
+        after = tuple(at + start for at in action.after) or ((offset,) if offset else ())
+        actions.append(replace(action, after=after))
 
 
 def steps_of(transition: Transition) -> tuple[int, ...]:
@@ -142,7 +169,7 @@ def _merged(changes: Iterable[Change]) -> tuple[Change, ...]:
         if before is None or change.to is not None:
             found[key if before is None else (*key, change.nodes)] = change
             continue
-        found[key] = msgspec.structs.replace(
+        found[key] = replace(
             before,
             nodes=(*before.nodes, *change.nodes),
             first_step=min(before.first_step, change.first_step),

@@ -4,37 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-import msgspec
 from msgspec.structs import replace
 
-from hashell.outcomes import Planned
-from hashell.planning.changes import Placement
 from hashell.planning.engine import briefly
-from hashell.planning.preview import active_of, planned, until_idle
+from hashell.planning.forecasts import Forecast
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import is_device, is_promotable, members_of
+from hashelld.cib.resources import members_of
 from hashelld.cib.view import ClusterView, NodeView
-from hashelld.model.history import FailureCount, NodeStatus, Role, read_fail_count_name
+from hashelld.forecast.foresee import course_of
+from hashelld.model.history import FailureCount, NodeStatus, read_fail_count_name
 from hashelld.model.ids import without_number
-from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy import whatif
 from hashelld.policy.plan import Planner
 from hashelld.wire import client as wire
-
-
-class Forecast(msgspec.Struct, frozen=True, kw_only=True):
-    """What the cluster does after a change, if every action succeeds."""
-
-    planned: Planned
-    before: ClusterView
-    after: ClusterView
-    """The cluster when it is idle again."""
-    placement: Placement
-    """What is active then."""
 
 
 def forecast(
@@ -48,30 +34,15 @@ def forecast(
 
     With the `status`, it knows which nodes cannot be fenced. Raises `Unplannable`.
     """
-    return briefly(before, lambda: _forecast(before, intent, meant_to_stop, planner or Planner(), status))
 
+    def work() -> Forecast:
+        view = changed(before, intent)
+        course, after = course_of(
+            before, view, planner or Planner(), status, events=intent.events, meant_to_stop=meant_to_stop
+        )
+        return Forecast(course, before, after.cib, lambda: after)
 
-def _forecast(
-    before: ClusterView, intent: Intent, meant_to_stop: Collection[str], planner: Planner, status: wire.StatusIs | None
-) -> Forecast:
-    view = changed(before, intent)
-    transition, after = until_idle(
-        intent.events[0](view) if intent.events else view, intent.events[1:], planner, status
-    )
-    was, placement = active_of(planner.observed(before)), active_of(planner.observed(after))
-    nowhere, unpromoted = _lost(was, placement)
-    spared = {part for name in meant_to_stop for part in (name, *members_of(before.cib, name))}
-    nowhere = tuple(
-        name for name in nowhere if name not in spared and _is_missed(name, before.cib, after.cib, placement)
-    )
-    unpromoted = tuple(name for name in unpromoted if name not in spared and is_promotable(after.cib, name))
-    if nowhere or unpromoted:  # What the cluster gives up anyway is not lost by this change.
-        anyway = until_idle(before, (), planner, status)[1]
-        stopping, demoting = _lost(was, active_of(planner.observed(anyway)))
-        nowhere = tuple(name for name in nowhere if name not in stopping)
-        unpromoted = tuple(name for name in unpromoted if name not in demoting)
-    whole = replace(planned(transition, was), nowhere=nowhere, unpromoted=unpromoted)
-    return Forecast(planned=whole, before=before, after=after, placement=placement)
+    return briefly(before, work)
 
 
 def unforeseen(failure: Unplannable) -> str:
@@ -85,40 +56,6 @@ def changed(before: ClusterView, intent: Intent) -> ClusterView:
     for request in intent.requests:
         view = _after(view, request)
     return view
-
-
-def _lost(before: Placement, after: Placement) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """The resources that have no instance any more, and those that have some, but no promoted one any more."""
-    running = _names(after)
-    promoted = _names(after, Role.PROMOTED.value)
-    return (
-        tuple(name for name in _names(before) if name not in running),
-        tuple(name for name in _names(before, Role.PROMOTED.value) if name in running and name not in promoted),
-    )
-
-
-def _names(placement: Placement, role: str = "") -> dict[str, None]:
-    return {without_number(resource): None for resource, _node, has in placement if role in ("", has)}
-
-
-def _is_missed(name: str, before: Cib, after: Cib, placement: Placement) -> bool:
-    """A fencing device is no service, and one that runs under a new name is still there."""
-    old = before.find(name)
-    if is_device(before, old):
-        return False
-    if not isinstance(old, Primitive) or after.find(name) is not None:
-        return True
-    new = (after.find(other) for other in _names(placement) if before.find(other) is None)
-    return not any(isinstance(one, Primitive) and essence_of(one) == essence_of(old) for one in new)
-
-
-def essence_of(primitive: Primitive) -> tuple[object, ...]:
-    """What two ids of one service have in common."""
-    return (
-        primitive.agent,
-        primitive.template,
-        [(pair.name, pair.value) for one in primitive.params for pair in one.pairs],
-    )
 
 
 def _after(view: ClusterView, request: wire.Request) -> ClusterView:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -14,12 +14,12 @@ from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENER
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
 from hashelld.model.wording import by_count, shortened
-from hashelld.policy.prospects import Prospects
-from hashelld.takeover.devices import configured_devices
-from hashelld.takeover.hosts import assume, reach_of
 from hashelld.wire.client import StatusIs
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
 
+
+if TYPE_CHECKING:
+    from hashelld.policy.prospects import Prospects
 
 _NAMED_MAX: Final = 4
 _UNCALLABLE: Final = (AGENT, SECRET)
@@ -159,6 +159,9 @@ class Lacks:
 
     def _may_call(self, cib: Cib, node: NodeId, name: str) -> bool:
         """Any full node may be DC, and then calls the devices of the others, wherever these are allowed to run."""
+        from hashelld.takeover.devices import configured_devices
+        from hashelld.takeover.hosts import assume, reach_of
+
         device = next((one for one in configured_devices(cib) if one.id == name), None)
         if device is None or node in self._status.quorum.remotes:
             return False

@@ -6,8 +6,7 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
-from hashell.session.intent import Event
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
 from hashelld.policy import whatif
 from hashelld.takeover.votes import is_quorum, is_shrinking

@@ -3,28 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
 from hashell.outcomes import Planned, Why
-from hashell.planning.changes import Placement, changes_of, steps_of, untouched
-from hashell.planning.engine import briefly, plan
-from hashell.planning.rounds import rounds_until_idle
-from hashell.planning.unpromised import awaiting_confirmation, with_starts_held
-from hashell.session.intent import Event
+from hashell.planning.changes import joined, planned
+from hashell.planning.engine import briefly, next_plan, plan
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
-from hashelld.cib.view import ClusterView
-from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
+from hashelld.cib.view import ClusterView, Event
+from hashelld.forecast.course import Placement
+from hashelld.forecast.foresee import active_of
+from hashelld.forecast.rounds import transitions_until_idle
+from hashelld.model.action import LEFT_RUNNING, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy.active import active_in, observed
+from hashelld.policy.active import observed
 from hashelld.policy.explain import explain
 from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
 from hashelld.policy.plan import Planner
-from hashelld.policy.state.situation import Situation
-from hashelld.takeover.coverage import Coverage
+from hashelld.takeover.unpromised import awaiting_confirmation, with_starts_held
 from hashelld.wire.client import StatusIs
 
 
@@ -36,53 +36,14 @@ def foresee(view: ClusterView, diff: str, status: StatusIs | None = None) -> Pla
 def until_idle(
     view: ClusterView, events: Sequence[Event] = (), planner: Planner | None = None, status: StatusIs | None = None
 ) -> tuple[Transition, ClusterView]:
-    """All plans until the cluster is idle as one, and the view after them. Each event comes when it is idle.
-
-    With the cluster's `status`, nodes that nothing can fence are not fenced. A restricted user may not see the devices.
-    """
-    planner = planner or Planner()
-    unfenceable = () if status is None or status.is_restricted else Coverage(view.cib, status).unfenceable()
-    transitions: list[Transition] = []
-    for event in (None, *events):
-        view = view if event is None else event(view)
-        view = view if status is None else with_starts_held(view, status)
-        for one in rounds_until_idle(view, unfenceable, planner=planner):
-            transitions.append(one.transition)
-            view = one.after
-    actions: list[Action] = []
-    for transition in transitions:
-        if transition.actions:
-            _append(actions, transition)
-    return replace(transitions[-1], actions=tuple(actions), wake_ms=transitions[0].wake_ms), view
-
-
-def planned(transition: Transition, before: Placement, diff: str = "") -> Planned:
-    """A plan with its summary; `before` says where resources were active before it."""
-    steps = steps_of(transition)
-    changes = changes_of(transition, steps)
-    return Planned(transition=transition, diff=diff, changes=changes, steps=steps, unchanged=untouched(before, changes))
+    """The transitions of `transitions_until_idle` as one, and the view after them."""
+    transitions, after = transitions_until_idle(view, events, partial(next_plan, planner=planner or Planner()), status)
+    return joined(transitions), after
 
 
 def active(view: ClusterView) -> Placement:
     """The resource, node and role of every active instance, sorted."""
     return active_of(observed(view))
-
-
-def active_of(situation: Situation) -> Placement:
-    """The same for a situation whose histories were read."""
-    return tuple((one.resource, one.node, one.role) for one in active_in(situation))
-
-
-def _append(actions: list[Action], transition: Transition) -> None:
-    """Append the actions of the next plan; they wait for all earlier ones."""
-    offset = len(actions)
-    ends = set(range(offset)).difference(*(action.after for action in actions))
-    if offset:
-        actions.append(Action(kind=ActionKind.PSEUDO, operation="plan", after=tuple(sorted(ends))))
-    start = len(actions)
-    for action in transition.actions:
-        after = tuple(at + start for at in action.after) or ((offset,) if offset else ())
-        actions.append(replace(action, after=after))
 
 
 def left_running(view: ClusterView, node: str) -> str:

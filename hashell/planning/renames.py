@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.planning.consequences import Forecast, essence_of
+from hashell.planning.forecasts import Forecast
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, is_device
+from hashelld.forecast.course import essence_of
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive
-from hashelld.policy.history.report import active
-from hashelld.policy.ordering.renames import kind_of
 
 
 def restarts_by_renames(found: Forecast) -> Iterator[str]:
@@ -40,10 +39,13 @@ def dangers_of_renames(found: Forecast) -> Iterator[str]:
 
 def _pairs(found: Forecast, *, must_equal: bool) -> Iterator[tuple[str, str]]:
     """Running resources that are deleted, each with a new one that has its definition, or else its kind of agent."""
-    before, after = found.before.cib, found.after.cib
+    before, after = found.before.cib, found.cib
     deleted, created = _only_in(before, after), _only_in(after, before)
     if not (deleted and created):
         return
+    from hashelld.policy.history.report import active
+    from hashelld.policy.ordering.renames import kind_of
+
     running = {without_number(name) for node in found.before.nodes for name in active(node.status)}
     for old in (one for one in deleted if one.id in running):
         kind = kind_of(effective_agent(before, old))

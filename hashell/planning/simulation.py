@@ -10,9 +10,9 @@ from hashell.errors import Refused, Usage, report_of
 from hashell.files import name_of, read_file
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
+from hashell.planning.changes import planned
 from hashell.planning.engine import plan
-from hashell.planning.preview import active, planned
-from hashell.planning.unfenced import without_fencing
+from hashell.planning.preview import active
 from hashell.session.session import Session
 from hashell.views.graphs.transition import transition_graph
 from hashelld.cib.document import Cib
@@ -29,6 +29,7 @@ from hashelld.policy.active import plain_name
 from hashelld.policy.graph import Transition
 from hashelld.policy.simulate import execute, without_departures
 from hashelld.takeover.coverage import Cover, Coverage
+from hashelld.takeover.unfenced import without_fencing
 
 
 def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, picture: str | None) -> Outcome:

@@ -16,20 +16,19 @@ from msgspec.structs import replace
 
 from hashelld.cib.agents_values import DRBD_BAN
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import clone_of, copies_of, effective_agent, is_promotable, template_of
+from hashelld.cib.resources import clone_of, copies_of, mirrored, template_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Agent, Primitive
+from hashelld.model.resource import Primitive
 from hashelld.model.rule import AttributeTest
 from hashelld.model.score import parse_score
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.history.report import active
 
 
-_AGENT: Final = Agent("ocf", "linbit", "drbd")
 _SCORE: Final = "master-"
 _DEFAULT_SCORES: Final = (0, 10, 1000, 10000)
 """The agent's `adjust_master_score`: only consistent, only a peer is up to date, a peer is unknown, and all is well."""
@@ -52,12 +51,6 @@ class StaleCopy(msgspec.Struct, frozen=True, kw_only=True):
     def advice(self) -> str:
         """What to do."""
         return f"wait for the resync, or repair the link or the disk; drbdadm status on {self.node} shows the state"
-
-
-def mirrored(cib: Cib) -> tuple[Primitive, ...]:
-    """The DRBD primitives in promotable clones."""
-    primitives = (one for one in cib.resources if isinstance(one, Primitive) and effective_agent(cib, one) == _AGENT)
-    return tuple(one for one in primitives if clone_of(cib, one.id) is not None and is_promotable(cib, one.id))
 
 
 def stale_copies(cib: Cib, nodes: Sequence[NodeView]) -> tuple[StaleCopy, ...]:

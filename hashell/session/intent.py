@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from hashelld.cib.edit import Edit
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import Event
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import ListTokens
 
@@ -17,10 +16,16 @@ if TYPE_CHECKING:
     from hashell.outcomes import Outcome
 
 
-Event = Callable[[ClusterView], ClusterView]
-"""Something that happens to the cluster: it returns the view after it."""
-
-_READS: Final = (wire.GetCib, wire.GetStatus, wire.GetHistory, wire.GetLog, wire.AskCommit, wire.Subscribe, ListTokens)
+_READS: Final = (
+    wire.GetCib,
+    wire.GetStatus,
+    wire.GetForecast,
+    wire.GetHistory,
+    wire.GetLog,
+    wire.AskCommit,
+    wire.Subscribe,
+    ListTokens,
+)
 
 
 class Intent(msgspec.Struct, frozen=True, kw_only=True):

@@ -15,20 +15,21 @@ import msgspec
 from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Usage
 from hashell.session import retry
 from hashell.session.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited, refuse_stars
-from hashell.session.intent import Event, Intent, intent_of, is_change
+from hashell.session.intent import Intent, intent_of, is_change
 from hashell.session.marking import Marking
 from hashell.session.names import refuse_new_options, refuse_option
 from hashell.session.options import Options, Window
 from hashell.views.redaction.free_text import heard
-from hashelld.cib.document import Cib, Object
+from hashelld.cib.document import Cib, Object, Properties
 from hashelld.cib.edit import Edit, Put, touched
 from hashelld.cib.reasons import known_in
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import Version
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.names import is_secret
 from hashelld.model.secrecy.texts import masked_command, secrets_of_command
 from hashelld.wire import client as wire
+from hashelld.wire.client import view_of
 
 
 if TYPE_CHECKING:
@@ -551,9 +552,11 @@ class Session:
 
     def _to_store(self, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
         """The edits without the properties that Pacemaker's tools only show, by whichever way they have come back."""
+        if not self.client.has_cluster or not any(isinstance(one, Properties) for one in _put(edits)):
+            return edits
         from hashelld.answers.own_properties import was_shown, without_own
 
-        if not self.client.has_cluster or not any(map(was_shown, _put(edits))):
+        if not any(map(was_shown, _put(edits))):
             return edits
         from hashelld.cib.diff import difference
 
@@ -579,19 +582,3 @@ def _expected(request: wire.Request, answer: wire.Answer, kind: type[A]) -> A:
 
 def _put(edits: tuple[Edit, ...]) -> tuple[Object, ...]:
     return tuple(edit.object for edit in edits if isinstance(edit, Put))
-
-
-def view_of(status: wire.StatusIs, cib: Cib) -> ClusterView:
-    """The input for planning: a configuration with a status."""
-    if status.view is not None:
-        return msgspec.structs.replace(status.view, cib=cib, nodes=status.nodes)
-    return ClusterView(
-        cib=cib,
-        nodes=status.nodes,
-        has_quorum=status.quorum.has_quorum,
-        now_ms=status.wall_ms,
-        dc=status.dc,
-        has_watchdog=None if status.watchdog is None else status.watchdog.fenced_after_ms is not None,
-        can_unfence=True,
-        is_bare_file=not status.node,
-    )

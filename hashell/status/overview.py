@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
-from hashell.session.session import Session, view_of
+from hashell.session.session import Session
 from hashell.status.blocks import blocks_in
+from hashell.status.derived import Derived
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
@@ -27,12 +28,15 @@ from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
 from hashelld.model.score import INFINITY
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import listed
+from hashelld.wire.client import view_of
 
 
 if TYPE_CHECKING:
     from hashell.planning.failback.failovers import Past
+    from hashell.status.kept import Kept
     from hashelld.model.unsupported import Unsupported
     from hashelld.policy.history.report import InstanceState
+    from hashelld.policy.state.situation import Situation
     from hashelld.wire.client import StatusIs
 
 
@@ -55,11 +59,17 @@ def report(
 
         await_checks(session, min(CHECKS_S, within_ms / 2000))
     has_cluster, status = session.client.has_cluster, session.status()
-    flaw = session.programs.secret_flaw if is_thorough else None
+    flaw = (lambda name: session.programs.secret_flaw(name)) if is_thorough else None  # `programs` is slow to load.
     cib = session.applied_with_records()
     past = read_past(session.client, status, cib)
     shown = report_of(
-        status, cib, past=past, has_cluster=has_cluster, secret_flaw=flaw, has_time=lambda: time.monotonic() < end_s
+        status,
+        cib,
+        past=past,
+        has_cluster=has_cluster,
+        secret_flaw=flaw,
+        has_time=lambda: time.monotonic() < end_s,
+        kept=_kept_for(session),
     )
     shown = replace(shown, words=words)
     if "ops" in words or "timing" in words:
@@ -77,23 +87,21 @@ def report_of(
     has_cluster: bool = True,
     secret_flaw: Callable[[str], str] | None = None,
     has_time: Callable[[], bool] = lambda: True,
+    kept: Kept | None = None,
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
     from hashell.planning.failback.failovers import past_in
     from hashell.planning.tickets import ticket_lines
     from hashell.status.findings.facts import Facts
     from hashell.status.findings.find import find, find_without_resources
-    from hashelld.policy.certainty import certain_instances_of
-    from hashelld.policy.history.report import instances_of
-    from hashelld.policy.prospects import located
 
-    view, failure = view_of(status, cib), None
-    try:
-        situation = bounded(lambda: located(view))
-        states = certain_instances_of(situation, _unseen(status)) if has_cluster else instances_of(situation)
-    except Unplannable as error:
-        situation, states, failure = located(replace(view, cib=Cib(cib.nodes))), _reported(status, cib), error
-    found = _instances(status, cib, states, blocks_in(situation))
+    view, past = view_of(status, cib), past or past_in(status)
+    key = kept.key_of(view, status, past) if kept else ""
+    derived = kept.find(key, view, status.node) if kept else None
+    situation, failure = None, None
+    if derived is None:
+        derived, situation, failure = _derive(status, view, has_cluster=has_cluster)
+    found = derived.instances
     shown = StatusReport(
         status=status,
         nodes=_node_lines(status, cib, found),
@@ -110,13 +118,47 @@ def report_of(
         is_in_maintenance=properties(cib).is_in_maintenance,
         tickets=ticket_lines(view),
     )
-    facts = Facts(shown, situation, past or past_in(status), secret_flaw, has_time)
+    facts = Facts(shown, situation.view if situation else view, derived, situation, past, secret_flaw, has_time)
     if failure is not None:
         facts.failure = failure
         return replace(shown, findings=find_without_resources(facts))
     is_thorough = secret_flaw is not None
     readiness = facts.readiness if is_thorough else None
-    return replace(shown, findings=find(facts, is_thorough=is_thorough), readiness=readiness)
+    findings = find(facts, is_thorough=is_thorough)
+    if kept and facts.failure is None:
+        kept.keep(key, derived, status.node)
+    return replace(shown, findings=findings, readiness=readiness)
+
+
+def _kept_for(session: Session) -> Kept | None:
+    """A state in the middle of a transition does not come again. Without `unknown`, instances depend on the clock."""
+    status = session.status()
+    if not (session.client.has_cluster and session.client.socket) or status.in_flight or status.unknown is None:
+        return None
+    from hashell.status.kept import own_cache
+
+    return own_cache()
+
+
+def _derive(status: StatusIs, view: ClusterView, *, has_cluster: bool) -> tuple[Derived, Situation, Unplannable | None]:
+    """Read the histories. If the policy engine fails at that, the situation has only the nodes."""
+    from hashelld.policy.certainty import certain_instances_of
+    from hashelld.policy.history.fail_counts import PAST_MS
+    from hashelld.policy.history.report import instances_of
+    from hashelld.policy.prospects import located
+
+    cib, failure = view.cib, None
+    try:
+        situation = bounded(lambda: located(view))
+        states = certain_instances_of(situation, _unseen(status)) if has_cluster else instances_of(situation)
+    except Unplannable as error:
+        situation, states, failure = located(replace(view, cib=Cib(cib.nodes))), _reported(status, cib), error
+    blocks = blocks_in(situation)
+    until_ms = None if situation.wake_ms is None else situation.wake_ms - PAST_MS
+    derived = Derived(
+        from_ms=view.now_ms, until_ms=until_ms, instances=_instances(status, cib, states, blocks), blocks=blocks
+    )
+    return derived, situation, failure
 
 
 def node_lines(session: Session, active: Iterable[Instance] | None = None) -> tuple[NodeLine, ...]:

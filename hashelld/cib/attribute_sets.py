@@ -12,7 +12,7 @@ from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX, UTILIZATION_SUFFIX, operation_id, sections_of
 from hashelld.model.constraint import Location
 from hashelld.model.resource import AttributeSet, NvPair, Operation, Primitive, Template
-from hashelld.model.rule import Rule
+from hashelld.model.rule import DateTest, Rule
 from hashelld.model.score import INFINITY, Score, parse_score
 
 
@@ -101,6 +101,14 @@ def _priority(each: Properties) -> Score:
 
 def _set_score(each: AttributeSet) -> Score:
     return 0 if each.score is None else parse_score(each.score) or 0
+
+
+def dates_in(cib: Cib) -> list[DateTest]:
+    """The date expressions of all rules."""
+    rules = [rule for one in cib.objects for part in sections_of(one) for each in part.sets for rule in each.rules]
+    for one in cib.constraints:
+        rules += (*one.lifetime, *(one.rules if isinstance(one, Location) else ()))
+    return [test for rule in _nested(rules) for test in rule.conditions if isinstance(test, DateTest)]
 
 
 def _index_of(cib: Cib) -> Index:

@@ -182,3 +182,10 @@ def _own_meta(sets: AttributeSets, resource: Resource) -> dict[str, str]:
 def _count(values: dict[str, str], name: str, older_name: str, default: int) -> int:
     text = values.get(name, values.get(older_name, "")).strip()
     return int(text[:18]) if text.isascii() and text.isdigit() else default
+
+
+def mirrored(cib: Cib) -> tuple[Primitive, ...]:
+    """The DRBD primitives in promotable clones."""
+    drbd = Agent("ocf", "linbit", "drbd")
+    primitives = (one for one in cib.resources if isinstance(one, Primitive) and effective_agent(cib, one) == drbd)
+    return tuple(one for one in primitives if clone_of(cib, one.id) is not None and is_promotable(cib, one.id))

@@ -1,5 +1,6 @@
 """The policy engine's input: a snapshot of the cluster as the DC sees it."""
 
+from collections.abc import Callable
 from typing import Final
 
 import msgspec
@@ -137,3 +138,7 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     def node(self, name: NodeId) -> NodeView | None:
         """The state of the node with this name."""
         return next((n for n in self.nodes if n.node == name), None)
+
+
+Event = Callable[[ClusterView], ClusterView]
+"""Something that happens to the cluster: it returns the view after it."""

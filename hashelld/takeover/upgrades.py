@@ -12,7 +12,6 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.device import SBD_PLUGIN
 from hashelld.model.node import Node
 from hashelld.model.resource import Primitive, Template
-from hashelld.takeover.pills import pill_devices
 from hashelld.wire.client import Refused
 from hashelld.wire.features import REMOTE_NODES, SBD
 
@@ -41,5 +40,7 @@ def too_early(before: Cib, after: Cib, missing: Callable[[str], str]) -> Refused
 
 def _needs(cib: Cib) -> Iterator[tuple[str, str]]:
     """An older daemon cannot run the plug-in, and would give a remote node a vote."""
+    from hashelld.takeover.pills import pill_devices
+
     yield from ((SBD, f"{one.id} is stonith:{SBD_PLUGIN}") for one in pill_devices(cib) if one.agent.type == SBD_PLUGIN)
     yield from ((REMOTE_NODES, f"{node.id} has the type remote") for node in cib.nodes if node.is_remote)

@@ -54,6 +54,16 @@ class MakeCommit(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, 
     force: bool = False
 
 
+class GetForecast(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="get-forecast"):
+    """Ask the DC what the cluster would do after these edits. Answer: `ForecastIs`. See `StatusIs.can_forecast`."""
+
+    state: str
+    """The `state_digest` of the shell's view. The DC answers only if its own view is the same."""
+    now_ms: int
+    edits: tuple[Edit, ...]
+    meant_to_stop: tuple[str, ...] = ()
+
+
 class AskCommit(msgspec.Struct, frozen=True, tag="ask-commit"):
     """Ask for the outcome of a commit whose answer was lost. Answer: `Committed` or `Refused`(unknown-commit)."""
 
@@ -213,6 +223,7 @@ Request = (
     GetCib
     | GetStatus
     | MakeCommit
+    | GetForecast
     | AskCommit
     | GetHistory
     | GetLog
@@ -379,6 +390,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The answering daemon obeys `FenceNode.operation`, or refuses the request."""
     can_take_large_commits: bool = False
     """The answering daemon takes more than `OLDER_REQUEST_BYTES`. An older one would end the connection."""
+    can_forecast: bool = False
+    """The answering daemon and the DC take `GetForecast` from the user who asked."""
     older_agents: tuple[NodeId, ...] | None = None
     """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
     without_address: tuple[NodeId, ...] | None = None
@@ -467,6 +480,12 @@ class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):
     """The groups of that user, if access rights limit what the user may change."""
 
 
+class ForecastIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="forecast"):
+    """An encoded `Course`, which no daemon's loop has to read. Without one, the shell plans by itself."""
+
+    course: bytes = b""
+
+
 class LogIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="log"):
     """Lines of the daemon's log, the newest last."""
 
@@ -517,7 +536,18 @@ class Changed(msgspec.Struct, frozen=True, tag="changed"):
 
 
 Answer = (
-    CibIs | StatusIs | Committed | Conflict | HistoryIs | LogIs | Done | Refused | Changed | AgentTold | TokenAnswer
+    CibIs
+    | StatusIs
+    | Committed
+    | Conflict
+    | ForecastIs
+    | HistoryIs
+    | LogIs
+    | Done
+    | Refused
+    | Changed
+    | AgentTold
+    | TokenAnswer
 )
 """`Refused(no-quorum)` means that nothing was changed. `Refused(lost)` means that the outcome is unknown (exit 4)."""
 
@@ -541,3 +571,19 @@ class Tell(msgspec.Struct, frozen=True, array_like=True):
 def told_outside(name: str) -> str:
     """How the notice about a node that only hashelld.toml names begins. Shells recognise it, so keep the words."""
     return f"hashelld.toml on this node names {name}, which is not in the cluster"
+
+
+def view_of(status: StatusIs, cib: Cib) -> ClusterView:
+    """The input for planning: a configuration with a status."""
+    if status.view is not None:
+        return msgspec.structs.replace(status.view, cib=cib, nodes=status.nodes)
+    return ClusterView(
+        cib=cib,
+        nodes=status.nodes,
+        has_quorum=status.quorum.has_quorum,
+        now_ms=status.wall_ms,
+        dc=status.dc,
+        has_watchdog=None if status.watchdog is None else status.watchdog.fenced_after_ms is not None,
+        can_unfence=True,
+        is_bare_file=not status.node,
+    )

@@ -33,6 +33,8 @@ SELF_CHECK: Final = "self-check"
 """It knows `CheckTold` and `CheckHeard`."""
 COMMAND_RECORDS: Final = "command-records"
 """It takes a forwarded `RecordCommand`."""
+FORECASTS: Final = "forecasts"
+"""It takes a forwarded `GetForecast`."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -48,6 +50,7 @@ FEATURES: Final = frozenset(
         CHOSEN_FENCING,
         COMMAND_RECORDS,
         DIFFERENCES,
+        FORECASTS,
         SELF_CHECK,
         WATCHDOG_PROMISE,
         *OF_ALL_NODES,

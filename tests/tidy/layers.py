@@ -34,6 +34,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("io",),
         ("config",),
         ("core",),
+        ("forecast",),
         ("takeover", "answers"),
         ("agents", "policy"),
         ("wire",),
@@ -71,6 +72,7 @@ LIBRARY = (
     "hashelld.agents",
     "hashelld.takeover",
     "hashelld.answers",
+    "hashelld.forecast",
     "hashelld.config",
     "hashelld.io.plans.effort",
 )
@@ -107,8 +109,6 @@ ONLY_FOR_THE_SHELL = (
     "hashelld.policy.explanation",
     "hashelld.policy.incident_text",
     "hashelld.policy.prospects",
-    "hashelld.policy.simulate",
-    "hashelld.policy.simulated_node",
     "hashelld.policy.whatif",
 )
 """The parts of that library which the daemon does not load: nothing needs them while no shell runs."""
@@ -133,6 +133,7 @@ PURE = (
     "hashelld.agents",
     "hashelld.takeover",
     "hashelld.answers",
+    "hashelld.forecast",
     "hashelld.core",
 )
 """Packages without IO: time, randomness and messages are arguments."""

@@ -116,10 +116,15 @@ def daemon(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Daemon]:
 def loaded_by_status(daemon: Daemon, configuration: str) -> set[str]:
     """Our modules that `hashell status` loads, once the cluster has carried out these statements."""
     daemon.shell("--force", "--wait", "configure", text=f"{configuration}\ncommit\n").ok()
+    return loaded_by(daemon, "status", "web Started")
+
+
+def loaded_by(daemon: Daemon, line: str, printed: str) -> set[str]:
+    """Our modules that a command loads."""
     code = "import sys; from hashell.main import main; main(sys.argv[1:]); print(*sys.modules, file=sys.stderr)"
-    words = [sys.executable, "-c", code, "--socket", str(daemon.socket), "status"]
+    words = [sys.executable, "-c", code, "--socket", str(daemon.socket), *line.split()]
     done = subprocess.run(words, env=environment(), capture_output=True, text=True, check=True, timeout=SHELL_LIMIT_S)
-    assert "web Started" in " ".join(done.stdout.split()), done.stdout
+    assert printed in " ".join(done.stdout.split()), done.stdout
     return {name for name in done.stderr.split() if is_ours(name)}
 
 
@@ -139,6 +144,22 @@ def test_status_loads_only_the_packages_that_are_named(daemon: Daemon):
     device = 'primitive power stonith:null params hostlist="node1 node2 node3"'
     fenced = loaded_by_status(daemon, f"{device}\nproperty stonith-enabled=true")
     assert packages_among(fenced) == PACKAGES_OF_STATUS | PACKAGES_OF_FENCING
+
+
+@pytest.mark.slow
+def test_daily_commands_load_no_policy_engine_while_the_cluster_rests(daemon: Daemon):
+    """The first command after a change does, and so does a stop for which a busy machine delays the DC's forecast."""
+    loaded_by_status(
+        daemon,
+        "property stonith-enabled=false" + "".join(f"\nprimitive {name}web ocf:hashell:Dummy" for name in "abcde"),
+    )
+
+    def is_light(line: str, printed: str) -> bool:
+        return "hashelld.policy.state.situation" not in loaded_by(daemon, line, printed)
+
+    assert any(is_light("check --timeout 60s", "every service runs") for _ in range(5))
+    assert any(is_light("status", "web Started") for _ in range(5))
+    assert any(is_light(f"resource stop {name}web", "is to stop") for name in "abcde")
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from hashlib import sha256
 
 import msgspec
 
-from hashell.planning.changes import Placement
+from hashelld.forecast.course import Placement
 
 
 class Before(msgspec.Struct, frozen=True, kw_only=True):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from hashell.planning.changes import Placement
 from hashell.planning.consequences import forecast
 from hashell.planning.interruptions import interrupted
 from hashell.planning.preview import active
@@ -10,6 +9,7 @@ from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_device
+from hashelld.forecast.course import Placement
 from hashelld.model.ids import without_number
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs

@@ -13,8 +13,9 @@ from msgspec.structs import replace
 
 from hashell.cluster.fitness import Concern, Snapshot
 from hashell.configuration.lifetimes import without_timed
-from hashell.planning.consequences import Forecast, forecast
+from hashell.planning.consequences import forecast
 from hashell.planning.failback.homes import PROMOTION_SCORE
+from hashell.planning.forecasts import Forecast
 from hashell.planning.lacks import Lacks
 from hashell.planning.preview import active
 from hashell.planning.readiness.services import Running, running_in

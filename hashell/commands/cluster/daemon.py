@@ -18,12 +18,12 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session.intent import Event
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import resource_names_of
+from hashelld.cib.view import Event
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted, listed, stated
 from hashelld.wire.client import StatusIs

@@ -12,7 +12,6 @@ from hashell.outcomes import Message, Outcome
 from hashell.planning.obstacles.implied import goals_of_meta
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
-from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.cib.resources import containers_of, is_promotable, members_of
@@ -131,6 +130,8 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
         settle(session, session.committed)
     if not session.has_waited:
         return said
+    from hashell.status.overview import active_nodes
+
     by_state: dict[str, list[str]] = {}
     for name in names:
         by_state.setdefault(_state(session, name, role), []).append(name)
@@ -145,6 +146,8 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
 
 def _state(session: Session, name: str, role: str) -> str:
     """What a resource is now that was asked to have this role: `is stopped`, `is running on node1`."""
+    from hashell.status.overview import instances, whereabouts
+
     parts = (name, *members_of(session.applied().cib, name))
     where = whereabouts(session, name)
     if where == "nowhere":

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
 from typing import Final
 
 from hashell.errors import HashellError
-from hashell.planning.consequences import Forecast
-from hashell.planning.engine import briefly
+from hashell.planning.forecasts import Forecast
 from hashell.planning.renames import dangers_of_renames, restarts_by_renames
-from hashell.planning.stale_copies import left_with_stale_copies
 from hashell.session.session import Session
+from hashelld.cib.resources import mirrored
 from hashelld.model.unplannable import Unplannable
 
 
@@ -22,8 +22,16 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if session.options.stages_failure:
         return ()
-    renames = (*dangers_of_renames(found), *restarts_by_renames(found))
-    return (*renames, *left_with_stale_copies(found.before, found.after), *_exposed(session, found))
+    return (*restarts_by_renames(found), *dangers(found), *_exposed(session, found))
+
+
+def dangers(found: Forecast) -> Iterator[str]:
+    """Those of the cautions that a user at a terminal has to agree to."""
+    yield from dangers_of_renames(found)
+    if found.before.cib.derived(mirrored):
+        from hashell.planning.stale_copies import left_with_stale_copies
+
+        yield from left_with_stale_copies(found.before, found.after)
 
 
 def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
@@ -34,8 +42,8 @@ def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
         return ()
     if any(change.verb == "fence" for change in found.planned.changes):
         return ()  # The forecast ends with the node off, but a fenced node usually boots and joins again.
+    from hashell.planning.engine import briefly
     from hashell.planning.readiness.worse import worse
-    from hashelld.policy.active import observed
 
     try:
         status = session.status()
@@ -43,7 +51,7 @@ def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
         return ()
 
     def compared() -> tuple[str, ...]:
-        idle = observed(found.after)
+        idle = found.idle
         end_s = time.thread_time() + BUDGET_S
         return worse(found.before, idle, status, lambda: time.thread_time() < end_s)
 

@@ -16,6 +16,7 @@ from hashell.configuration.masking import shown_pair
 from hashell.errors import Unreachable
 from hashell.outcomes import Outcome, Planned
 from hashell.planning.consequences import forecast, unforeseen
+from hashell.planning.forecasts import forecast_of_dc
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.implied import implied_goals
 from hashell.planning.obstacles.words import in_preview
@@ -75,7 +76,7 @@ def preview(session: Session, intent: Intent) -> Planned:
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
     warnings += (_PART,) if status.is_restricted else ()
     try:
-        found = forecast(view, intent, session.meant_to_stop, status=status)
+        found = forecast_of_dc(session, view, intent) or forecast(view, intent, session.meant_to_stop, status=status)
     except Unplannable as failure:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=warnings, has_plan=False)

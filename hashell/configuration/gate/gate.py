@@ -20,7 +20,7 @@ from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
 
 if TYPE_CHECKING:
-    from hashell.planning.consequences import Forecast
+    from hashell.planning.forecasts import Forecast
 
 
 WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is not known. See: status"
@@ -71,24 +71,27 @@ class Gate:
             session.before = session.before or session.status()
 
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
-        """Note a change, and return the question about it. If nobody is asked, the change does not wait for a plan."""
+        """Note a change, and return the question about it. If nobody is asked, the shell does not plan before it."""
+        from hashell.planning.forecasts import forecast_of_dc
+
         seen, found = (view, session.status(), intent, session.meant_to_stop), None
+        is_asked = session.is_interactive and not (session.options.yes or session.options.is_script)
         if session.status().unplanned is not None:
             self._unforeseen = WITHOUT_PLAN
-        elif session.is_interactive and not (session.options.yes or session.options.is_script):
-            found = self._foresee(session, *seen)
+        elif is_asked:
+            found = forecast_of_dc(session, view, intent) or self._foresee(session, *seen)
             if self._unforeseen:
                 intent = replace(intent, question=f"{self._unforeseen} {intent.question or 'Do it anyway?'}")
+        elif self._seen is None:
+            found = forecast_of_dc(session, view, intent)
         if self._seen is None:
             self._seen, self._forecast = seen, found
-        if found is None:
+        if found is None or not is_asked:
             return intent.question
+        from hashell.configuration.gate.cautions import dangers
         from hashell.configuration.gate.sentences import groups_of, losses
-        from hashell.planning.renames import dangers_of_renames
-        from hashell.planning.stale_copies import left_with_stale_copies
 
-        dangers = (*dangers_of_renames(found), *left_with_stale_copies(found.before, found.after))
-        sentences = (f"{text[:1].upper()}{text[1:]}." for text in dangers)
+        sentences = (f"{text[:1].upper()}{text[1:]}." for text in dangers(found))
         lost = " ".join((*sentences, losses(found.planned, "would", groups_of(found)))).strip()
         return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
 

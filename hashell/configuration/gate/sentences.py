@@ -7,14 +7,12 @@ from typing import Final
 
 from hashell.errors import HashellError
 from hashell.outcomes import Change, Planned
-from hashell.planning.changes import Placement
-from hashell.planning.consequences import Forecast
-from hashell.planning.preview import active_of
-from hashell.planning.unpromised import held_takeover
+from hashell.planning.forecasts import Forecast
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.properties import properties
+from hashelld.forecast.course import Placement
 from hashelld.model.administration import AclRole, AclTarget, Alert, Topology
 from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
@@ -22,6 +20,7 @@ from hashelld.model.ids import without_number
 from hashelld.model.resource import Group
 from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import by_count, listed, shortened
+from hashelld.takeover.unpromised import held_takeover
 from hashelld.wire import client as wire
 
 
@@ -51,7 +50,7 @@ def effect(session: Session, intent: Intent, found: Forecast) -> str:
     That it does nothing is told only at a terminal, and only after a change that might have moved something.
     """
     told = _effect(session, intent, found)
-    if properties(found.before.cib).is_in_maintenance and (held := held_takeover(found.after.cib, session.status())):
+    if properties(found.before.cib).is_in_maintenance and (held := held_takeover(found.cib, session.status())):
         return f"{told} {held[:1].upper()}{held[1:]}".lstrip()
     return told
 
@@ -106,7 +105,7 @@ def actions(changes: Iterable[Change], groups: Groups = ()) -> str:
 def groups_of(found: Forecast) -> Groups:
     """The groups that a change neither makes, alters nor dissolves."""
     kept = {(one.id, one.members) for one in found.before.cib.resources if isinstance(one, Group)}
-    return [one for one in found.after.cib.resources if isinstance(one, Group) and (one.id, one.members) in kept]
+    return [one for one in found.cib.resources if isinstance(one, Group) and (one.id, one.members) in kept]
 
 
 def as_groups(names: Sequence[str], groups: Groups) -> list[str]:
@@ -130,6 +129,8 @@ def _action(change: Change, resources: str) -> str:
 
 def _surprise(session: Session, found: Forecast) -> str:
     """Where the resources of the plan are, if the cluster did something else than was planned; else empty."""
+    from hashelld.forecast.foresee import active_of
+
     try:
         now = active_of(session.planner.observed(session.applied_view()))
     except HashellError:

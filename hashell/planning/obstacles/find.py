@@ -6,19 +6,18 @@ from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING
 
 from hashell.errors import HashellError
-from hashell.planning.engine import briefly
-from hashell.planning.obstacles.state import State
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
-from hashelld.cib.resources import containers_of
+from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import without_number
+from hashelld.model.resource import Bundle
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 
 if TYPE_CHECKING:
-    from hashell.planning.consequences import Forecast
+    from hashell.planning.forecasts import Forecast
     from hashell.planning.obstacles.search import Missed
 
 
@@ -27,8 +26,10 @@ def missed_goals(session: Session, goals: Sequence[Goal], found: Forecast | None
 
     If that cannot be found out, a command that has waited fails; any other has promised nothing yet.
     """
-    if not goals or not session.client.has_cluster:
+    if not goals or not session.client.has_cluster or (found is not None and _are_plainly_stopped(goals, found)):
         return ()
+    from hashell.planning.engine import briefly
+
     try:
         view = session.applied_view() if found is None else found.after
         return briefly(view, lambda: _missed(session, goals, view, found))
@@ -38,8 +39,24 @@ def missed_goals(session: Session, goals: Sequence[Goal], found: Forecast | None
         return ()
 
 
+def _are_plainly_stopped(goals: Sequence[Goal], found: Forecast) -> bool:
+    """Are all goals stops that the placement shows as done? It does not show what runs on lost nodes or in bundles."""
+    is_seen = found.before.has_quorum and not any(one.unclean for one in found.before.nodes)
+    if not is_seen or any(goal.want is not Want.STOPPED for goal in goals):
+        return False
+    if any(isinstance(one, Bundle) for one in found.cib.resources):
+        return False
+    names = {name for goal in goals for name in (goal.resource, *members_of(found.cib, goal.resource))}
+    return names.isdisjoint(without_number(resource) for resource, _node, _role in found.placement)
+
+
 def _missed(session: Session, goals: Sequence[Goal], view: ClusterView, found: Forecast | None) -> tuple[Missed, ...]:
-    state = State(session.planner.observed(view, _concerned(view, goals)), _blocked(session, view, found))
+    from hashell.planning.obstacles.state import State
+
+    situation = (
+        session.planner.observed(view, _concerned(view, goals)) if found is None or session.has_planned else found.idle
+    )
+    state = State(situation, _blocked(session, view, found))
     is_cut_off = view.is_of_hashelld and not view.has_quorum  # It cannot know what the other nodes run.
     is_changing = found is None and not session.has_waited and _is_busy(view)
     lacking = [goal for goal in goals if is_cut_off or is_changing or state.lack(goal)]

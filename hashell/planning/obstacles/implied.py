@@ -52,7 +52,7 @@ def goals_of_meta(cib: Cib, resource: str, name: str, value: str | None) -> tupl
 
 def _renamed(before: Cib, put: Sequence[Object], deleted: Sequence[str]) -> set[str]:
     """Both ids of each service that only gets another one. That is done in maintenance so that it keeps running."""
-    from hashell.planning.consequences import essence_of
+    from hashelld.forecast.course import essence_of
 
     old = [(one.id, essence_of(one)) for one in map(before.find, deleted) if isinstance(one, Primitive)]
     new = [(one.id, essence_of(one)) for one in put if isinstance(one, Primitive) and before.find(one.id) is None]

@@ -17,14 +17,14 @@ from hashell.planning.consequences import changed
 from hashell.planning.obstacles.state import State
 from hashell.planning.tickets import ticket_lines
 from hashell.session.goals import Goal, Want
-from hashell.session.intent import Event, Intent
+from hashell.session.intent import Intent
 from hashell.views.graphs.dependencies import needs_of
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.moves import is_ban, is_move, moves_of, node_of
 from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, STOP_ALL, STOP_REMOVED
 from hashelld.cib.resources import containers_of, members_of
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Event
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean

@@ -9,10 +9,11 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.planning.engine import whole_plan
 from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.durations import Durations
-from hashell.planning.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.cib.view import ClusterView
+from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.graph import Blocked, Transition
@@ -62,7 +63,8 @@ def recover(
     plan, transition = None, Transition()
     failed: dict[tuple[str, NodeId], Missing] = {}
     limit = rounds or ROUNDS_MAX + _ROUNDS_PER_FAILURE * len(lacks.nodes if lacks else ())
-    for one in rounds_until_idle(view, unfenceable, limit=limit, carry=partial(_carry_out, scored=scored, lacks=lacks)):
+    carry = partial(_carry_out, scored=scored, lacks=lacks)
+    for one in rounds_until_idle(view, unfenceable, make_plan=whole_plan, limit=limit, carry=carry):
         plan, transition, view = one.plan, one.transition, one.after
         undone = _undone(transition, lacks)
         ends = durations.ends_ms(transition, began_ms, covers, undone)

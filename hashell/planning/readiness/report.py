@@ -10,12 +10,12 @@ from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Loss, LossKind, Survival
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.takeover import Cluster
-from hashell.planning.unpromised import held_takeover
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.policy.prospects import Prospects, located
+from hashelld.takeover.unpromised import held_takeover
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 from hashelld.wire.self_check import Lack
 

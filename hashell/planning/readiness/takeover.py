@@ -17,9 +17,10 @@ from hashell.planning.readiness.recovery import Recovery, recover, scored_by_age
 from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
-from hashell.planning.stale_copies import mirrored, stale_copies, with_stale_unpromotable
+from hashell.planning.stale_copies import stale_copies, with_stale_unpromotable
 from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import NoQuorum, properties
+from hashelld.cib.resources import mirrored
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import listed, stated

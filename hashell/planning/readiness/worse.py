@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 
 from hashell.outcomes.readiness import Fate
 from hashell.planning.readiness.takeover import Cluster
-from hashell.planning.unpromised import awaiting_confirmation
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.references import names_in
 from hashelld.cib.resources import members_of
@@ -14,6 +13,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.policy.state.situation import Situation
+from hashelld.takeover.unpromised import awaiting_confirmation
 from hashelld.wire.client import StatusIs
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import NOTE, Finding
-from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashelld.model.wording import by_count, listed
 
 
@@ -19,6 +19,7 @@ TRIED_MAX: Final = 60
 """The status tries failbacks out for no more resources than these, counted once for each failback."""
 
 
+@once_for_a_state
 def away(facts: Facts) -> Iterator[Finding]:
     """What is away while its home is ready; resources that move together are named together.
 

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts
-from hashelld.model.resource import Clone
+from hashelld.cib.resources import mirrored
 
 
 def stale(facts: Facts) -> Iterator[Finding]:
     """Copies of DRBD that could not take over. Access rights may hide the scores, which is no sign of that."""
-    if facts.status.is_restricted or not any(isinstance(one, Clone) for one in facts.cib.resources):
+    if facts.status.is_restricted or not facts.cib.derived(mirrored):
         return
     from hashell.planning.stale_copies import stale_copies
 

@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from functools import cached_property
-from typing import Final
+from functools import cached_property, wraps
+from typing import TYPE_CHECKING, Final
 
-from hashell.outcomes import Instance, Readiness, StatusReport
-from hashell.planning.failback.at_home import may_be_away, surely_at_home
+import msgspec
+
+from hashell.outcomes import Finding, Instance, Readiness, StatusReport
 from hashell.planning.failback.failovers import Past
 from hashell.planning.tickets import Waiting, depending, waiting_for
-from hashell.status.blocks import blocks_in
+from hashell.status.derived import Derived
+from hashelld.cib.unsupported import obstacles
+from hashelld.cib.view import ClusterView
+from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
-from hashelld.policy.prospects import Prospects
-from hashelld.policy.state.situation import Situation
+
+
+if TYPE_CHECKING:
+    from hashelld.policy.prospects import Prospects
+    from hashelld.policy.state.resting import Resting
+    from hashelld.policy.state.situation import Situation
 
 
 DAY_MS: Final = 86_400_000
@@ -30,25 +38,27 @@ class Facts:
     def __init__(
         self,
         report: StatusReport,
-        situation: Situation,
+        view: ClusterView,
+        derived: Derived,
+        situation: Situation | None,
         past: Past,
         secret_flaw: Callable[[str], str] | None = None,
         has_time: Callable[[], bool] = lambda: True,
     ) -> None:
+        """`situation` is what `located` makes of the view, if that was needed already."""
+        self.derived = derived
         self.report = report
         self.status = report.status
         self.nodes = report.nodes
         self.instances = report.instances
         self._situation = situation
-        self.view = situation.view
+        self.view = view
         """The input of the policy engine, with the applied configuration."""
-        self.cib = situation.cib
-        self.obstacles = situation.obstacles
+        self.cib = view.cib
+        self.obstacles = obstacles(view.cib) if view.is_of_hashelld else {}
         """Why hashelld never runs these primitives and bundles."""
-        self.blocks = blocks_in(situation)
+        self.blocks = derived.blocks
         """The primitives that the cluster has given up on."""
-        self.at_home = surely_at_home(situation)
-        """It is read now, because `prospects` changes the scores."""
         self.past = past
         """What the cluster remembers of fail-overs."""
         self.secret_flaw = secret_flaw
@@ -67,10 +77,26 @@ class Facts:
         """Is anything known of what runs? Not in a file that has only a configuration."""
         return not self.is_file or self.status.view is not None
 
+    @cached_property
+    def _located(self) -> tuple[Situation, dict[str, Resting]]:
+        """What is at home is read at once, because `prospects` changes the scores."""
+        from hashell.planning.failback.at_home import surely_at_home
+        from hashelld.policy.prospects import located
+
+        situation = self._situation or bounded(lambda: located(self.view))
+        return situation, surely_at_home(situation)
+
+    @property
+    def at_home(self) -> dict[str, Resting]:
+        """The services that are at home beyond doubt."""
+        return self._located[1]
+
     @property
     def may_be_away(self) -> bool:
         """Can anything be away from home? This is told without a placement."""
-        return may_be_away(self._situation, self.past, self.at_home)
+        from hashell.planning.failback.at_home import may_be_away
+
+        return may_be_away(self._located[0], self.past, self.at_home)
 
     @cached_property
     def states(self) -> dict[str, str]:
@@ -97,7 +123,9 @@ class Facts:
     @cached_property
     def prospects(self) -> Prospects:
         """Where each resource may run, by the scores of the policy engine."""
-        return Prospects(self._situation)
+        from hashelld.policy.prospects import Prospects
+
+        return Prospects(self._located[0])
 
     @cached_property
     def waiting(self) -> Waiting:
@@ -116,18 +144,45 @@ class Facts:
         """What each loss would do, as far as there is time to plan; None without quorum, a state or plans."""
         if not self.has_state or not self.status.quorum.has_quorum or self.status.unplanned:
             return None
+        from hashell.outcomes.readiness import QuickReadiness, Survival
+
+        if self.derived.readiness:
+            kept = msgspec.msgpack.decode(self.derived.readiness, type=QuickReadiness)
+            return Readiness(**msgspec.structs.asdict(kept))
         from hashell.planning.readiness.report import examine
 
         try:
-            return examine(self.view, self.status, go_on=lambda *_: self._has_time(), is_quick=True)
+            found = examine(self.view, self.status, go_on=lambda *_: self._has_time(), is_quick=True)
         except Unplannable as failure:
             self.failure = failure
             return None
+        if all(loss.survival is not Survival.UNEXAMINED for loss in found.losses):
+            self.derived.readiness = msgspec.msgpack.encode(found)
+        return found
 
     def within(self, services: Iterable[str]) -> tuple[str, ...]:
         """These services and their primitives, for `Finding.resources`."""
         parts = ((name, *(one.resource for one in self.services.get(name, ()))) for name in services)
         return tuple(dict.fromkeys(name for names in parts for name in names))
+
+
+Source = Callable[[Facts], Iterable[Finding]]
+
+
+def once_for_a_state(source: Source) -> Source:
+    """For a source that needs the policy engine even when all is well: later commands reuse its findings.
+
+    So it may read no clock, no counter of messages, and nothing of this machine, such as its time zone.
+    """
+    name = f"{source.__module__}.{source.__name__}"
+
+    @wraps(source)
+    def kept(facts: Facts) -> Iterable[Finding]:
+        if name not in facts.derived.findings:
+            facts.derived.findings[name] = tuple(source(facts))
+        return facts.derived.findings[name]
+
+    return kept
 
 
 def some(names: Iterable[str]) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashell.outcomes import CRITICAL, WARNING, Finding
-from hashell.status.findings.facts import DAY_MS, Facts
+from hashell.status.findings.facts import DAY_MS, Facts, once_for_a_state
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, fencing_devices, is_device
 from hashelld.model.device import NULL
@@ -51,6 +51,7 @@ def _is_failure(one: Incident, node: str) -> bool:
     return one.kind == FENCING and one.node == node and one.outcome == FAILED
 
 
+@once_for_a_state
 def devices(facts: Facts) -> Iterator[Finding]:
     """Nodes that nothing could fence, devices that only pretend to, and names in host lists that are no nodes."""
     cib = facts.cib

@@ -4,12 +4,12 @@ To add a finding, write a function from `Facts` to findings, put it in one of th
 label and kind in `labels.py`. Whatever shows findings then shows it.
 
 Every `status` loads and asks the first table. So a function tests its cheap condition first, and only then imports
-what takes time to load.
+what takes time to load. One that has no such condition gets the decorator `once_for_a_state`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Final
 
 from hashell.outcomes import Finding
@@ -25,12 +25,9 @@ from hashell.status.findings import (
     self_checks,
     tickets,
 )
-from hashell.status.findings.facts import Facts
+from hashell.status.findings.facts import Facts, Source
 from hashell.status.findings.labels import LABELS
 from hashelld.model.unplannable import Unplannable
-
-
-Source = Callable[[Facts], Iterable[Finding]]
 
 
 def _keys(facts: Facts) -> Iterable[Finding]:

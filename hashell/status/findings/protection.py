@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import WARNING, Finding
-from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashell.views.times import local_time
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
 from hashelld.model.wording import by_count
 from hashelld.policy.incident_text import failure_on
-from hashelld.policy.prospects import Stranded
+
+
+if TYPE_CHECKING:
+    from hashelld.policy.prospects import Stranded
 
 
 TRIED_MAX: Final = 300
@@ -41,6 +44,7 @@ def used_up(facts: Facts) -> Iterator[Finding]:
         yield Finding(WARNING, "limit", "LIMIT", text, name, node, command=f"resource cleanup {name}")
 
 
+@once_for_a_state
 def unprotected(facts: Facts) -> Iterator[Finding]:
     """Services that would run nowhere after the loss of their node. Those with the same reason are one finding."""
     if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):

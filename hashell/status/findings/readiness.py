@@ -10,17 +10,18 @@ from hashell.planning.lacks import Lacks
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.protection import unprotected
 from hashelld.model.wording import listed
-from hashelld.takeover.coverage import Coverage
 
 
 def losses(facts: Facts) -> Iterator[Finding]:
     """Services that a single loss would leave down. Those with the same reason are one finding."""
     readiness = facts.readiness
-    if readiness is None:
+    failing = [] if readiness is None else [loss for loss in readiness.losses if loss.fails]
+    if not failing:
         return
-    failing = [loss for loss in readiness.losses if loss.fails]
-    told = {name for one in unprotected(facts) for name in one.resources} if failing else set()
-    bare = {cover.node for cover in Coverage(facts.cib, facts.status).unfenceable()} if failing else set()
+    from hashelld.takeover.coverage import Coverage
+
+    told = {name for one in unprotected(facts) for name in one.resources}
+    bare = {cover.node for cover in Coverage(facts.cib, facts.status).unfenceable()}
     alike: dict[tuple[str, str], tuple[list[Loss], list[str]]] = {}
     for loss in failing:
         if loss.cause == "fencing" and loss.name in bare:

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.configuration.secret_references import flaws
 from hashell.outcomes import NOTE, WARNING, Finding
-from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashell.status.findings.fencing import counts_on_watchdogs
 from hashelld.cib.properties import properties
 from hashelld.model.duration import format_duration
@@ -49,6 +49,7 @@ def risks(facts: Facts) -> Iterator[Finding]:
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
 
 
+@once_for_a_state
 def unmonitored(facts: Facts) -> Iterator[Finding]:
     """Services that count as running even after they have failed."""
     found = dict(facts.prospects.unmonitored())

@@ -34,6 +34,7 @@ from hashelld.wire.client import (
     FenceNode,
     ForceStart,
     GetCib,
+    GetForecast,
     GetHistory,
     GetLog,
     GetStatus,
@@ -85,6 +86,7 @@ PERMISSIONS: Final[dict[type, Permission]] = {
     SetTicket: Permission.OPERATE,
     AgentAsk: Permission.UNLIMITED,
     Isolate: Permission.UNLIMITED,
+    GetForecast: Permission.UNLIMITED,
     GetLog: Permission.UNLIMITED,
     ChangeQuorum: Permission.UNLIMITED,
     ForceStart: Permission.UNLIMITED,
@@ -151,8 +153,8 @@ class AclCheck:
     def shown(self, author: Author, answer: Answer) -> Answer:
         """The answer, reduced to what this user may see."""
         rights = rights_for(self._state.log.cib, author)
-        if isinstance(answer, StatusIs) and not rights.writes:
-            answer = msgspec.structs.replace(answer, may_change=False)
+        if isinstance(answer, StatusIs) and not rights.is_unlimited:
+            answer = msgspec.structs.replace(answer, may_change=rights.writes, can_forecast=False)
         if isinstance(answer, HistoryIs) and answer.user and not rights.is_unlimited:
             answer = msgspec.structs.replace(answer, groups=author.groups)
         if rights.reads_all:

@@ -16,7 +16,7 @@ from hashelld.cib.rights.state import reads_cluster, ticket_access, visible_node
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.resource import Bundle, Clone, Group
-from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, HistoryEntry, HistoryIs, StatusIs
+from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, ForecastIs, HistoryEntry, HistoryIs, StatusIs
 from hashelld.wire.work import Unplanned
 
 
@@ -46,6 +46,8 @@ class AclFilter:
             case Conflict():
                 by = msgspec.structs.replace(answer.by, command="")
                 return msgspec.structs.replace(answer, theirs=visible(answer.theirs, self.rights), by=by)
+            case ForecastIs():  # The user has lost rights since the request.
+                return ForecastIs()
             case StatusIs():
                 return self._status(answer)
             case HistoryIs(entries=entries, incidents=incidents, user=user):

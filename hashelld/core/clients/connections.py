@@ -30,6 +30,7 @@ from hashelld.wire.client import (
     FenceNode,
     ForceStart,
     GetCib,
+    GetForecast,
     GetHistory,
     GetLog,
     GetStatus,
@@ -154,6 +155,7 @@ class Clients:
                 return Changed("status")
             case (
                 GetStatus()
+                | GetForecast()
                 | GetLog()
                 | AgentAsk()
                 | Isolate()

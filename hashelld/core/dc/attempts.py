@@ -81,6 +81,11 @@ class Attempts:
         """What counts as having come after the plan that `plan` has last returned."""
 
     @property
+    def newest(self) -> tuple[ClusterView, Made] | None:
+        """The plan that was made last, with its view."""
+        return self._newest
+
+    @property
     def next_ms(self) -> Millis:
         """Before this time, no attempt is made."""
         return self._next_ms if self._state.log.cib is self._cib else 0

@@ -20,9 +20,10 @@ from hashelld.core.events import ClientAsked
 from hashelld.core.fencing.pills import AWAITED
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
+from hashelld.core.requests.forecasts import Forecasts
 from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.sizes import oversize
-from hashelld.core.requests.status import status_of
+from hashelld.core.requests.status import can_forecast, status_of
 from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId
 from hashelld.model.wording import counted
@@ -43,6 +44,7 @@ from hashelld.wire.client import (
     FenceNode,
     ForceStart,
     GetCib,
+    GetForecast,
     GetHistory,
     GetLog,
     GetStatus,
@@ -85,6 +87,7 @@ class Requests:
         self._agents = AgentCommands(machines)
         self._transient = TransientCommands(machines)
         self._queries = Queries(machines)
+        self._forecasts = Forecasts(machines)
         self._own_end: tuple[Author, FenceNode] | None = None
         """Who asked this node, as DC, to have itself fenced, and how."""
 
@@ -123,7 +126,8 @@ class Requests:
         return LogIs((), self._machines.lrm.last_words.of(names))
 
     def answer_held(self, now: Millis) -> None:
-        """Answer the queries that have waited for the DC's report."""
+        """Answer the queries that have waited for the DC's report, and a forecast that is ready."""
+        self._forecasts.answer_ended()
         for event in self._queries.released(now):
             self._carry_out(now, event)
 
@@ -166,6 +170,8 @@ class Requests:
                 return self._too_early(request)
             case SetTicket():
                 return self._ticket_refusal(request)
+            case GetForecast() if not can_forecast(self._machines):
+                return Refused("invalid", "there is no DC that makes forecasts")
             case RecordCommand() if self._machines.role.heard in self._machines.state.membership.lacking(
                 COMMAND_RECORDS
             ):
@@ -299,6 +305,8 @@ class Requests:
         match request:
             case MakeCommit():
                 answer = dc.commits.on_commit(now, author, request, origin)
+            case GetForecast():
+                answer = self._forecasts.on_request(now, dc, request, origin)
             case Cleanup():
                 answer = self._clean_up(now, dc, author, request)
             case RecordCommand():

@@ -36,7 +36,7 @@ from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, OF_ALL_NODES
+from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, FORECASTS, OF_ALL_NODES
 
 
 if TYPE_CHECKING:
@@ -76,6 +76,12 @@ def phase_of(machines: Machines, now: Millis) -> str:
     if machines.claim.is_wanted():
         return Phase.CLAIMING.value
     return Phase.STARTING.value if machines.state.log.is_empty else Phase.ELECTING.value
+
+
+def can_forecast(machines: Machines) -> bool:
+    """Is there a DC that takes `GetForecast`? An older one could not decode it."""
+    state, dc = machines.state, machines.role.heard
+    return dc is not None and FORECASTS in state.settings.features and dc not in state.membership.lacking(FORECASTS)
 
 
 def summary_of(machines: Machines) -> Summary:
@@ -131,6 +137,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         can_acknowledge=True,
         can_choose_fencing=True,
         can_take_large_commits=True,
+        can_forecast=can_forecast(machines),
         older_agents=older_peers(machines),
         without_address=_without_address(machines),
         refusals={name: _refusal(machines, name) for name in OF_ALL_NODES if name in state.settings.features},

@@ -30,6 +30,8 @@ _NAMING: Final = ("name", "attribute")
 """The fields that name what the field `value` is."""
 _LONG: Final = 8
 """In a sequence of so many items, each is searched for signs before it is visited."""
+_PIECE: Final = 32
+"""A longer one is searched in pieces, so that one sign does not cause a search of each item."""
 
 
 def masked(value: T) -> T:
@@ -113,11 +115,14 @@ class _Walk:
             return value if pairs == value else pairs
         return self.visit(value)
 
-    def _items(self, items: tuple[object, ...]) -> object:
-        is_long = len(items) >= _LONG
-        if not self.may_differ(items):
+    def _items(self, items: tuple[object, ...]) -> tuple[object, ...]:
+        if len(items) > _PIECE:
+            whole = tuple(items)
+            new = [item for at in range(0, len(whole), _PIECE) for item in self._items(whole[at : at + _PIECE])]
+        elif self.may_differ(items):
+            new = [item if len(items) >= _LONG and not self.may_differ(item) else self.visit(item) for item in items]
+        else:
             return items
-        new = [item if is_long and not self.may_differ(item) else self.visit(item) for item in items]
         return items if all(one is old for one, old in zip(new, items, strict=True)) else type(items)(new)
 
     def _mapping(self, mapping: dict[Any, object], name_of: Callable[[Any], str]) -> object:

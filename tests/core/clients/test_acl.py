@@ -33,6 +33,7 @@ from hashelld.wire.client import (
     FenceNode,
     ForceStart,
     GetCib,
+    GetForecast,
     GetHistory,
     GetLog,
     GetStatus,
@@ -58,6 +59,7 @@ EVERY_REQUEST: dict[type, Request] = {
     GetStatus: GetStatus(),
     MakeCommit: MakeCommit(id="m", base=NO_VERSION, edits=()),
     AskCommit: AskCommit("m"),
+    GetForecast: GetForecast(state="", now_ms=0, edits=()),
     GetHistory: GetHistory(),
     FenceNode: FenceNode(N1),
     Acknowledge: Acknowledge(()),
@@ -75,6 +77,11 @@ EVERY_REQUEST: dict[type, Request] = {
 
 def text_of(answer: object) -> str:
     return repr(answer)
+
+
+def test_forecasts_are_offered_only_to_those_who_may_ask_for_them() -> None:
+    alone = cluster("write cib")
+    assert [alone.ask(author, GetStatus()).can_forecast for author in (ROOT, ANNA)] == [True, False]
 
 
 def test_every_request_has_a_permission() -> None:

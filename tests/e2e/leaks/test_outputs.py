@@ -230,6 +230,7 @@ def test_requests_logs_and_alerts(judge: Judge) -> None:
         *(wire.Cleanup(), wire.FenceNode(NodeId("node3")), wire.Acknowledge(()), wire.SetTicket(ticket="site")),
         *(wire.SetAttribute(node=node, name="other", value="1"), wire.AgentAsk(("crm_node",)), wire.ChangeQuorum()),
         *(wire.ForceStart(is_question=True), served.MakeToken(), UseToken(""), RevokeToken("")),
+        wire.GetForecast(state="some", now_ms=0, edits=()),
         wire.RecordCommand("resource cleanup", str(Mark(step="some"))),
     )
     by_class = {type(one): one for one in samples}

@@ -61,7 +61,7 @@ READ_ONLY = frozenset(
     | {"Envelope.8<forwarded>.1<token>", "Envelope.8<forwarded>.1<tokens>"}
 )
 """Kinds (`Envelope.8<kind>`) that today's version can read, but does not send or store before a later release."""
-ASKED_FOR = frozenset({"Tell.2<token>", "Tell.2<tokens>"})
+ASKED_FOR = frozenset({"Tell.2<token>", "Tell.2<tokens>", "Tell.2<forecast>", "Envelope.8<forwarded>.1<forecast>"})
 """Answers to new requests only. A shell that does not know the request never gets them."""
 TO_NEWER_ONLY = frozenset(
     f"Envelope.8<{kind}>"
@@ -78,7 +78,7 @@ TO_NEWER_ONLY = frozenset(
         "self-check",
         "self-check-heard",
     )
-) | {"Envelope.8<forward>.2<record-command>"}
+) | {"Envelope.8<forward>.2<record-command>", "Envelope.8<forward>.2<get-forecast>"}
 """Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
 OF_ALL_NODES = frozenset(f"Envelope.8<append>.2[].change<{kind.__struct_config__.tag}>" for kind in NEWER_CHANGES)
 """Entries that are refused until all nodes can read them. Released daemons refuse a store with one."""

@@ -21,7 +21,7 @@ from hashell.outcomes import (
     TicketLine,
     Why,
 )
-from hashell.planning.preview import planned
+from hashell.planning.changes import planned
 from hashell.views.as_json import SCHEMA, plain, to_json
 from hashell.views.layout import width_of
 from hashell.views.render import render, show

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from hashell.session.session import view_of
 from hashell.status.overview import report_of
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
@@ -21,6 +20,7 @@ from hashelld.model.action import ActionKind
 from hashelld.model.history import OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.policy.plan import plan
+from hashelld.wire.client import view_of
 from hashelld.wire.work import CONFIRMATION
 from tests.sim.checks.quorate import is_linked
 from tests.sim.checks.shown import cib_on, status_on

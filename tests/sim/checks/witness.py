@@ -15,6 +15,7 @@ from hashelld.wire.client import (
     Answer,
     Changed,
     Cleanup,
+    GetForecast,
     GetLog,
     MakeCommit,
     RecordCommand,
@@ -76,8 +77,9 @@ class SimClient:
         return self
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
-        """A change takes time; the daemon answers everything else at once."""
-        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog | Acknowledge | SetTicket | RecordCommand):
+        """A change or a forecast takes time; the daemon answers everything else at once."""
+        changes = MakeCommit | SetAttribute | Cleanup | Acknowledge | SetTicket | RecordCommand
+        if isinstance(request, changes | GetLog | GetForecast):
             return self._world.answer(self._node, request, timeout_ms)
         answer = self._world.ask(self._node, request).answer
         if answer is None:

@@ -8,11 +8,12 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
-from hashell.planning.changes import Placement
-from hashell.planning.preview import active, planned, until_idle
+from hashell.planning.changes import planned
+from hashell.planning.preview import active, until_idle
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import ClusterView
+from hashelld.forecast.course import Placement
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
 

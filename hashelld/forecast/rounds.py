@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Final
 
 import msgspec
 
-from hashell.planning.engine import next_plan
-from hashell.planning.unfenced import until_fenced, without_fencing
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Event
 from hashelld.model.action import ActionKind
 from hashelld.policy.graph import Transition
-from hashelld.policy.plan import Plan, Planner
+from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.unfinished import Restarts
-from hashelld.takeover.coverage import Cover
+from hashelld.takeover.coverage import Cover, Coverage
+from hashelld.takeover.unfenced import until_fenced, without_fencing
+from hashelld.takeover.unpromised import with_starts_held
+from hashelld.wire.client import StatusIs
 
 
 ROUNDS_MAX: Final = 10
@@ -30,22 +31,40 @@ class Round(msgspec.Struct, frozen=True):
     after: ClusterView
 
 
+def transitions_until_idle(
+    view: ClusterView, events: Sequence[Event], make_plan: Callable[[ClusterView], Plan], status: StatusIs | None
+) -> tuple[list[Transition], ClusterView]:
+    """All transitions until the cluster is idle, and the view after them. Each event comes when it is idle.
+
+    With the cluster's `status`, nodes that nothing can fence are not fenced. A restricted user may not see the devices.
+    """
+    unfenceable = () if status is None or status.is_restricted else Coverage(view.cib, status).unfenceable()
+    transitions: list[Transition] = []
+    for event in (None, *events):
+        view = view if event is None else event(view)
+        view = view if status is None else with_starts_held(view, status)
+        for one in rounds_until_idle(view, unfenceable, make_plan=make_plan):
+            transitions.append(one.transition)
+            view = one.after
+    return transitions, view
+
+
 def rounds_until_idle(
     view: ClusterView,
     unfenceable: Collection[Cover] = (),
     *,
-    planner: Planner | None = None,
+    make_plan: Callable[[ClusterView], Plan],
     limit: int = ROUNDS_MAX,
     carry: Callable[[ClusterView, Transition], ClusterView] = carry_out,
 ) -> Iterator[Round]:
     """One round after the other. The last one has no actions, unless the limit was reached.
 
-    Every action succeeds, except the fencing of `unfenceable` nodes; what waits for that is blocked. Without a
-    `planner`, each plan has all resources. `carry` makes the view after a transition.
+    Every action succeeds, except the fencing of `unfenceable` nodes; what waits for that is blocked. `carry` makes
+    the view after a transition.
     """
     restarts, is_hashelld = Restarts(), not view.feature_set
     for _round in range(limit):
-        plan = next_plan(restarts.shown(view), planner)
+        plan = make_plan(restarts.shown(view))
         transition = without_fencing(plan.transition, unfenceable)
         if _changes_nothing(view, transition):
             yield Round(plan, msgspec.structs.replace(transition, actions=()), view)
