@@ -63,7 +63,7 @@ SERVERS = {
     ),
     "mysql": Server(
         "MariaDB (mysql)",
-        "ocf:heartbeat:mysql params config=/tmp/mysql.cnf datadir=/tmp/mysql",
+        "ocf:heartbeat:mysql params binary=/usr/sbin/mariadbd config=/tmp/mysql.cnf datadir=/tmp/mysql",
         MARIADB_PID,
         ("mariadbd", "heartbeat:mysql"),
         INSTALL_DB.format(data="/tmp/mysql", settings=""),

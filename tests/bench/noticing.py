@@ -67,8 +67,6 @@ CASES = {
     "cable": Case("link loses its carrier", ADDRESS, "link set lan1 down", "link set lan1 up", CABLE_REST_S),
     **{name: Case(f"{one.label} is killed", one.resource, server=one) for name, one in SERVERS.items()},
 }
-USUAL = tuple(name for name in CASES if name not in ("pgsql", "galera"))
-"""One agent for each server."""
 
 
 class Bench:
@@ -199,7 +197,7 @@ def can_have_systemd() -> bool:
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.noticing", description=__doc__)
     parser.add_argument("--runs", type=count_in, default=3)
-    parser.add_argument("--cases", type=some_of(CASES), default=USUAL, help=f"some of {','.join(CASES)}")
+    parser.add_argument("--cases", type=some_of(CASES), default=tuple(CASES), help=f"some of {','.join(CASES)}")
     options = parser.parse_args(argv)
     if not can_run("everything", "root", "ip"):
         return 1

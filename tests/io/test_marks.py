@@ -61,10 +61,10 @@ class Node:
             assert self._reasons() == []
         return watched_by(os.getpid())
 
-    def kill(self, pid: int) -> None:
+    def kill(self, pid: int, ended: int = 0) -> None:
         """Kill a process, and expect the alarm."""
         os.kill(pid, signal.SIGKILL)
-        assert wait_until(self._reasons, LIMIT_S, "the alarm") == [f"process {pid} has ended"]
+        assert wait_until(self._reasons, LIMIT_S, "the alarm") == [f"process {ended or pid} has ended"]
 
     def _reasons(self) -> list[str]:
         assert select.select([self.signs], [], [], LIMIT_S)[0]
@@ -77,9 +77,9 @@ def node(tmp_path: Path) -> Iterator[Node]:
         yield Node(tmp_path / "node1", stack)
 
 
-def child_of(pid: int, *, but: int = 0) -> int:
+def child_of(pid: int) -> int:
     children = Path(f"/proc/{pid}/task/{pid}/children")
-    return wait_until(lambda: set(map(int, children.read_text().split())) - {but}, LIMIT_S, "it has a child").pop()
+    return wait_until(lambda: set(map(int, children.read_text().split())), LIMIT_S, "it has a child").pop()
 
 
 @pytest.mark.parametrize("script", ["exec env -i sleep 1000", f"exec sleep 1000 {MARK_HANDLE}>&-"])
@@ -99,17 +99,27 @@ def test_workers_and_the_servers_of_other_resources_and_daemons_are_not_watched(
     with ExitStack() as stack:
         others = {node.serve(resource=ResourceId("db")), Node(tmp_path / "node2", stack).serve()}
         pid = node.serve("sleep 1000 & exec sleep 1000")
-        late = child_of(node.start("sleep 1000; true"))  # When this is watched, the worker is old enough, too.
-        assert node.watch(late) & {pid, child_of(pid), *others} == {pid}
+        assert node.watch(pid) & {pid, child_of(pid), *others} == {pid}
 
 
-def test_the_server_of_a_wrapper_is_watched_and_so_is_the_next_one(node: Node):
-    wrapper, server = node.start("while true; do sleep 1000; done"), 0
-    for _ in range(2):
-        server = child_of(wrapper, but=server)
-        assert wrapper in node.watch(server)
-        node.kill(server)
-        assert wrapper not in watched_by(os.getpid())
+def test_a_wrapper_that_ends_with_its_server_raises_the_alarm(node: Node):
+    wrapper = node.start("sleep 1000; true")
+    node.watch(wrapper)
+    node.kill(child_of(wrapper), ended=wrapper)
+
+
+def test_a_server_that_its_wrapper_would_restart_is_not_watched_even_by_its_pid_file(node: Node, tmp_path: Path):
+    wrapper = node.start("while true; do sleep 1000; done")
+    server = child_of(wrapper)
+    (tmp_path / "pid").write_text(f"{server}\n")
+    assert server not in node.watch(wrapper, str(tmp_path / "pid"))
+
+
+def test_a_member_of_galera_is_watched_inside_its_wrapper(node: Node):
+    server = child_of(node.start("sh -c 'sleep 1000; true' --wsrep_start_position=0:-1; sleep 1000"))
+    child_of(server)  # Now it has its own arguments.
+    node.watch(server)
+    node.kill(server)
 
 
 def test_a_server_without_a_mark_is_found_by_its_pid_file(node: Node, tmp_path: Path):

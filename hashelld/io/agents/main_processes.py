@@ -1,15 +1,15 @@
 """Tells the main processes of a resource from its workers.
 
-A main process is one that an agent has left behind, so that init or another reaper has adopted it. Its children are
-workers, unless it is only a wrapper: `mysqld_safe` is a script that outlives its server.
+A main process is one that an agent has left behind, so that init or another reaper has adopted it. Its children are not
+watched, not even the server of a wrapper. A wrapper either ends with its server, or restarts it, as `mysqld_safe` does.
+A monitor in that gap would fail, the stop would find nothing to stop, and the server would come up behind it.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -17,20 +17,19 @@ import msgspec
 from hashelld.agents.signs import process_sign
 from hashelld.config.reading import content_of
 from hashelld.io.agents.watching import ticks_ms
-from hashelld.io.journal import ProcessStat, read_stat
+from hashelld.io.journal import read_stat
 from hashelld.model.ids import Millis
 
 
 PID_FILE_BYTES_MAX: Final = 4_096
-_WRAPPERS: Final = frozenset({"su", "runuser", "sudo", "sh", "dash", "bash", "ksh", "ksh93", "mksh", "zsh", "busybox"})
+_OF_GALERA: Final = b"\0--wsrep_start_position="
+"""`mysqld_safe` gives this argument to a member of Galera, which it never restarts."""
 
 
 class MainProcess(msgspec.Struct, frozen=True, order=True):
     """A process whose end may be the end of its resource. The oldest sorts first."""
 
     started_ms: Millis
-    is_wrapped: bool
-    """It is the child of a wrapper: the server, or only one of a script's commands."""
     pid: int
 
 
@@ -43,34 +42,25 @@ def reapers() -> set[int]:
     return found
 
 
-def main_processes(pids: Iterable[int], adopters: set[int]) -> list[MainProcess]:
-    """The main ones among the processes of a resource, the oldest first. A running agent is none."""
-    children: dict[int, list[ProcessStat]] = {}
-    for stat in map(read_stat, pids):
-        if stat is not None and stat.state not in "ZX":
-            children.setdefault(stat.parent, []).append(stat)
-    found = []
-    waiting = [stat for parent in adopters for stat in children.pop(parent, ())]
-    while waiting:
-        stat = waiting.pop()
-        found.append(MainProcess(ticks_ms(stat.start), stat.parent not in adopters, stat.pid))
-        if stat.pid in children and _is_wrapper(stat.pid):
-            waiting += children.pop(stat.pid)
-    return sorted(found)
+def main_processes(marked: Iterable[int], pid_files: Iterable[str], adopters: set[int]) -> list[MainProcess]:
+    """The main processes of a resource: those in its pid files first, then the oldest. A running agent is none."""
+    return list(dict.fromkeys([*_main(_named(pid_files), adopters), *_main(marked, adopters)]))
 
 
-def with_named(found: list[MainProcess], pid_files: Iterable[str]) -> list[MainProcess]:
-    """Put the process first that one of these files names, if it lives."""
+def _main(pids: Iterable[int], adopters: set[int]) -> list[MainProcess]:
+    living = (stat for stat in map(read_stat, pids) if stat is not None and stat.state not in "ZX")
+    main = (stat for stat in living if stat.parent in adopters or _is_of_galera(stat.pid))
+    return sorted(MainProcess(ticks_ms(stat.start), stat.pid) for stat in main)
+
+
+def _named(pid_files: Iterable[str]) -> Iterator[int]:
     for path in pid_files:
         with suppress(OSError):
-            sign = process_sign(content_of(path, PID_FILE_BYTES_MAX).decode(errors="replace").lstrip(), "")
-            if sign is not None and (stat := read_stat(sign.pid)) is not None and stat.state not in "ZX":
-                named = MainProcess(ticks_ms(stat.start), is_wrapped=False, pid=stat.pid)
-                return [named, *(one for one in found if one.pid != named.pid)]
-    return found
+            if sign := process_sign(content_of(path, PID_FILE_BYTES_MAX).decode(errors="replace").lstrip(), ""):
+                yield sign.pid
 
 
-def _is_wrapper(pid: int) -> bool:
+def _is_of_galera(pid: int) -> bool:
     with suppress(OSError):
-        return Path(f"/proc/{pid}/exe").readlink().name.removesuffix(" (deleted)") in _WRAPPERS
+        return _OF_GALERA in content_of(f"/proc/{pid}/cmdline")
     return False

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from hashelld.config.marks import read_mark
-from hashelld.io.agents.main_processes import MainProcess, main_processes, reapers, with_named
+from hashelld.io.agents.main_processes import MainProcess, main_processes, reapers
 from hashelld.io.clock import Clock
 from hashelld.io.privileges import follow_loop
 from hashelld.model.ids import Millis, ResourceId
@@ -97,9 +97,7 @@ class Searcher:
         while due := self._await_due():
             began_s = time.thread_time()
             marked, adopters = self._marked(), reapers()
-            answers = {
-                one: with_named(main_processes(marked.get(one.mark, ()), adopters), one.pid_files) for one in due
-            }
+            answers = {one: main_processes(marked.get(one.mark, ()), one.pid_files, adopters) for one in due}
             rest_ms = round((time.thread_time() - began_s) * 1_000 * _REST_FACTOR)
             with self._changed:
                 now = self._clock.now()

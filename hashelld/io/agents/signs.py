@@ -25,11 +25,11 @@ _SHARE_OF_FILES: Final = 8
 PROCESSES_MAX: Final = 8
 """So many processes of one resource are watched."""
 _SETTLED_MS: Final[Millis] = 1_000
-"""A wrapper's child that has run for so long is taken for its server."""
+"""After this time a search is repeated once. It depends on servers, not on timers."""
 _AGES_MS: Final = (0, 1_000, 4_000, 16_000, 64_000)
 """How old a process other than the oldest has to be, by the number of such processes that have ended young.
 
-So a script's commands and detached workers soon cause no more monitors.
+So detached workers soon cause no more monitors.
 """
 
 
@@ -45,11 +45,12 @@ class _Watched:
 
     def chosen(self, now: Millis, found: list[MainProcess]) -> list[MainProcess]:
         """What to add: the first, and then the newest, because earlier starts may have left processes, too."""
-        others = [one for one in found[:0:-1] if now - one.started_ms >= self.age_ms(is_wrapped=one.is_wrapped)]
+        others = [one for one in found[:0:-1] if now - one.started_ms >= self.age_ms]
         return [one for one in found[:1] + others if one not in self.handles][: PROCESSES_MAX - len(self.handles)]
 
-    def age_ms(self, *, is_wrapped: bool) -> Millis:
-        return max(_AGES_MS[min(self.young_ends, len(_AGES_MS) - 1)], _SETTLED_MS if is_wrapped else 0)
+    @property
+    def age_ms(self) -> Millis:
+        return _AGES_MS[min(self.young_ends, len(_AGES_MS) - 1)]
 
 
 class Signs:
@@ -86,7 +87,7 @@ class Signs:
             return None
         self._watched[resource] = _Watched(sign, 0 if earlier is None else earlier.young_ends)
         if isinstance(sign, ProcessSign):
-            return self._add(resource, MainProcess(effect.seen_ms, is_wrapped=False, pid=sign.pid))
+            return self._add(resource, MainProcess(effect.seen_ms, sign.pid))
         self._search(resource, 0)
         return None
 
@@ -124,7 +125,7 @@ class Signs:
                 return gone
         if not watched.is_searched:  # Once more, for a server that was too young, or was just detaching itself.
             watched.is_searched = True
-            self._search(search.resource, watched.age_ms(is_wrapped=True))
+            self._search(search.resource, max(watched.age_ms, _SETTLED_MS))
         return None
 
     def _add(self, resource: ResourceId, process: MainProcess) -> SignGone | None:
