@@ -35,6 +35,8 @@ class Database(ABC):
     """How many failures the cluster counts for a killed server; 0 if it keeps no count."""
     stops_former_primary: ClassVar[bool] = False
     """The agent never makes a standby of a primary: the administrator has to `rebuild` it, and clear its failure."""
+    bans_newer_standby: ClassVar[bool] = False
+    """The agent bans a standby that has a commit which the new primary lacks. That commit was never acknowledged."""
 
     def __init__(self, stack: Stack) -> None:
         self.stack = stack

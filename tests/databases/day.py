@@ -13,7 +13,7 @@ import msgspec
 
 from tests.databases.client import Client
 from tests.databases.controls import controls_of, hashell
-from tests.databases.database import Database
+from tests.databases.database import RESOURCE, Database
 from tests.databases.judge import Broken, check_rows, is_whole, longest_wait
 from tests.databases.servers import Servers
 from tests.databases.timeline import timeline
@@ -133,6 +133,8 @@ class Day:
         servers, holders = self.servers.look(), list(self.addresses.held)
         writers = {node for node, server in servers.items() if server.writes_with}
         self._waiting_for = "all servers replicate, and a primary has the address"
+        if self.database.bans_newer_standby and (stopped := set(nodes) - set(servers)) and self.stack.is_idle():
+            self._readmit_banned(stopped)
         if not is_whole(servers, nodes) or len(holders) != 1 or holders[0] not in writers:
             return False
         self._waiting_for, looked = "the cluster is idle", time.monotonic()
@@ -149,6 +151,13 @@ class Day:
             return False
         is_unchanged = self.servers.look() == servers and self.stack.network.holders() == holders
         return is_unchanged and self.stack.is_idle() and self.client.was_served(looked)
+
+    def _readmit_banned(self, stopped: set[str]) -> None:
+        configuration = self.hashell("configure", "show")
+        for node in stopped:
+            if (ban := f"cli-ban-{RESOURCE}-on-{node}") in configuration:
+                self.database.rebuild(node)
+                self.hashell("configure", "delete", ban)
 
     def _describe(self) -> str:
         status = self.controls.describe() if self.stack.running() else "no daemon runs"

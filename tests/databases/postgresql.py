@@ -134,6 +134,7 @@ class Pgsql(PostgreSQL):
     settings = SETTINGS
     failures_of_a_crash = 2  # The monitors of both roles.
     stops_former_primary = True
+    bans_newer_standby = True
 
     @classmethod
     def prepare(cls, software: type[Stack], host: Host) -> None:
