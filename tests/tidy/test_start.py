@@ -105,7 +105,7 @@ def test_the_daemon_loads_nothing_that_only_the_shell_needs():
     assert names - loaded_after(*DAEMON) - PROGRAMS == listed
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def daemon(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Daemon]:
     timers = {"warntime": "10s", "deadtime": "20s", "initdead": "40s", "restart_grace": "40s"}
     with LoopbackCluster(tmp_path_factory.mktemp("start"), timers=timers) as cluster:
