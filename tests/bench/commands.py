@@ -37,7 +37,7 @@ PLAIN = "property stonith-enabled=false load-threshold=10000%"
 MIXED = """
 property stonith-enabled=true load-threshold=10000%
 rsc_defaults resource-stickiness=10
-primitive power stonith:null params hostlist="{}"
+primitive power stonith:fence_dummy params pcmk_host_list="{}"
 primitive proxy ocf:hashell:Dummy
 clone proxies proxy
 order proxy-first Mandatory: proxies g0
@@ -55,7 +55,7 @@ def measured(cluster: OnLoopback, line: str) -> tuple[float, float]:
     dc = wait_until(cluster.idle_dc, LIMIT_S, "the DC is idle", ASK_S)
     daemons_ms, shells_ms = ms_when_quiet(cluster), ms_of_shells()
     ran = cluster.shell_on(next(node for node in cluster.alive if node != dc), *line.split())
-    if not ran.out.startswith("HASHELL WARNING"):  # These clusters have no real fencing.
+    if not ran.out.startswith("HASHELL WARNING"):  # A cluster without fencing gets this.
         ran.ok()
     return ms_of_shells() - shells_ms, ms_when_quiet(cluster) - daemons_ms
 
@@ -122,7 +122,7 @@ def main(argv: list[str]) -> None:
     add("sizes", nargs="*", type=size_in, default=SIZES, metavar="SIZE", help=" ".join(map(str, SIZES)))
     add("--runs", type=count_in, default=5)
     add("--against", action="append", default=[], metavar="COMMIT", help="also run daemons and shell of this commit")
-    add("--mixed", action="store_true", help="add fencing, stickiness and a clone")
+    add("--mixed", action="store_true", help="add fencing, stickiness and a clone; needs fence-agents")
     options = parser.parse_args(argv)
     trees = compiled_trees(options.against)
     for size in options.sizes:
