@@ -59,5 +59,7 @@ def _pairs(found: Forecast, *, must_equal: bool) -> Iterator[tuple[str, str]]:
 
 
 def _only_in(cib: Cib, other: Cib) -> list[Primitive]:
-    primitives = (one for one in cib.resources if isinstance(one, Primitive))
-    return [one for one in primitives if not isinstance(other.find(one.id), Primitive) and not is_device(cib, one)]
+    kept = {one.id for one in other.resources if isinstance(one, Primitive)}
+    return [
+        one for one in cib.resources if isinstance(one, Primitive) and one.id not in kept and not is_device(cib, one)
+    ]
