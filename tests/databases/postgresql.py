@@ -28,7 +28,8 @@ wal_receiver_timeout = 6s
 """
 PAF_SETTINGS = """\
 wal_retrieve_retry_interval = 200ms
-primary_conninfo = 'host={ip} application_name={node} keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=2000'
+primary_conninfo = 'host={ip} application_name={node} \
+keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=2000 options=--wal_sender_timeout=6s'
 synchronous_standby_names = 'ANY 1 (*)'
 """
 ACCESS = """\
