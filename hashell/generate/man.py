@@ -183,6 +183,7 @@ _FILES: Final = (
     ("~/.local/state/hashell/drafts", "Drafts of the configuration that were not committed."),
     ("~/.local/state/hashell/shadows", "Shadow configurations (level `cib`)."),
     ("~/.local/state/hashell/history", "Lines typed at the prompt, without those that look like secrets; mode 0600."),
+    ("~/.cache/hashell", "What `status` and `check` have worked out for the newest state. You may delete it."),
 )
 _WRITING: Final = """
 A command replaces a file as a whole: if it fails, the old file stays. If you name a symbolic link, its target is
