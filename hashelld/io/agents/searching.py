@@ -24,9 +24,9 @@ from hashelld.model.ids import Millis, ResourceId
 
 _REST_FACTOR: Final = 30
 """After a pass, the thread rests for so many times the processor time that the pass took."""
-_REST_MS_HIGHEST: Final[Millis] = 500
+_REST_MAX_MS: Final[Millis] = 500
 """No search waits longer. It only sets a pace."""
-_RESTED_MS_HIGHEST: Final[Millis] = 3_000
+_RESTED_MAX_MS: Final[Millis] = 3_000
 """So much idle time before a pass counts as rest, so that only a long series of starts has to wait."""
 _PROCESSES_IN_A_ROW: Final = 200
 """Then the thread pauses for a millisecond: it has the loop's real-time priority, and would keep their processor."""
@@ -101,8 +101,8 @@ class Searcher:
             rest_ms = round((time.thread_time() - began_s) * 1_000 * _REST_FACTOR)
             with self._changed:
                 now = self._clock.now()
-                rests_from_ms = max(self._rests_until_ms, now - _RESTED_MS_HIGHEST)
-                self._rests_until_ms = min(rests_from_ms + rest_ms, now + _REST_MS_HIGHEST)
+                rests_from_ms = max(self._rests_until_ms, now - _RESTED_MAX_MS)
+                self._rests_until_ms = min(rests_from_ms + rest_ms, now + _REST_MAX_MS)
                 self._answers |= answers
                 if not self._is_closed:
                     os.eventfd_write(self._bell, 1)

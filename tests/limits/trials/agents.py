@@ -2,20 +2,27 @@
 
 from __future__ import annotations
 
+import os
+import signal
 import sys
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
-from hashelld.core.effects import RunAgent, Urgency
+from hashelld.agents.signs import MarkedSign
+from hashelld.core.effects import RunAgent, Urgency, Watch
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.main_processes import main_processes
 from hashelld.io.agents.open_files import OpenFiles
+from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.waiting import Waiting
 from hashelld.io.clock import Clock
-from hashelld.io.journal import Journal
+from hashelld.io.journal import Journal, signal_group
 from hashelld.io.process import Processes
+from hashelld.model.ids import ResourceId
 from hashelld.model.secret import flaw
 from hashelld.wire.client import SetAttribute
 from tests.core.alone import ROOT, Alone
+from tests.labs.pidfds import watched_by
 from tests.labs.waiting import wait_until
 from tests.limits.trial import trial
 
@@ -35,6 +42,29 @@ def output(amount: int, folder: Path) -> str:
         assert processes.spawn(0, agent) is None
         ended: list[AgentEnded] = wait_until(lambda: processes.on_ready(0), 600, "the agent ends")
     return "" if len(ended[0].stdout) == amount else "cut"
+
+
+@trial("hashelld.io.agents.signs.PROCESSES_MAX", place="not watched", is_refusal=False)
+def watched(amount: int, folder: Path) -> str:
+    script = f"echo $$; for n in $(seq {amount}); do sleep 600 >/dev/null 2>&1 & echo $!; done"
+    agent = RunAgent(run=1, argv=("/bin/bash", "-c", script), timeout_ms=600_000, marked_as=ResourceId("web"))
+    with ExitStack() as stack:
+        journal = stack.enter_context(closing(Journal(str(folder), Clock())))
+        processes = stack.enter_context(closing(Processes(journal)))
+        signs = stack.enter_context(closing(Signs(OpenFiles(), str(folder))))
+        assert processes.spawn(0, agent) is None
+        (ended,) = wait_until(lambda: processes.on_ready(0), 600, "the agent ends")
+        group, *servers = map(int, ended.stdout.split())
+        stack.callback(signal_group, group, signal.SIGKILL)
+        signs.watch(Watch(ResourceId("web"), MarkedSign()))
+        wait_until(lambda: signs.on_ready() or watched_by(os.getpid()) & {*servers}, 600, "the search has ended")
+        return "" if watched_by(os.getpid()) >= {*servers} else "not watched"
+
+
+@trial("hashelld.io.agents.main_processes.PID_FILE_BYTES_MAX", place="not used", is_refusal=False)
+def pid_file(amount: int, folder: Path) -> str:
+    (folder / "pid").write_text(f"{os.getpid()}\n".ljust(amount))
+    return "" if main_processes((), [str(folder / "pid")], {os.getppid()}) else "not used"
 
 
 @trial("hashelld.model.secret.SECRET_BYTES_MAX", place="it has")
