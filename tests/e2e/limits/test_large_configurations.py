@@ -75,7 +75,8 @@ def test_a_configuration_that_an_earlier_release_let_grow_can_shrink(tmp_path: P
 
 @pytest.mark.parametrize("is_restarted", [True, False], ids=["restarted", "paused"])
 def test_a_node_catches_up_with_more_changes_than_fit_into_a_message(tmp_path: Path, is_restarted: bool):
-    with LoopbackCluster(tmp_path, timers=SLOW_TIMERS) as cluster:
+    timers = SLOW_TIMERS | {"initdead": "60s"}  # It is also the time that the disk gets for many megabytes.
+    with LoopbackCluster(tmp_path, timers=timers) as cluster:
         cluster.start()
         load(cluster["node1"], "property stonith-enabled=false").ok()
         dc = wait_until(lambda: ask(cluster["node1"], GetStatus()).dc, LIMIT_S, "a DC")
