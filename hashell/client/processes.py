@@ -75,21 +75,20 @@ def processes_of(
     variables that they must have. Without any, the processes of demos are left out.
     """
     wanted = {os.fsencode(name): os.fsencode(value) for name, value in (marks or {MARK: ""}).items()}
-    marked = _marked(resource, daemon)
-    found = [
-        one for one in _processes() if one.pid in marked or _belongs(_environment(one.pid), resource, node, wanted)
-    ]
+    processes = list(_processes())
+    marked = _marked(processes, resource, daemon)
+    found = [one for one in processes if one.pid in marked or _belongs(_environment(one.pid), resource, node, wanted)]
     at_work = {one.group for one in found if one.parent == daemon}
     return tuple(sorted(one.pid for one in found if one.group not in at_work))
 
 
-def _marked(resource: str, daemon: int | None) -> set[int]:
+def _marked(processes: list[Found], resource: str, daemon: int | None) -> set[int]:
     """The processes with the daemon's mark for the resource. Redis, nginx and MariaDB have lost their environment."""
     state = None if daemon is None else state_of(daemon)
     if state is None:
         return set()
     mark = mark_of(state, ResourceId(resource))
-    return {one.pid for one in _processes() if read_mark(one.pid) == mark}
+    return {one.pid for one in processes if read_mark(one.pid) == mark}
 
 
 def _belongs(environment: dict[bytes, bytes], resource: str, node: str, marks: dict[bytes, bytes]) -> bool:
