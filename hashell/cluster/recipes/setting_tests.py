@@ -37,7 +37,8 @@ class _Test(msgspec.Struct, frozen=True):
         if self.how in _WITHOUT_VALUES:
             return bool(value) == (self.how == "set")
         if self.how == "has":
-            parts = re.split(r"[ \t,;]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
+            parts = re.split(r"[ \t,]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
+            parts += [piece for part in parts for piece in part.split(";")]
             names = (part[: part.index("=") + 1] for part in parts if "=" in part)
             return not set(self.values).isdisjoint((*parts, *names))
         return (_plain(value) in map(_plain, self.values)) == (self.how == "is")

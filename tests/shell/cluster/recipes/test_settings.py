@@ -81,6 +81,7 @@ def test_mariadb_reads_the_same(nodes: Nodes, files: dict[str, str]) -> None:
         ("a = 'x\xa0y'", "a has y", "a is 'x\xa0y' in conf"),
         ("a = 'x=1; y = 2;z=3'", "a has z=", ""),
         ("a = 'x=1; y = 2;z=3'", "a has y=2", ""),
+        ("a = 'w x;y'", "a has x;y", ""),
         ("a = 'xy=1 y'", "a has y=", "a is 'xy=1 y' in conf"),
         ("a = 5", "a unset or a is 6", "a is '5' in conf"),
         ("b = 1", "a set or b set", ""),
