@@ -88,7 +88,7 @@ def check(
 
     The first line has the verdict and figures for graphs. The exit code is 0 if all is well, 1 for a warning, 2 if
     something that should run does not run or the node has no quorum, and 3 if the state is unknown. It tells
-    what status tells, without its notes; hashelld-monitoring(7) lists the kinds of findings.
+    what status tells, without its notes; hashell-monitoring(7) lists the kinds of findings.
     """
     try:
         with time_limit(timeout):

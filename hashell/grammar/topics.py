@@ -93,7 +93,7 @@ TOPICS: Final = (
             ("Fence a node, and see how that went", "node fence node2", "history fencings"),
             ("Only if no device works, and you know that the node is off", "node fence node2 --confirm"),
         ),
-        manual="hashelld-fencing",
+        manual="hashell-fencing",
     ),
     Topic(
         name="quorum",
@@ -107,7 +107,7 @@ TOPICS: Final = (
             ("To add an arbiter or a quorum disk, or to start without quorum, see", "help cluster quorum"),
             ("To choose what nodes without quorum do, see", "help no-quorum-policy"),
         ),
-        manual="hashelld-quorum",
+        manual="hashell-quorum",
     ),
     Topic(
         name="failures",

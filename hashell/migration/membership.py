@@ -26,7 +26,7 @@ PINGS: Final = (
 )
 _PAIR: Final = (
     "either node goes on alone once it has fenced the other. Without fencing, both go on when they lose contact;"
-    " an arbiter prevents that (hashelld-quorum(7))"
+    " an arbiter prevents that (hashell-quorum(7))"
 )
 
 

@@ -16,7 +16,7 @@ from hashelld.model.resource import Agent, AttributeSet, Clone, NvPair, Operatio
 
 UNSAFE = (
     "UNSAFE: the old cluster had no fencing, so stonith-enabled is set to false. When the nodes lose contact with each"
-    " other, both run everything: configure fencing devices (hashelld-fencing(7))"
+    " other, both run everything: configure fencing devices (hashell-fencing(7))"
 )
 
 

@@ -115,7 +115,7 @@ def test_the_table_has_each_option_that_crm_mon_does_not_offer() -> None:
 
 
 def test_the_manual_names_every_agent_and_value_of_the_table() -> None:
-    manual = (Path(__file__).parents[2] / "man" / "hashelld-agents.7.md").read_text()
+    manual = (Path(__file__).parents[2] / "man" / "hashell-agents.7.md").read_text()
     section = manual.partition("## WHAT HASHELLD CANNOT RUN")[2].partition("\n## ")[0]
     words = (word.rpartition(":")[2] for row in TABLE for word in (*row.agents, *row.values))
     assert [word for word in words if f"{word}`" not in section] == []

@@ -35,7 +35,7 @@ def add_to_file(session: Session, request: ArbiterRequest, folder: str | None, w
         named not in (None, member) or config_files.disk_in(before)
     ):
         old = f"the arbiter {named.name}" if named else "a quorum disk"
-        raise Refused(f"{path} names {old}, which may have a vote. Remove that first: see hashelld-quorum(7).")
+        raise Refused(f"{path} names {old}, which may have a vote. Remove that first: see hashell-quorum(7).")
     after = config_files.with_third_vote(before, member)
     config_of(after, next(iter(config_files.names_in(after))), str(path))
     edit_config(session, path, after)  # A dry run writes no file, but tells if it could not.

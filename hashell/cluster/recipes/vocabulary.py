@@ -41,7 +41,7 @@ TERMS: Final = {
     "fencing": Term(
         "",
         "fencing is enabled, and every node can be fenced",
-        "configure a device for each node, and stonith-enabled=true: see man hashelld-fencing",
+        "configure a device for each node, and stonith-enabled=true: see man hashell-fencing",
         in_cluster=cluster_checks.fencing,
     ),
     "nodes": Term("COUNT", "the cluster has at least {0} nodes", "add nodes first", in_cluster=cluster_checks.nodes),

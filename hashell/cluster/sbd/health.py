@@ -166,7 +166,7 @@ def _slots(cib: Cib, path: str, disk: Disk, nodes: Sequence[str], online: Mappin
 
 
 def _timeouts(found: Mapping[str, Timeouts]) -> Iterator[Finding]:
-    anew = "see SBD in hashelld-fencing(7) for how to change them"
+    anew = "see SBD in hashell-fencing(7) for how to change them"
     if len(set(found.values())) > 1:
         told = "; ".join(f"{path}: {one.text}" for path, one in found.items())
         yield _unsafe(f"the SBD disks have different timeouts, so sbd does not read all of them ({told})", anew)

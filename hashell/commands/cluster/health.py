@@ -29,7 +29,7 @@ def cluster_health(session: Session, *, fencing: Fencing = False, local: Local =
 
     With --fencing, every node that is online asks each fencing device for the state of the other nodes, and the answer
     says when each node was last really fenced. The exit code is then 1 if a device fails, says that a running node is
-    off, or could not be asked, or if nothing can fence a node. See hashelld-fencing(7).
+    off, or could not be asked, or if nothing can fence a node. See hashell-fencing(7).
     """
     if fencing:
         from hashell.cluster.fence_check.run import check_fencing

@@ -224,7 +224,7 @@ def cluster_quorum(
     `off` removes it, also if it is dead, and `two_node on` may follow that. Run as root on a node, they do all by ssh:
     they set up the arbiter or format the disk, change hashelld.toml on all nodes, and restart one daemon after the
     other while the resources run on. After a failure, run the command again. Without ssh, they change the votes if you
-    have prepared the files, and otherwise print the steps. See hashelld-quorum(7).
+    have prepared the files, and otherwise print the steps. See hashell-quorum(7).
 
     `force-start` is for a cluster that has lost its quorum for good. Before you use it, power off every node that is
     not connected. From then on, the connected nodes vote alone. Changes that only the other nodes had stored are lost;

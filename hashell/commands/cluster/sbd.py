@@ -62,7 +62,7 @@ def cluster_sbd(
     start before hashelld, restarts the daemons in maintenance, and configures the fencing device. A header that is
     there stays. A disk that holds anything else, or has slots of another cluster, is used only with --force. Without
     disks, it takes those of the fencing device or of sbd's file. You can run it again: it does only what is missing.
-    See hashelld-fencing(7).
+    See hashell-fencing(7).
     """
     if action is None:
         if watchdog is not None or watchdog_timeout is not None:
@@ -91,7 +91,7 @@ def request_for_init(
 ) -> SbdRequest | None:
     """The same for `cluster init`; None if it is to set up no SBD."""
     if not disks and (watchdog is not None or timeout_ms is not None):
-        raise Usage("--watchdog and --watchdog-timeout belong to --sbd-device. Without disks, see hashelld-fencing(7).")
+        raise Usage("--watchdog and --watchdog-timeout belong to --sbd-device. Without disks, see hashell-fencing(7).")
     if disks and not reaches_all:
         raise Usage("--sbd-device checks all nodes first: add --ssh, or use cluster sbd setup when the cluster runs.")
     return request_of(disks, watchdog, timeout_ms) if disks else None

@@ -70,7 +70,7 @@ ROWS: Final[dict[str, Row]] = {
         refused={
             f"-N -i -u -U -A -M -I -o -C -m {_STAGES.replace(' sbd', '')}": _SET_UP,
             _QDEVICE: _ADD_ARBITER,
-            "-S --enable-sbd": "without disks, hashelld uses the watchdog itself; see hashelld-fencing(7)",
+            "-S --enable-sbd": "without disks, hashelld uses the watchdog itself; see hashell-fencing(7)",
         },
         spelled={"-n": "--name", "-s": "--sbd-device", "-w": "--watchdog"},
         takes_options=True,

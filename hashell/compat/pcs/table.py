@@ -248,7 +248,7 @@ _STONITH: Final = (
     ("describe", "AGENT", "on_cluster:describe_device", "ra info stonith:AGENT", "-f"),
     ("sbd status", "", "on_cluster:sbd", "cluster sbd", "(--full)"),
     ("sbd config", "", "on_cluster:sbd", "cluster sbd"),
-    ("sbd", "", "", "cluster sbd setup DISK…, which also creates the fencing device; see hashelld-fencing(7)"),
+    ("sbd", "", "", "cluster sbd setup DISK…, which also creates the fencing device; see hashell-fencing(7)"),
     ("update-scsi-devices", "", "", "resource param ID set devices …"),
     ("", "[DEVICE…] [node=NODE]", "reading.status:devices", "resource status", "-f --hide-inactive --full"),
 )  # fmt: skip
@@ -380,7 +380,7 @@ _OTHERS: Final = (
     ("quorum unblock", "", "on_cluster:unblock", "cluster quorum force-start", "--force --yes"),
     ("quorum device delete|remove", "", "on_cluster:device_remove", "cluster quorum set arbiter off"),
     ("quorum device status", "", "on_cluster:device_status", "cluster quorum"),
-    ("quorum device heuristics", "", "", "ping nodes, [quorum.ping] in hashelld.toml: see hashelld-quorum(7)"),
+    ("quorum device heuristics", "", "", "ping nodes, [quorum.ping] in hashelld.toml: see hashell-quorum(7)"),
     ("quorum device", "", "", "cluster add --arbiter NAME=ADDRESS, which gives that host the cluster's key"),
     ("quorum update", _VALUES, "on_cluster:quorum_update", "cluster quorum set OPTION VALUE"),
     ("quorum", "", "reading.membership:quorum_config", "cluster quorum"),

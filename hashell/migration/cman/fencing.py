@@ -207,7 +207,7 @@ def _asking_for_help(nodes: tuple[str, ...], where: str, names: Names, account: 
     text = (
         "fence_manual becomes stonith:meatware (package cluster-glue), so that nothing is taken over before you confirm"
     )
-    account.notice(where, f"{text}; better configure a real device (hashelld-fencing(7))")
+    account.notice(where, f"{text}; better configure a real device (hashell-fencing(7))")
     params = dict.fromkeys(("hostlist", "pcmk_host_list"), " ".join(nodes))
     agent = Agent("stonith", "", "meatware")
     return objects.primitive(names.new("fence-by-hand"), agent, params, interval="60s", timeout="60s")

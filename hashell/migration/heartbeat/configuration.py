@@ -130,7 +130,7 @@ def _device(line: FenceLine, others: list[str], names: Names, account: Account) 
     if known is None:
         line.entry.lose(
             f"the stonith device '{line.type}' is not supported; configure a fencing agent instead, for nothing starts"
-            " without one (hashelld-fencing(7))"
+            " without one (hashell-fencing(7))"
         )
         return []
     line.entry.carry()

@@ -45,7 +45,7 @@ NO_COUNTERPART: Final = MappingProxyType(
     {
         "serial": "serial links are not supported; give each node a second address as a redundant link",
         **dict.fromkeys(("tipc", "rds", "hbaping"), "hashelld does not support this medium; the line is ignored"),
-        "quorum_server": "quorum servers are not supported; add an arbiter instead (hashelld-quorum(7))",
+        "quorum_server": "quorum servers are not supported; add an arbiter instead (hashell-quorum(7))",
         "env": "not imported; add variables for agents to environment in the section [agents] of hashelld.toml",
     }
 )

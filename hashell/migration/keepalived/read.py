@@ -47,7 +47,7 @@ def read_keepalived(
         tell_of_meddling(top)
     if len(nodes) > 1:
         account.notice(
-            source, f"unlike VRRP, the cluster has a quorum: {_quorum(len(nodes))} (hashelld-quorum(7))", warns=False
+            source, f"unlike VRRP, the cluster has a quorum: {_quorum(len(nodes))} (hashell-quorum(7))", warns=False
         )
     return found, format_cib(Cib((*made, objects.without_fencing(source, account))))
 

@@ -275,7 +275,7 @@ def lack_on(nodes: Nodes, name: str, programs: tuple[str, ...], advice: str) -> 
 def replacements_on(nodes: Nodes, name: str) -> Iterator[str]:
     """The move, and then the agents, would call these in place of Pacemaker's commands, and find no hashelld."""
     for folder in dict.fromkeys(nodes.on(name, _FIND_REPLACEMENTS).texts("folder")):
-        more = ', and undo the diversions: see "Calls by full path" in hashelld-agents(7)' * (folder == "/usr/sbin")
+        more = ', and undo the diversions: see "Calls by full path" in hashell-agents(7)' * (folder == "/usr/sbin")
         yield f"{name}: programs of hashell hide Pacemaker's commands: use hashell tools remove {folder} there{more}"
 
 

@@ -19,7 +19,7 @@ from tests.labs.loopback import ROOT, SHELL_LIMIT_S, Daemon, LoopbackCluster, Ra
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "cibadmin", "pacemakerd")]
 
-MANUAL = (ROOT / "man/hashelld-agents.7.md").read_text(encoding="utf-8")
+MANUAL = (ROOT / "man/hashell-agents.7.md").read_text(encoding="utf-8")
 SECTION = MANUAL.partition("### Calls by full path")[2].partition("\n#")[0]
 DIVERT, UNDO = re.findall(r"^```text\n(.*?)^```", SECTION, flags=re.DOTALL | re.MULTILINE)
 OVERLAYS = """

@@ -109,7 +109,7 @@ def test_every_label_fits_its_column() -> None:
 
 
 def test_the_manual_lists_every_kind_and_label() -> None:
-    manual = (ROOT / "man" / "hashelld-monitoring.7.md").read_text()
+    manual = (ROOT / "man" / "hashell-monitoring.7.md").read_text()
     rows = re.findall(r"^\| `(\w+)` \| ([A-Z, ]+) \|", manual, re.MULTILINE)
     assert {kind for kind, _ in rows} == set(KINDS)
     assert {label for _, labels in rows for label in labels.split(", ")} == set(LABELS)
