@@ -89,8 +89,12 @@ def ends_at(kind: type[Event]) -> Answer:
     return lambda event: [END] if isinstance(event, kind) else []
 
 
-def await_agents() -> None:
-    """Wait until all agents have ended, and leave their results to the loop."""
+def run_three_agents(world: World) -> None:
+    """Run three agents until they have ended, and leave their results to the loop."""
+    for number in range(3):
+        world.processes.on_time(CLOCK.now())  # A new turn: after a slow start, the next agent would wait for one.
+        world.carry_out([RunAgent(run=number, argv=("/bin/true",), timeout_ms=60_000)])
+    assert len(world.processes) == 3
     for child in Path(f"/proc/self/task/{os.getpid()}/children").read_text().split():
         os.waitid(os.P_PID, int(child), os.WEXITED | os.WNOWAIT)
 
@@ -134,7 +138,7 @@ def test_beats_are_handled_between_other_events(config: DaemonConfig, tmp_path: 
 
     def answer(event: Event) -> list[Effect]:
         if isinstance(event, ClockSet):
-            await_agents()
+            run_three_agents(world)
         if isinstance(event, AgentEnded):
             world.inbox.put(BeatsHeard(()))
         return [END] if event == BeatsHeard(()) and kinds().count(AgentEnded) == 3 else []
@@ -142,8 +146,7 @@ def test_beats_are_handled_between_other_events(config: DaemonConfig, tmp_path: 
     def kinds() -> list[type[Event]]:
         return [type(event) for event in machine.events if isinstance(event, AgentEnded | BeatsHeard)]
 
-    agents: list[Effect] = [RunAgent(run=run, argv=("/bin/true",), timeout_ms=5_000) for run in range(3)]
-    machine = Recorder(agents, answer)
+    machine = Recorder([], answer)
     world.start()
     try:
         Loop(world, machine).run()
@@ -174,7 +177,7 @@ def test_a_busy_loop_serves_agents_peers_and_shells_in_turn(tmp_path: Path) -> N
 
     def answer(event: Event) -> list[Effect]:
         if isinstance(event, ClockSet):
-            await_agents()
+            run_three_agents(one)
         if isinstance(event, AgentEnded):  # The next message and the next request may still be on their way.
             assert one.peers.socket.poll(WITHIN_MS)
             assert one.clients.socket.poll(WITHIN_MS)
@@ -188,7 +191,7 @@ def test_a_busy_loop_serves_agents_peers_and_shells_in_turn(tmp_path: Path) -> N
             two.carry_out([Send(envelope("b", "a"))])
         return bool(one.peers.socket.poll(0))
 
-    machine = Recorder([RunAgent(run=run, argv=("/bin/true",), timeout_ms=5_000) for run in range(3)], answer)
+    machine = Recorder([], answer)
     with closing(one), closing(two), zmq.Context() as context, context.socket(zmq.DEALER) as shell:
         one.start()
         two.start()
