@@ -21,7 +21,6 @@ from hashelld.io.stored.disk_errors import is_disk_error
 from hashelld.model.ids import Millis
 
 
-FILE_NAME: Final = JOURNAL_NAME
 TOKEN_VARIABLE: Final = "HASHELL_RUN"  # noqa: S105 - it marks the agent's processes, and is not a secret
 NODE_VARIABLE: Final = "HASHELL_STATE"
 """The state directory of the daemon, in the environment of every agent and of all processes that it starts."""
@@ -61,7 +60,7 @@ class Journal:
     """
 
     def __init__(self, directory: str, clock: Clock) -> None:
-        self._path = Path(directory) / FILE_NAME
+        self._path = Path(directory) / JOURNAL_NAME
         self.state = directory
         self._clock = clock
         self._boot = text_in(_BOOT_ID).strip()

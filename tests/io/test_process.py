@@ -13,10 +13,11 @@ from pathlib import Path
 import pytest
 
 from hashelld.config.limits import KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
+from hashelld.config.marks import JOURNAL_NAME
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.spawning import spawn
-from hashelld.io.journal import FILE_NAME, Journal, read_stat
+from hashelld.io.journal import Journal, read_stat
 from hashelld.io.process import Processes
 from tests.io.build import CLOCK, script, until
 from tests.io.damage import KINDS, damage
@@ -200,7 +201,7 @@ def test_many_runs_at_once(processes: Processes, tmp_path: Path) -> None:
 
 
 def test_the_journal_is_empty_when_nothing_runs(processes: Processes, journal: Journal, tmp_path: Path) -> None:
-    path = tmp_path / "state" / FILE_NAME
+    path = tmp_path / "state" / JOURNAL_NAME
     run(processes, script(tmp_path, "sleep 0.2"))
     assert len(journal.left_over()) == 1
     ended(processes)
@@ -231,7 +232,7 @@ def test_leftover_agents_are_ended_but_not_the_daemons_they_started(
     child, daemon = (int(word) for word in note.read_text().split()[:2])
     until(lambda: (found := read_stat(daemon)) is not None and found.session == daemon)
     if not is_group_noted:
-        path = state / FILE_NAME
+        path = state / JOURNAL_NAME
         path.write_text("".join(line for line in path.read_text().splitlines(True) if line.startswith("begin")))
     if is_leader_gone:
         leader = read_stat(child)
@@ -265,7 +266,7 @@ def test_other_processes_with_a_noted_number_are_spared(tmp_path: Path, text: st
     found = read_stat(pid)
     assert found is not None
     boot = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
-    (tmp_path / FILE_NAME).write_text(text.format(pid=pid, start=found.start, boot=boot))
+    (tmp_path / JOURNAL_NAME).write_text(text.format(pid=pid, start=found.start, boot=boot))
     assert journal.end_orphans() == []
     assert is_alive(pid)
     os.kill(pid, signal.SIGKILL)
@@ -283,7 +284,7 @@ def test_an_agent_is_found_although_the_journal_is_damaged(
     until(lambda: note.exists() and "end" in note.read_text())
     agent, daemon = (int(word) for word in note.read_text().split()[:2])
     until(lambda: Path(f"/proc/{daemon}/cmdline").read_bytes().startswith(b"sleep"))
-    damage(tmp_path / "state" / FILE_NAME, kind, random.Random(seed))
+    damage(tmp_path / "state" / JOURNAL_NAME, kind, random.Random(seed))
     with closing(Journal(journal.state, CLOCK)) as later:
         assert later.end_orphans() == []
     assert not is_alive(agent)
