@@ -19,6 +19,12 @@ from tests.labs.waiting import wait_until
 
 FAILOVER_LIMIT_S = 60.0
 RETURN_LIMIT_S = 120.0
+CHOOSE_CIPHER = r"""
+dpkg-divert --local --rename /usr/bin/ipmitool
+printf '#!/bin/sh\nexec /usr/bin/ipmitool.distrib -C 3 "$@"\n' >/usr/bin/ipmitool
+chmod 755 /usr/bin/ipmitool
+"""
+"""Unlike a real controller, ipmi_sim does not list its ciphers, and ipmitool would wait ten seconds for the list."""
 
 
 def revive(lan: Lan, bmcs: Bmcs, is_over: threading.Event) -> None:
@@ -36,6 +42,7 @@ def lan(memory: Path, equipped: Debian) -> Iterator[Lan]:
     with Lan(memory / "lan", ("node1", "node2"), equipped) as made:
         for host in made.hosts.values():
             host.boot()
+            host.run("sh", "-ec", CHOOSE_CIPHER).ok()
         trust(made["node1"], made["node2"])
         yield made
 
@@ -48,8 +55,7 @@ def test_the_guide(lan: Lan, memory: Path) -> None:
         controllers = [bmc.address for (bmc,) in bmcs.of.values()]
         written = ("10.0.0.1", "10.0.0.2", "10.0.0.100", "10.0.0.201", "10.0.0.202")
         addresses = dict(zip(written, (first.address, second.address, FLOATING, *controllers), strict=True))
-        assert f"username={USER} password={PASSWORD} lanplus=1" in GUIDE
-        addresses["lanplus=1"] = "lanplus=1 cipher=3"  # Without it, ipmi_sim lets each command wait for seconds.
+        assert f"user={USER} password={PASSWORD}" in GUIDE
         _build, *blocks, failover = BLOCKS  # The package was built by the first block.
         for block in blocks:
             text = script(block, addresses)
