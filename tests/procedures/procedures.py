@@ -1,4 +1,4 @@
-"""The procedures, as hashelld-operation(7) tells them. Each also checks that it has had its effect."""
+"""The procedures, as the manual describes them. Each also checks that it has had its effect."""
 
 from __future__ import annotations
 
