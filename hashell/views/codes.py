@@ -1,4 +1,4 @@
-"""The codes of `hashell.problems.Problem`. Programs rely on them; hashell-automation(7) has the same table."""
+"""The codes of `hashell.problems.Problem`. Programs rely on them; `hashell schema` lists them."""
 
 from __future__ import annotations
 

@@ -71,7 +71,10 @@ def whole_schema() -> Schema:
     version = {"schema": {"const": SCHEMA}}
     failure = {"type": {"const": "error"}, "kind": schemas.of(str), "exit_code": schemas.of(int)}
     failure |= {"text": schemas.of(str), "problems": {**schemas.of(tuple[Problem, ...]), "minItems": 1}}
-    schemas.found["Problem"]["properties"]["code"]["examples"] = sorted(code for codes in CODES for code in codes)
+    schemas.found["Problem"]["properties"]["code"] |= {
+        "description": "\n".join(f"{', '.join(codes)}: {meaning}" for codes, meaning in CODES.items()),
+        "examples": sorted(code for codes in CODES for code in codes),
+    }
     fields = _hints(Simulated)
     simulated = {name: schemas.of(fields[name]) for name in ("file", *SIMULATED)}
     unread = {name: schemas.of(str) for name in ("file", "error")}

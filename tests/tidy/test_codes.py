@@ -1,15 +1,15 @@
-"""The list of the codes of problems has those of the source, and the manual has that list."""
+"""The list of the codes of problems has those of the source, and `hashell schema` has that list."""
 
 from __future__ import annotations
 
 import ast
-import re
 from collections.abc import Iterator
 
 from hashell import errors
 from hashell.views.codes import CODES
+from hashell.views.schema import whole_schema
 from hashelld.cib.unsupported import UNSUPPORTED
-from tests.tidy.sources import ROOT, is_within, modules, nodes_of
+from tests.tidy.sources import is_within, modules, nodes_of
 
 
 DIAGNOSTIC = {"Diagnostic", "error", "objection", "_diagnostic", "_report", "refuse", "report", "doubt", "_Unbalanced"}
@@ -49,8 +49,8 @@ def test_the_list_has_the_codes_of_the_source():
     assert sorted(LISTED) == sorted(found | kinds | {UNSUPPORTED})
 
 
-def test_the_manual_has_the_list():
-    page = (ROOT / "man" / "hashell-automation.7.md").read_text(encoding="utf-8")
-    rows = page.partition("| Codes | Meaning |\n|---|---|\n")[2].partition("\n\n")[0].split("\n")
-    cells = [row.strip("| ").split(" | ") for row in rows]
-    assert {tuple(re.findall(r"`([^`]+)`", codes)): meaning for codes, meaning in cells} == CODES
+def test_the_schema_lists_each_code_with_its_meaning():
+    code = whole_schema()["$defs"]["Problem"]["properties"]["code"]
+    rows = [row.split(": ", 1) for row in code["description"].splitlines()]
+    assert {tuple(codes.split(", ")): meaning for codes, meaning in rows} == CODES
+    assert code["examples"] == sorted(LISTED)
