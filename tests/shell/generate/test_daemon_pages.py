@@ -1,4 +1,4 @@
-"""hashelld.toml(5) and hashelld(8) are written by hand. They must describe all keys, commands and options."""
+"""The daemon's reference is written by hand. It must describe all keys, device parameters, commands and options."""
 
 from __future__ import annotations
 
@@ -8,8 +8,12 @@ from pathlib import Path
 
 import pytest
 
+from hashell.compat.pcs.resources.agents import _FENCER
 from hashelld import cli
 from hashelld.config import arbiters, quorum_disk, tables
+from hashelld.model.device import ASKS_CLUSTER
+from hashelld.takeover.devices import AT_ONCE_DEFAULT, TRIES_DEFAULT
+from tests.tidy.sources import modules
 
 
 MAN = Path(__file__).resolve().parents[3] / "man"
@@ -24,6 +28,13 @@ TABLES = {
     "[log]": tables.LogTable,
 }
 TABLES_OF_THEIR_OWN = {"ping"}
+DEVICE_ACTIONS = ("reboot", "off", "on", "list", "status", "monitor")
+NOT_FOR_USERS = {
+    ASKS_CLUSTER,  # The daemon sets it.
+    "pcmk_external_ip",  # Only left out of digests, as in Pacemaker.
+    "pcmk_off_cmd",  # An old spelling, which is converted.
+    "pcmk_rc_ok",  # A result of crm_error.
+}
 
 
 def rows(page: str, heading: str) -> dict[str, str]:
@@ -53,6 +64,20 @@ def test_defaults_are_those_of_the_reader(table):
             assert f"`{default}`".replace("`True`", "`true`") in told[key], key
 
 
+def test_every_parameter_of_fencing_devices_is_described():
+    """The source spells a name out, or formats an action into it. The list for pcs is built from other parts."""
+    name = re.compile(r"pcmk_(?:[a-z]+|\{\w+\})(?:_[a-z]+)*(?![\w{])")
+    found = {re.sub(r"\{\w+\}", "ACTION", one) for module in modules() for one in name.findall(module.text)}
+    known = for_each_action(found - NOT_FOR_USERS - {"pcmk_ACTION"}) | _FENCER
+    assert for_each_action(set(rows("hashell-fencing.7.md", "## DEVICE PARAMETERS"))) == known
+
+
+def test_defaults_of_fencing_devices_are_those_of_the_fencer():
+    defaults = rows("hashell-fencing.7.md", "## DEVICE PARAMETERS")
+    assert defaults["pcmk_action_limit"] == f"`{AT_ONCE_DEFAULT}`"
+    assert defaults["pcmk_ACTION_retries"] == f"`{TRIES_DEFAULT}`"
+
+
 def test_every_command_and_option_of_the_daemon_is_described():
     parser = cli._parser()
     common = options_of(parser)
@@ -64,6 +89,10 @@ def test_every_command_and_option_of_the_daemon_is_described():
         assert synopsis is not None, name
         assert set(re.findall(r"--[\w-]+", synopsis[1])) == options_of(command) - common, name
     assert options_in("#### run") == options_of(commands.choices["run"]) - common
+
+
+def for_each_action(names: set[str]) -> set[str]:
+    return {name.replace("ACTION", action) for name in names for action in DEVICE_ACTIONS}
 
 
 def options_of(parser: argparse.ArgumentParser) -> set[str]:
