@@ -36,7 +36,7 @@ def _without_passing_priorities(seen: Seen) -> Seen:
 
 DIFFERENCES = {
     "priority": Difference(
-        "may be told another priority",
+        "may receive a different priority",
         lambda _, old, new: old != new and _without_passing_priorities(old) == _without_passing_priorities(new),
     ),
     "quorum": Difference(

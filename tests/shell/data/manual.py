@@ -1,4 +1,4 @@
-"""The Python programs in hashell-automation(7)."""
+"""The Python programs in hashell-api(7)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from tests.tidy.sources import ROOT
 
 
 def programs() -> list[str]:
-    page = (ROOT / "man" / "hashell-automation.7.md").read_text(encoding="utf-8")
+    page = (ROOT / "man" / "hashell-api.7.md").read_text(encoding="utf-8")
     return re.findall(r"```python\n(.*?)```", page, re.DOTALL)
 
 

@@ -108,8 +108,8 @@ def test_every_label_fits_its_column() -> None:
     assert all(len(label) <= 8 for label in LABELS)
 
 
-def test_the_manual_lists_every_kind_and_label() -> None:
-    manual = (ROOT / "man" / "hashell-monitoring.7.md").read_text()
-    rows = re.findall(r"^\| `(\w+)` \| ([A-Z, ]+) \|", manual, re.MULTILINE)
-    assert {kind for kind, _ in rows} == set(KINDS)
-    assert {label for _, labels in rows for label in labels.split(", ")} == set(LABELS)
+def test_the_manual_explains_every_label_and_kind() -> None:
+    manual = (ROOT / "man" / "hashell-findings.7.md").read_text(encoding="utf-8")
+    rows = re.findall(r"^\| `([A-Z ]+)` \| ([^|]+) \| (?:critical|warning|note) \| \w", manual, re.MULTILINE)
+    assert [label for label, _ in rows] == list(LABELS)
+    assert {kind for _, kinds in rows for kind in re.findall(r"`(\w+)`", kinds)} == set(KINDS)
