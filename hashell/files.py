@@ -373,7 +373,7 @@ def _followed(path: str) -> tuple[str, os.stat_result | None]:
         except FileNotFoundError:
             return path, None
         if _is_stream(entry) and _is_planted(path, entry):
-            raise PermissionError(errno.EACCES, "it belongs to another user, in a folder that everybody can write")
+            raise PermissionError(errno.EACCES, "it belongs to another user, in a world-writable directory")
         if not stat.S_ISLNK(entry.st_mode) or _is_open_file(path):
             return path, entry
         path = os.path.join(os.path.dirname(path), os.readlink(path))

@@ -57,7 +57,7 @@ def _report(failure: Exception) -> int:
 
 
 def _is_mistake(failure: Exception) -> bool:
-    """Is a file wrong, so that somebody has to mend it? An error of the disk may pass by itself."""
+    """Is a file wrong, so that somebody has to fix it? An error of the disk may pass by itself."""
     cause = failure.__cause__
     is_passing = isinstance(cause, OSError) and cause.errno not in _WRONG_PATH
     return isinstance(failure, ConfigError | KeyFileError) and not is_passing

@@ -54,7 +54,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     selected = {item for item in sized if part in (None, part_of(item))}
     config.hook.pytest_deselected(items=[item for item in items if item not in selected])
     items[:] = sorted((item for item in items if item in selected), key=rank_of)
-    if config.getoption("--short"):  # Its real fail-over mostly waits, so the other tests run meanwhile.
+    if config.getoption("--short"):  # Its real failover mostly waits, so the other tests run meanwhile.
         items.sort(key=lambda item: not part_of(item).is_in_real_time)
     if listing := config.getoption("--list-parts"):
         listing.write_text(json.dumps(files_of_parts(items)))

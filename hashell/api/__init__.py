@@ -1,1 +1,1 @@
-"""`hashell.connect()`: the cluster in a Python program. hashell-automation(7) says what is promised."""
+"""`hashell.connect()`: the cluster in a Python program. hashell-api(7) says what is promised."""

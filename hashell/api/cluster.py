@@ -188,7 +188,9 @@ def _words(line: str) -> tuple[str, ...]:
         raise Usage("a quote in the line is not closed")
     options = list(takewhile(lambda word: word.text.startswith("-"), words))
     if wrong := [word.text for word in options if word.text not in _LEADING]:
-        raise Usage(f"{wrong[0]} cannot stand before the command: write it after it, or use an argument of connect()")
+        raise Usage(
+            f"{wrong[0]} cannot come before the command: put it after the command, or use an argument of connect()"
+        )
     words = words[len(options) :]
     target = resolve(line, words, "") if words else None
     if target is None or target.command is None:

@@ -106,7 +106,7 @@ class DaemonSocket:
         elif isinstance(answer, Denied) and answer.code != "invalid":
             raise (SignedOut if answer.code == "token" else Refused)(answer.text)
         else:
-            raise Refused(f"hashelld at {self.path} knows no access tokens: it is older than this hashell. Update it.")
+            raise Refused(f"hashelld at {self.path} does not support access tokens. Upgrade it to 0.2.0 or later.")
 
     def check_owner(self) -> None:
         """Raise `Unreachable` unless the path is a socket that belongs to root or to this user."""
@@ -161,8 +161,8 @@ class DaemonSocket:
         noted = f"{self._config.rpartition('/')[0]}/reconfigure.json"
         if self.path == SOCKET_DEFAULT and os.path.exists(noted):  # noqa: PTH110 - as above
             return (
-                ". A procedure that restarts all daemons is under way, or was interrupted. If it was, give its command "
-                "again, or go back to the old files with hashell cluster reconfigure --back."
+                ". A procedure that restarts all daemons is under way, or was interrupted. If it was, run its "
+                "command again, or go back to the old files with hashell cluster reconfigure --back."
             )
         if os.path.exists(self._config):  # noqa: PTH110 - as above
             whose = "it" if self.path == SOCKET_DEFAULT else "this machine's daemon"

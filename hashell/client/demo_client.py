@@ -113,7 +113,7 @@ class DemoClient(DaemonClient):
             ended = node_of(self.socket)
             self._switch(others[0])
             if self.tell is not None and not is_silent:
-                told = f"The daemon of {ended} has ended. This shell goes on through {node_of(self.socket)}."
+                told = f"The daemon of {ended} has ended. This shell continues through {node_of(self.socket)}."
                 self.tell("\n".join((told, *(f"  hashell --socket {one}" for one in others))))
 
 

@@ -142,7 +142,7 @@ class Snapshot:
             elif view.is_leaving:
                 yield Objection(Concern.LEAVING, f"{node} is leaving", node)
         for (node, name), count in sorted(self.failures.items()):
-            text = f"{name} has failed on {node}: mend that, then run resource cleanup {name}"
+            text = f"{name} has failed on {node}: fix that, then run resource cleanup {name}"
             yield Objection(Concern.FAILURE, text, node, count)
         for copy in stale_copies(self.cib, self.status.nodes):
             yield Objection(Concern.STALE_COPY, copy.text, copy.node)

@@ -7,7 +7,7 @@ from hashell.cluster.ssh.runner import login
 
 
 def with_host_key_advice(error: str, member: Member) -> str:
-    """An error of ssh, with the commands that mend it if it is about the host key."""
+    """An error of ssh, with the commands that fix it if it is about the host key."""
     if "host key" not in error.lower():
         return error
     ways = dict.fromkeys((member.name, member.addresses[0]))

@@ -15,5 +15,7 @@ def repeatable(session: Session) -> Iterator[None]:
         yield
     except KeyboardInterrupt:
         with suppress(OSError):
-            session.progress.warn("Interrupted. To go on, run the same command again: it does what is still missing.")
+            session.progress.warn(
+                "Interrupted. To continue, run the same command again: it does what is still missing."
+            )
         raise

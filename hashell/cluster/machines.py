@@ -191,7 +191,7 @@ class OtherMachines(Machines):
             named = config_files.own_socket_in(_toml_in(folder))
             if named and os.path.realpath(folder / named) == os.path.realpath(socket):
                 return folder
-        raise Refused(f"The hashelld.toml of the daemon at {socket} is not known: name its folder with --dir.")
+        raise Refused(f"The hashelld.toml of the daemon at {socket} is not known: name its directory with --dir.")
 
     def require_system(self, doing: str) -> None:
         """Refused: it would hit the machine's cluster instead."""
@@ -305,8 +305,8 @@ class DemoMachines(Machines):
         """Only a folder that the user names, and never that of the machine's own cluster."""
         if given is None or Path(given).resolve() == _USUAL.resolve():
             raise Refused(
-                f"The demo keeps its nodes, and leaves {_USUAL} of this machine alone. To try this command, name "
-                "another folder with --dir. For a real cluster, run it outside the demo."
+                f"The demo keeps its nodes, and leaves {_USUAL} of this machine alone. To try this command, "
+                "name another directory with --dir. For a real cluster, run it outside the demo."
             )
         return Path(given).absolute()
 
@@ -330,11 +330,12 @@ class DemoMachines(Machines):
     def require_login(self, doing: str) -> None:
         """Refused."""
         raise Refused(
-            f"{doing} needs machines to log in to, and the demo calls no ssh. Its nodes are folders in {self._demo}."
+            f"{doing} needs machines to log in to, and the demo calls no ssh. "
+            f"Its nodes are directories in {self._demo}."
         )
 
     def _why_unread(self, *, is_own: bool) -> str:
-        return "the nodes of the demo are no machines"
+        return "the nodes of the demo are not real machines"
 
     def default_nodes(self, verb: str) -> tuple[str, ...]:
         """The prompt leaves a node that is stopped, so `cluster start` means those that do not run."""

@@ -113,6 +113,6 @@ def _keep(session: Session, path: Path) -> tuple[str, ...]:
     except Refused as refusal:
         raise Refused(
             f"{path} was not changed, because no copy of it could be kept: {refusal}. "
-            "The variable HASHELL_COPIES names another folder for copies."
+            "The variable HASHELL_COPIES names another directory for copies."
         ) from None
     return (f"the old {path.name} is kept as {copy}",)

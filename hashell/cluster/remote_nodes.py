@@ -114,7 +114,7 @@ def _finish_restarts(session: Session, members: tuple[Member, ...]) -> None:
         node: reduce(config_files.with_remote, members, text_in(old, node)).encode() for node, old in record.old.items()
     }
     if new != record.old and all(digest_of(content) in record.known for content in new.values()):
-        session.progress.heading("Go on telling the other nodes")
+        session.progress.heading("Continue updating the other nodes")
         for warning in reconfigure(session, ReconfigureRequest(remotes=members), FORM_S).warnings:
             session.progress.warn(warning)
         session.forget()
@@ -195,14 +195,14 @@ class _Addition:
             reconfigure(session, request, FORM_S)  # Only for its refusals.
         session.intend(
             f"log in to {names} by ssh, check the {by_count(len(new), 'machine')}, and install hashell there",
-            f"add {names} to {CONFIG_NAME} on all nodes, and restart their daemons while the resources run on",
+            f"add {names} to {CONFIG_NAME} on all nodes, and restart their daemons while the resources keep running",
             f"give {names} that file, the cluster key and the secrets, and enable and start hashelld there",
             edits=self._edits()[0],
         )
         facts = self._examine(new)
         with run.first_turn(new[0].name):
             self._install(new, facts)
-            progress.heading("Tell the other nodes")
+            progress.heading("Update the other nodes")
             warnings = () if is_told else reconfigure(session, request, FORM_S).warnings
         session.forget()
         edits, dropped = self._edits()
@@ -246,7 +246,7 @@ class _Addition:
             obstacles += (f"{one.node}: {one.text}" for one in defects if one.is_blocking)
             obstacles += self._other_clusters(member, facts[member.name])
             for one in (one for one in defects if not one.is_blocking):
-                progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
+                progress.event(f"{one.node}: {one.text}. To fix it on that node: {one.mend}")
         if obstacles:
             raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
         for member in (member for member in new if member.name in facts):
@@ -333,7 +333,7 @@ def remove_remote_node(session: Session, node: NodeId, edits: tuple[Edit, ...], 
 
     session.intend(f"remove the remote node {node} from the cluster", edits=edits, question=question)
     said = carry_out(session, edits, f"Removed the remote node {node} from the configuration.")
-    await_status(session, f"waiting until {node} is no member", judge, LEAVE_S, EventClock(session.client))
+    await_status(session, f"waiting until {node} has left the cluster", judge, LEAVE_S, EventClock(session.client))
     uses_sbd = (watchdog := session.status().watchdog) is not None and watchdog.mode == "sbd"
     told = (
         said.text,

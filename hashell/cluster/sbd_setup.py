@@ -49,7 +49,7 @@ from hashelld.wire.features import SBD
 FORM_S: Final = 120.0
 HEAD_START_S: Final = 5
 """In a pair that is split, both nodes write a pill. The second must have read its own before it writes."""
-_AGAIN: Final = "SBD is not set up yet. Mend the cause, and run: hashell cluster sbd setup"
+_AGAIN: Final = "SBD is not set up yet. Fix the cause, and run: hashell cluster sbd setup"
 
 
 def set_up_sbd(session: Session, request: SbdRequest, *, is_agreed_to: bool = False) -> Message:
@@ -94,7 +94,7 @@ def _set_up(session: Session, request: SbdRequest, run: Recording, *, is_agreed_
     session.options.tells_effects = False
     deeds = (*work.deeds(), starting, "configure the fencing device and its timeout, and enable fencing")
     session.intend(*deeds, question="" if is_agreed_to else work.question)
-    if restarts or needs_maintenance or not pill_devices(cib):  # Else it only mends, and the history gets no entry.
+    if restarts or needs_maintenance or not pill_devices(cib):  # Else it only fixes, and the history gets no entry.
         run.turn(holds_maintenance=needs_maintenance or None)
     try:
         work.carry_out()

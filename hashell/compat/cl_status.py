@@ -22,7 +22,7 @@ OPTIONS: Final = Known(
         "": Command(words=ANY),
     },
     usual="",
-    harmless={"verbose": "there is no more to tell"},
+    harmless={"verbose": "there are no further details"},
     not_offered={
         "listhblinks hblinkstatus": "use hashell cluster links",
         "clientstatus": "use hashell node show",

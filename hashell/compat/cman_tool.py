@@ -39,7 +39,7 @@ OPTIONS: Final = Known(
         "services": "use hashell status",
         "debug": "use hashell history log",
         "-a -f": "use hashell cluster links",
-        "-r -S -D": "a commit is at once on all nodes",
+        "-r -S -D": "a commit reaches all nodes at once",
     },
 )
 USAGE: Final = """usage: cman_tool status

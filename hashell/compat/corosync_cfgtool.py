@@ -17,7 +17,7 @@ OPTIONS: Final = Known(
     flags={"status": "-s", "nodes": "-n", HELP: "-h --help"},
     commands=dict.fromkeys(("status", "nodes"), Command()),
     not_offered={
-        "-R": "use hashell configure: every commit is at once on all nodes",
+        "-R": "use hashell configure: every commit reaches all nodes at once",
         "-k": "use hashell node fence NODE",
         "-H --force": "use hashell cluster stop",
         "-a -b -i": "use hashell cluster links",

@@ -68,7 +68,7 @@ def path_advice(folder: Path, names: tuple[str, ...], search: str) -> str:
     if folder in folders and not first:
         return ""
     reason = f"{'; '.join(first)}. " if first else ""
-    return f'{reason}Put the folder first in PATH: export PATH="{folder}:$PATH"'
+    return f'{reason}Put the directory first in PATH: export PATH="{folder}:$PATH"'
 
 
 def _some(names: list[str]) -> str:

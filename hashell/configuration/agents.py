@@ -32,9 +32,9 @@ def described(session: Session, agents: dict[Agent, str]) -> dict[Agent, str]:
     titles = dict(agents)
     pool = ThreadPoolExecutor(ASKED_AT_ONCE)
     try:
-        with session.progress.waiting("asking the agents what they are for"):
+        with session.progress.waiting("reading the descriptions of the agents"):
             for at, (agent, found) in enumerate(zip(asked, pool.map(session.agents.metadata, asked), strict=True), 1):
-                session.progress.update(f"asking the agents what they are for ({at} of {len(asked)})")
+                session.progress.update(f"reading the descriptions of the agents ({at} of {len(asked)})")
                 titles[agent] = "(its metadata cannot be read)" if found is None else title_of(found)
     finally:
         pool.shutdown(wait=False, cancel_futures=True)

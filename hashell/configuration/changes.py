@@ -116,7 +116,7 @@ def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier:
     kept = keeping(
         before, after, (session.live if session.shadow else session.applied()).by_agents, is_earlier=is_earlier
     )
-    note = f"Left as agents have written it: {shortened(kept.names, NAMED_MAX)}."
+    note = f"Kept the values that agents wrote: {shortened(kept.names, NAMED_MAX)}."
     return with_records_of(before, kept.cib), (note,) if kept.names else ()
 
 

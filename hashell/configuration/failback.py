@@ -153,7 +153,7 @@ def _go(session: Session, way: Way) -> Version:
         except TimedOut as late:
             _release(session, way)
             raise TimedOut(
-                f"{late}\n  The failback was given up, and its constraints were deleted. To see where that ends: status"
+                f"{late}\n  The failback was aborted, and its constraints were deleted. To see the result: status"
             ) from None
         except BaseException:
             _release(session, way)

@@ -118,9 +118,9 @@ def set_failback(session: Session, name: str, *, is_auto: bool, hours: Hours | N
     elif not any(has_window(one) for one in cib.resources):
         cib = _with_recheck(cib, None)
     if len(together) > 1:
-        notes.append(f"This also holds for {listed(one.id for one in together[1:])}, which must run with it.")
+        notes.append(f"This also applies to {listed(one.id for one in together[1:])}, which must run with it.")
     if not is_auto:
-        text = f"{top} stays where it is after a fail-over, until: failback {top}"
+        text = f"{top} stays where it is after a failover, until: failback {top}"
     else:
         when = "as soon as that is ready" if hours is None else f"only between {hours}"
         text = f"{top} goes back to its home by itself, {when}."
@@ -264,11 +264,11 @@ def _waking(cib: Cib, hours: Hours, notes: list[str]) -> Cib:
         cib = _with_recheck(cib, None)
         if is_set(cib, RECHECK):
             raise Refused(
-                f"Pacemaker looks at such a rule only once in {RECHECK}, and could miss these hours. "
-                f"Choose more time, or first: configure property {RECHECK}={wanted}"
+                f"Pacemaker evaluates time rules only every {RECHECK}, and could miss these hours. "
+                f"Choose a longer period, or first: configure property {RECHECK}={wanted}"
             )
         cib = _with_recheck(cib, wanted)
-    notes.append(f"Pacemaker looks at the rule every {format_duration(properties(cib).recheck_ms)} ({RECHECK}).")
+    notes.append(f"Pacemaker evaluates the rule every {format_duration(properties(cib).recheck_ms)} ({RECHECK}).")
     return cib
 
 

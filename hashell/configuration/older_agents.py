@@ -38,7 +38,7 @@ def diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
         Diagnostic(
             Severity.OBJECTION,
             "older-agent",
-            f"{name}: the older hashelld on {listed(older)} {flaw}",
+            f"{name}: hashelld 0.1 on {listed(older)} {flaw}",
             hint=f"upgrade hashell there first{f', or use {IPADDR2}' if agent == str(ADDRESS) else ''}",
             object=name,
         )

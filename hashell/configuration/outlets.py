@@ -88,7 +88,7 @@ def _checked_call(agent: Agent, parameters: dict[str, str], action: str, node: s
         text, referring = input_of(agent.type, verb, passed, target)
         return AgentCall(command=(f"/usr/sbin/{name}",), environment=environment, text=text, parameters=referring)
     if action == "status":
-        raise Refused(f"{agent} cannot tell the state of a node: use monitor to check the device itself.")
+        raise Refused(f"{agent} cannot report the state of a node: use monitor to check the device itself.")
     target_word = () if action in _FOR_ALL else (plug,)
     if agent.type.startswith(EXTERNAL):
         program = f"/usr/lib/stonith/plugins/{agent.type}"

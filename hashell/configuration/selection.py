@@ -77,7 +77,7 @@ def selected(session: Session, words: tuple[str, ...], cib: Cib | None = None) -
             found = _one(session, cib, word)
             chosen = chosen & found if at and words[at - 1] == AND and is_joining(cib, AND) else chosen | found
         elif at in (0, len(words) - 1) or is_joining(cib, words[at - 1]):
-            raise Usage(f"'{word}' must stand between two selections, as in: type:primitive {word} web*")
+            raise Usage(f"'{word}' must be between two selections, as in: type:primitive {word} web*")
     return frozenset(chosen)
 
 

@@ -75,7 +75,7 @@ class RunningDemo:
         self._intend_loss(f"cut {node} off from the other nodes", node)
         moved = self._leave(node)
         self._states = order(self._folder, "cut", node)
-        return self._lost(node, f"Cut {node} off: it runs on, but no other node hears it.", moved)
+        return self._lost(node, f"Cut {node} off: it keeps running, but no other node can reach it.", moved)
 
     def revive(self, node: str) -> Outcome:
         """Undo a kill, a cut or a stop."""
@@ -155,7 +155,7 @@ class RunningDemo:
         if node_of(self._client.socket) != node or not others:
             return ""
         self._client.go_to(sockets_of(self._folder)[others[0]])
-        return f"This shell goes on through {others[0]}." if self._client.roams else ""
+        return f"This shell continues through {others[0]}." if self._client.roams else ""
 
     def _lost(self, node: str, text: str, moved: str) -> Message:
         """Wait for the reaction of the others, and tell how the node comes back."""
@@ -165,7 +165,7 @@ class RunningDemo:
             if self._running():
                 self._sees("waiting until the loss is noticed", lambda status: not status.quorum.has_quorum)
         elif not self._reacts(f"waiting until {node} is missed", lambda status: _is_missed(status, node)):
-            lines.append("The cluster has not finished its takeover: status tells why.")
+            lines.append("The cluster has not finished its takeover: status shows why.")
         if order(self._folder, "look")[node] == "booting":
             then = f"The power switch has rebooted {node}: it is back in a few seconds."
         return self._said(node, "\n".join(filter(None, (*lines, then))))

@@ -22,7 +22,7 @@ from hashell.files import install_file, read_bytes
 from hashell.views.progress import Progress
 
 
-PRETENDED: Final = "The demo only pretends the command, and a reboot only restarts a daemon."
+PRETENDED: Final = "The demo only simulates the command, and a reboot only restarts a daemon."
 COMMAND_S: Final = 2.0
 """How long a command seems to run: long enough to interrupt the shell meanwhile."""
 _OUTPUT: Final = b"(pretended: the demo runs nothing)\n"
@@ -90,7 +90,7 @@ class DemoHosts:
         others = [one for one, state in order(self._demo, "look").items() if state == "running" and one != node]
         if node_of(self._client.socket) == node and others:
             self._client.go_to(sockets_of(self._demo)[others[0]])
-            self._progress.event(f"this shell goes on through {others[0]}")
+            self._progress.event(f"this shell continues through {others[0]}")
         return self._order("reboot", node)
 
     def after_boot(self, words: Sequence[str]) -> str:

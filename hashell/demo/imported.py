@@ -34,7 +34,7 @@ _STAND_INS: Final = (
 )
 _TIMERS: Final = (
     "The demo uses other timers than the files above, so that you need not wait: a node counts as dead after 600 ms, "
-    "and the other one takes over at once. On your nodes, the imported timers hold."
+    "and the other one takes over at once. On your nodes, the imported timers apply."
 )
 
 
@@ -93,7 +93,7 @@ def run_example(cluster: DemoCluster, example: Example, progress: Progress) -> M
     rows = [*commands_and_gaps, (f"{FIRST} killed", failover), (f"{FIRST} back", failback)]
     width = max(len(name) for name, _ in rows)
     progress.text("\n".join(f"{name:<{width}}  {gap_ms:>5} ms" for name, gap_ms in rows), indent="  ")
-    progress.text("\nhashell-migration(7) tells how to move your own cluster.")
+    progress.text("\nhashell-migration(7) explains how to migrate your own cluster.")
     return measured
 
 

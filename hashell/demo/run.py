@@ -80,7 +80,7 @@ def _welcome(cluster: DemoCluster, link: str) -> str:
     return (
         f"{page}\nThis is the prompt of node1. Try:\n"
         "  demo kill node1      pull its plug: web moves to another node\n"
-        "  status               look what runs where\n"
+        "  status               see what runs where\n"
         "  demo revive node1    bring the node back; web stays where it is\n"
         "  failback             move web home to node1\n"
         "  demo fencing on      add a toy power switch (STONITH), then: demo cut node1\n"

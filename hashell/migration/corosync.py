@@ -161,7 +161,7 @@ def _rest(top: Section) -> None:
     text = "Proxmox VE writes this. If this is its cluster, do not stop corosync: /etc/pve and its own HA need it"
     totem.notice("config_version", text)
     totem.ignore(NEW_KEY, *_KEYS)
-    totem.ignore("hashelld has its own marks for the cluster and its versions", "version", "cluster_uuid")
+    totem.ignore("hashelld has its own identifiers for the cluster and its versions", "version", "cluster_uuid")
     totem.ignore("nodes are known by their names", "nodeid", "clear_node_high_bit")
     top.ignore(LOGS, "logging")
     top.ignore("this concerns corosync's own process", "system", "qb", "amf", "aisexec", "compatibility", "event")

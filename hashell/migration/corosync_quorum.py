@@ -85,7 +85,7 @@ def _beside_two_node(quorum: Section) -> None:
     if quorum.is_on("wait_for_all"):
         quorum.ignore("two_node implies it", "wait_for_all")
     else:
-        quorum.notice("wait_for_all", "0 is not taken over: a pair that starts waits until both nodes have met")
+        quorum.notice("wait_for_all", "0 is not imported: a pair that starts waits until both nodes have met")
     if quorum.is_on("last_man_standing"):
         quorum.notice(
             "last_man_standing", "last_man_standing has no meaning beside two_node, which is kept", warns=False
@@ -133,7 +133,7 @@ def _device(quorum: Section, membership: Membership, given: Mapping[str, tuple[s
     membership.peers.append(Peer(name=name, addresses=(host,), is_arbiter=True))
     net.notice("host", f"corosync-qnetd becomes an arbiter: on {host}, run hashelld arbiter instead of it")
     if net.get("algorithm") in ("lms", "2nodelms"):
-        net.notice("algorithm", "lms let the last node go on alone; an arbiter has one vote (as ffsplit)")
+        net.notice("algorithm", "lms let the last node continue alone; an arbiter has one vote (as ffsplit)")
     elif net.get("algorithm") == "ffsplit":
         net.ignore("an arbiter does the same", "algorithm")
     for key in ("tie_breaker", "keep_active_partition_tie_breaker"):

@@ -25,7 +25,7 @@ PINGS: Final = (
     " hear each other, a failing ping moves nothing"
 )
 _PAIR: Final = (
-    "either node goes on alone once it has fenced the other. Without fencing, both go on when they lose contact;"
+    "either node continues alone once it has fenced the other. Without fencing, both continue when they lose contact;"
     " an arbiter prevents that (hashell-quorum(7))"
 )
 
@@ -132,7 +132,7 @@ def _pair(membership: Membership, *, is_meant: bool, where: str, account: Accoun
         return
     membership.two_node = True
     if weaker.votes != stronger.votes:
-        account.notice(where, "the votes are not taken over: with two_node, each node has one")
+        account.notice(where, "the votes are not imported: with two_node, each node has one")
     weaker.votes = stronger.votes = 1
 
 

@@ -24,7 +24,7 @@ def keep_sbd(membership: Membership, settings: Settings) -> Iterator[str]:
     """Give hashelld.toml the table [watchdog] for an sbd that is in use, and say what changes."""
     if settings.disks:
         membership.watchdog = {"mode": "sbd"}
-        yield f'sbd goes on with {listed(settings.disks)}, and starts before hashelld ([watchdog] mode = "sbd")'
+        yield f'sbd continues with {listed(settings.disks)}, and starts before hashelld ([watchdog] mode = "sbd")'
         lost = (
             "its only disk" if len(settings.disks) == 1 else "both disks" if len(settings.disks) == 2 else "two disks"
         )

@@ -32,7 +32,7 @@ from hashelld.model.text import LINES, XML
 
 HEARTBEAT, COROSYNC, CMAN, KEEPALIVED = "heartbeat", "corosync", "cman", "keepalived"
 KINDS: Final = {
-    HEARTBEAT: "Heartbeat 1 to 3: the folder with ha.cf, authkeys and haresources",
+    HEARTBEAT: "Heartbeat 1 to 3: the directory with ha.cf, authkeys and haresources",
     COROSYNC: "corosync.conf; the resources are in Pacemaker's CIB",
     CMAN: "cluster.conf of cman and rgmanager (Red Hat Cluster Suite)",
     KEEPALIVED: "keepalived.conf",

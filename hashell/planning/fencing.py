@@ -28,7 +28,7 @@ def await_off(session: Session, node: NodeId, before: StatusIs, operation: str =
             raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
         if _is_off(status, node, old):
             if newest is not None and (operation, newest.operation) == ("off", "reboot"):
-                raise Failed(f"{node} was rebooted, not left off: that had begun already.")
+                raise Failed(f"{node} was rebooted, not left off: the reboot had already started.")
             return "" if newest is None else newest.device
         return NotYet(", ".join(status.fencing) or f"its phase is {status.phase}")
 

@@ -87,7 +87,7 @@ class Missing(msgspec.Struct, frozen=True):
         if kind == AGENT:
             return f"install {name} on {node}, or copy it there with cluster copy PATH {node}"
         if kind == INTERFACE:
-            return f"set the interface up on {node}; ip address shows what is there"
+            return f"bring the interface up on {node}; ip address shows what is there"
         return f"correct that on {node}"
 
 

@@ -126,7 +126,7 @@ class Drafts:
     def undo(self) -> str:
         """Undo the last change of the draft. Returns the command line that made it."""
         if not self._undo:
-            raise Refused("There is nothing to undo in the draft. To take back your last command: hashell undo")
+            raise Refused("There is nothing to undo in the draft. To undo your last command: hashell undo")
         self._redo.append(self.current)
         self._set(self._undo.pop())
         return self._redo[-1].made_by

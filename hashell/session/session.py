@@ -437,7 +437,7 @@ class Session:
         if self.options.yes or self.options.dry_run:
             return
         if self._ask_user is None:
-            raise Refused(f"{question} Nothing was done. To agree, add --yes.", code="not-confirmed")
+            raise Refused(f"{question} Nothing was done. To confirm, add --yes.", code="not-confirmed")
         if not self._ask_user(question):
             raise Refused("Nothing was done.")
 
@@ -546,7 +546,7 @@ class Session:
         size = len(msgspec.msgpack.encode(wire.Ask(wire.PROTOCOL, 1 << 32, request)))
         if size > wire.OLDER_REQUEST_BYTES and not self.status().can_take_large_commits:
             raise Refused(
-                f"The change is too large for one commit ({size} bytes; the limit of this older hashelld is "
+                f"The change is too large for one commit ({size} bytes; the limit of this hashelld 0.1 is "
                 f"{wire.OLDER_REQUEST_BYTES}): commit it in parts."
             )
 

@@ -36,7 +36,7 @@ def complain(session: Session, *unmet: str) -> None:
     `unmet` is what the command has noticed itself. It is told if nothing more exact is known.
     """
     is_changed = session.before is not None and session.before.version != session.status().version
-    heading = "The change was made, but:" if is_changed else "The cluster has not done what was asked for:"
+    heading = "The change was made, but:" if is_changed else "The cluster did not reach the requested state:"
     if (error := shortfall(session, heading, *unmet)) is not None:
         raise error
 

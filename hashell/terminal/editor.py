@@ -70,7 +70,7 @@ def _commented(text: str, refused: str, line: int) -> tuple[str, int]:
     """The text with the reasons above a line (0: the first), and the new number of this line; 0 without reasons."""
     if not refused:
         return text, 0
-    advice = "Correct the text and save it. To give up, close the editor without a change."
+    advice = "Correct the text and save it. To cancel, close the editor without a change."
     reasons = [f"{MARK}{one}\n" for one in (*refused.splitlines(), advice)]
     lines = text.splitlines(keepends=True)
     above = min(max(line - 1, 0), len(lines))

@@ -21,13 +21,13 @@ lost unknown-commit: It is not known whether the change was made.
 permission token signed-out: Access rights forbid it, or the access token has ended.
 invalid: The cluster refuses the request as it is.
 objection: The cluster would accept it with `--force`.
-unsupported offline shadow older-agent older-nodes: This cluster, file, shadow or older daemon cannot do it.
-obstacle: Something keeps the command from its effect. The text ends with the command that helps.
+unsupported offline shadow older-agent older-nodes: This cluster, file, shadow or daemon version cannot do it.
+obstacle: Something prevents the command from taking effect. The text ends with the command that helps.
 precondition: A node lacks what a recipe needs.
 unknown-statement unexpected-word incomplete joined-lines: A statement is unknown, has too many or too few words, or \
 runs into the next one.
 unclosed-quote unclosed-bracket stray-bracket bad-escape: Quotes, brackets or backslashes do not fit.
-misplaced-comment misplaced-id misplaced-option misplaced-rule misplaced-score: A word stands in the wrong place.
+misplaced-comment misplaced-id misplaced-option misplaced-rule misplaced-score: A word is in the wrong place.
 missing-image missing-network missing-parameter missing-path missing-role missing-score missing-ticket missing-value \
 no-agent: Something that is required is not given.
 empty-group empty-range empty-rule empty-section empty-set open-range: A part has no content, or no end.

@@ -56,5 +56,5 @@ def _is_empty(outcome: Outcome | None) -> bool:
 def _last_words(said: LastWords, theme: Theme) -> Iterator[str]:
     what = f"{said.operation} of {said.resource} on {said.node}"
     when = ", ".join(filter(None, (what, local_time(said.at_ms))))
-    yield f"{theme.paint('Last words of the agent', Style.HEADING)}  {theme.paint(clean(when), Style.DIM)}"
+    yield f"{theme.paint('Last output of the agent', Style.HEADING)}  {theme.paint(clean(when), Style.DIM)}"
     yield from paragraph(theme, one_line(said.text), indent="  ")

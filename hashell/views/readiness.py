@@ -108,7 +108,7 @@ def _told(loss: Loss, *, is_detailed: bool) -> Iterator[list[Cell]]:
     elif loss.text and (loss.services or loss.kind is LossKind.LINK or loss.fails):
         yield [Cell(loss.text, bad), _time(None if loss.services else loss.after_ms)]
     elif not loss.services:
-        yield [Cell(f"services go on, but {loss.text}" if loss.text else "services go on")]
+        yield [Cell(f"services keep running, but {loss.text}" if loss.text else "services keep running")]
     told = list(sentences(loss.services, is_detailed=is_detailed))
     advice = [loss.advice] if loss.advice else []
     for text, group in told if is_detailed else _shortened(told):
@@ -123,7 +123,7 @@ def _told(loss: Loss, *, is_detailed: bool) -> Iterator[list[Cell]]:
 
 def _shortened(told: list[tuple[str, list[Fate]]]) -> Iterator[tuple[str, list[Fate]]]:
     """Of many sentences, those about services that stay down and those about the others are each summed up."""
-    for is_down, rest in ((True, "more are down"), (False, "services come back or go on")):
+    for is_down, rest in ((True, "more are down"), (False, "services recover or keep running")):
         some_ = [one for one in told if one[1][0].kind.is_down is is_down]
         if len(some_) <= NAMES_MAX:
             yield from some_
@@ -146,4 +146,4 @@ def _times(readiness: Readiness) -> Iterator[str]:
         parts = ", ".join(f"{wait.what} {about(wait.ms)}" for wait in loss.waits)
         yield f"Time for {loss.called}: {parts}."
     if readiness.assumed:
-        yield f"Not measured yet, and taken as 1 s each: {some(readiness.assumed)}."
+        yield f"Not measured yet, assumed to be 1 s each: {some(readiness.assumed)}."

@@ -31,7 +31,9 @@ def render_dependencies(found: Dependencies, theme: Theme) -> list[str]:
                 _grow(tree.add(heading), branches, theme)
         lines += drawn(theme, tree)
     if not found.resource and any(root.needed_by for root in found.trees):
-        lines += [theme.paint(line, Style.DIM) for line in paragraph(theme, "Below a resource stands what needs it.")]
+        lines += [
+            theme.paint(line, Style.DIM) for line in paragraph(theme, "Each resource is followed by its dependents.")
+        ]
     return lines
 
 

@@ -28,7 +28,7 @@ def render_why(why: Why, theme: Theme) -> list[str]:
         rows = _promotions(found, theme)
         lines += ["", theme.paint("For the promoted role", Style.HEADING), *columns(theme, rows)]
     if why.said:
-        lines += ["", theme.paint("What the agents said last", Style.HEADING)]
+        lines += ["", theme.paint("Last output of the agents", Style.HEADING)]
     for said in why.said:
         lines.append(f"  {theme.paint(one_line(heading_of(said)), Style.DIM)}")
         lines += [row for line in said.lines for row in paragraph(theme, one_line(line), indent="    ")]

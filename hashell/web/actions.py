@@ -153,7 +153,7 @@ def run(
         return Ran(result=failed, error=error, code=code, version=_newest(messenger))
     undo = _undo_line(messenger, lines, is_asked=confirmed is not None)
     is_done = not isinstance(outcome, Planned)
-    text = _text(outcome) if is_done else "Nothing was changed: --dry-run only tells what would happen."
+    text = _text(outcome) if is_done else "Nothing was changed: --dry-run only shows what would happen."
     done = Result(command=command, is_done=is_done, text=text, undo=undo)
     return Ran(result=done, outcome=outcome, version=_newest(messenger))
 

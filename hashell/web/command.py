@@ -87,9 +87,9 @@ def web(
 ) -> Outcome:
     """Show the cluster in a browser, until Ctrl-C.
 
-    The pages have the status, reasons, history, and buttons to act.
+    The web UI shows the status, reasons and history, and has buttons for common actions.
 
-    The command prints a link that signs you in once. The page has your own rights. Only this machine can open it; from
+    The command prints a link that signs you in once. The web UI has your rights. Only this machine can open it; from
     another computer, use ssh as the command says. hashell-web(7) describes the service for several people.
     """
     given = {"NAME": name, "--listen": listen, "--for": for_, "--user": user}
@@ -102,8 +102,8 @@ def web(
 
         return answer(session, action, name=name, user=user, for_ms=for_)
     if find_spec("tornado") is None:
-        raise Refused(f"The page needs Tornado, which is not installed. Install it: {_installer()}")
-    session.intend(f"serve the page{' at ' if listen else ''}{', '.join(listen)} until it is ended")
+        raise Refused(f"The web UI needs Tornado, which is not installed. Install it: {_installer()}")
+    session.intend(f"serve the web UI{' at ' if listen else ''}{', '.join(listen)} until it is ended")
     from hashell.web.server import serve, service
     from hashell.web.server.sessions import Person
 
@@ -136,7 +136,7 @@ def _as_text(link: str, is_first: bool) -> str:  # noqa: FBT001 - as above
     return (
         f"Open this link to see the cluster; it works once:\n  {link}\n"
         f"From another computer, first run there: ssh -L {port}:127.0.0.1:{port} {gethostname()}\n"
-        "Ctrl-C ends the page.\n"
+        "Ctrl-C stops the web UI.\n"
     )
 
 

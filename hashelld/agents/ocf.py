@@ -76,7 +76,7 @@ def agent_path(action: Action, around: Surroundings) -> str:
     if provider != OWN_PROVIDER:
         return f"{around.ocf_root}/resource.d/{provider}/{kind}"
     if not around.own_ocf_root:
-        raise AgentRefused("the folder of the ocf:hashell agents is unknown: set own_ocf_root", rc=5)
+        raise AgentRefused("the directory of the ocf:hashell agents is unknown: set own_ocf_root", rc=5)
     return f"{around.own_ocf_root}/{provider}/{kind}"
 
 

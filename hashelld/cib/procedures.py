@@ -87,7 +87,7 @@ class ProcedureRecord(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def advice(self) -> str:
         """The lines below a refusal."""
-        return f"  To go on with it: {self.again}\n  To give it up:    {self.way_out}"
+        return f"  To continue: {self.again}\n  To abort:    {self.way_out}"
 
 
 def records_in(cib: Cib) -> tuple[ProcedureRecord, ...]:

@@ -158,7 +158,7 @@ class Incidents:
 
 
 class Comparison:
-    """When does a node send its copy to the DC? Not at once: during a fail-over, there is more important news."""
+    """When does a node send its copy to the DC? Not at once: during a failover, there is more important news."""
 
     __slots__ = ("_due_ms", "_wait_ms")
 

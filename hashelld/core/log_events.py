@@ -47,10 +47,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "dc.heard": (Level.INFO, "this node hears a DC with a quorum"),
     "dc.missed": (Level.WARNING, "this node no longer hears a DC with a quorum"),
     "quorum.lost": (Level.ERROR, "no quorum: no-quorum-policy is applied"),
-    "alert.failed": (Level.WARNING, "an alert agent failed: its recipient was not told of an event"),
+    "alert.failed": (Level.WARNING, "an alert agent failed: its recipient was not notified of an event"),
     "alert.dropped": (
         Level.WARNING,
-        "there were more events than the alert agents could tell: the oldest were dropped",
+        "there were more events than the alert agents could deliver: the oldest were dropped",
     ),
     "lifeline.armed": (Level.INFO, "the watchdog is armed: it resets this node if the daemon hangs"),
     "sbd.awaited": (Level.ERROR, 'sbd does not run, but the watchdog mode is "sbd": this node joins when sbd runs'),
@@ -85,7 +85,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "log.electorate": (Level.INFO, "votes or modes of the quorum changed"),
     "request.done": (Level.INFO, "a request was carried out"),
     "request.refused": (Level.WARNING, "a request was refused by access rights"),
-    "token.made": (Level.INFO, "a user made an access token for the web page or a script"),
+    "token.made": (Level.INFO, "a user made an access token for the web UI or a script"),
     "token.used": (Level.INFO, "an access token was presented for the first time since the daemon started"),
     "token.refused": (
         Level.WARNING,

@@ -153,7 +153,7 @@ class WatchdogPromises:
                 " another no-quorum-policy or before its watchdog was armed"
             )
         if self.is_too_old(node):
-            return f"the older hashelld on {node} would not notice a live migration that arrives while it is cut off"
+            return f"hashelld 0.1 on {node} would not notice a live migration that arrives while it is cut off"
         return ""
 
     def is_too_old(self, node: NodeId) -> bool:

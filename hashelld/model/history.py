@@ -64,7 +64,7 @@ OCF_FAILED_PROMOTED = 9
 CANNOT_RUN = frozenset({OCF_ERR_ARGS, OCF_ERR_INSTALLED})
 """From a probe, these mean that the resource is stopped, and cannot run on this node."""
 LAST_WORDS: Final = "; its last words: "
-"""In the reason of an operation that timed out, this stands before what the agent said last."""
+"""In the reason of an operation that timed out, this stands before its last output. Other nodes match the text."""
 
 
 class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, gc=False):

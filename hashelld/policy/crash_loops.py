@@ -34,7 +34,7 @@ def why_paused(situation: Situation, item: Item, task: str, at: int) -> str:
     ):
         return ""
     node, pause = situation.node_id(at), format_duration(count.pause_ms)
-    return f"it keeps failing on {node}, so the next try comes after a pause of {pause}"
+    return f"it keeps failing on {node}, so the next attempt is delayed by {pause}"
 
 
 def _needs(item: Item, task: str, at: int) -> bool:
@@ -47,7 +47,7 @@ def _needs(item: Item, task: str, at: int) -> bool:
 
 
 def _has_moved(situation: Situation, item: Item, at: int, count: FailureCount) -> bool:
-    """Has another node taken the resource, or its promoted role, since it failed? Then its return is a fail-over."""
+    """Has another node taken the resource, or its promoted role, since it failed? Then its return is a failover."""
     if any(other != at for other in item.active):
         return True
     taking = ("promote" if item.next is Stage.PROMOTED else "") if item.is_anonymous else "start"
@@ -57,7 +57,7 @@ def _has_moved(situation: Situation, item: Item, at: int, count: FailureCount) -
 
 
 def _takes_over(item: Item, count: FailureCount) -> bool:
-    """Has it failed as an unpromoted instance, and is it to be promoted now? That is a fail-over, too."""
+    """Has it failed as an unpromoted instance, and is it to be promoted now? That is a failover, too."""
     if item.next is not Stage.PROMOTED or not count.interval_ms:
         return False
     monitor = item.ops.get((count.operation, count.interval_ms))

@@ -239,7 +239,7 @@ class Coverage:
         if not started:
             return stated((one.id for one in mine), "is stopped"), f"run resource start {mine[0].id}"
         if any(not named_hosts(one.agent, one.parameters) for one in mine) and len(started) > 1:
-            return f"nothing tells which of {listed(started)} is its device", "set pcmk_host_list in each"
+            return f"it is not known which of {listed(started)} is its device", "set pcmk_host_list in each"
         return stated(started, "does not switch it off"), _ADD_POWER
 
 

@@ -4,7 +4,7 @@
   as a whole: the other devices may be just one of two power supplies.
 - To reboot a node through several devices, all are switched off before any is switched on. One after the other, they
   would never leave the node without power.
-- Without levels, if nothing tells which of several devices is the target's, none of them is used. The wrong one would
+- Without levels, if it is not known which of several devices is the target's, none of them is used. The wrong one would
   switch off a healthy node, and the lost one would count as off (hashelld-safety(7), Use only devices that know the
   node).
 - Without levels, a device that resources name as their own fences no node: it cuts the node off from these only.
@@ -334,7 +334,7 @@ def why_none(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: boo
         confused = sorted(_confused(cib, [device for _, device in _devices_for(cib, target, caller)], caller))
         if confused:
             return (
-                f"nothing tells which of {' '.join(confused)} fences {target}: set pcmk_host_list in each, "
+                f"it is not known which of {' '.join(confused)} fences {target}: set pcmk_host_list in each, "
                 "or confirm by hand that it is off"
             )
         return f"no fencing device can fence {target}: configure one, or confirm by hand that it is off"

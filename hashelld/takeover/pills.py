@@ -14,7 +14,7 @@ from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
 
 
-START_SBD: Final = "start sbd there with the disks of the device (hashell-fencing(7), SBD), or add another device"
+START_SBD: Final = "start sbd there with the disks of the device (hashell-sbd(7)), or add another device"
 
 
 def is_pill(agent: Agent, parameters: Mapping[str, str]) -> bool:

@@ -20,7 +20,7 @@ FRAMES: Final = 16
 ENVELOPE_BYTES_MAX: Final = FRAME_BYTES * (FRAMES - 1)
 """Limit for a message between nodes. The longest ones are checkpoints, which are split into frames."""
 TELL_BYTES_MAX: Final = 64 << 20
-"""What a shell takes. A configuration that an earlier release let grow past a message can still be read and mended."""
+"""What a shell takes. A configuration that an earlier release let grow past a message can still be read and fixed."""
 BEAT_ROOM_BYTES: Final = 4096
 
 

@@ -66,4 +66,4 @@ def missing_text(feature: str, older: Sequence[str], unheard: Sequence[str] = ()
     steps = [f"upgrade hashelld on {listed(older)}"] if older else []
     if unheard:
         steps.append(f"start hashelld on {listed(unheard)}, whose version is not known")
-    return f"{OF_ALL_NODES[feature]} needs this version of hashelld on all nodes: {'; '.join(steps)}" if steps else ""
+    return f"{OF_ALL_NODES[feature]} needs hashelld 0.2.0 or later on all nodes: {'; '.join(steps)}" if steps else ""

@@ -38,7 +38,7 @@ def test_tokens_outlive_the_daemon_and_an_older_one(tmp_path: Path, first_releas
         assert isinstance(client.ask(GetStatus()), StatusIs)
         restart(cluster, node, first_release)
         for older in (client, OneShotClient(str(node.socket), token.token)):
-            with pytest.raises(Refused, match="older than this hashell"):
+            with pytest.raises(Refused, match="does not support access tokens"):
                 older.ask(GetStatus())
         restart(cluster, node, ROOT)
         assert isinstance(client.ask(GetStatus()), StatusIs)

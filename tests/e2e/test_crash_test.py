@@ -64,7 +64,7 @@ def test_a_node_that_is_cut_off(cluster):
     add_tick(cluster)
     data = passed(drill(cluster, "split", "--for", "5s"))
     text = steps_of(data)
-    assert "no contact to any other node" in text
+    assert "no contact with any other node" in text
     assert "node1 has lost its quorum" in text
     assert "contact to all nodes" in text
     cluster.await_online("node1", "node2", "node3")

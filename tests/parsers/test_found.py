@@ -47,9 +47,9 @@ def imported(folder: Path, kind: str, **texts: str) -> str:
     [
         ("keepalived", "a {\n" * 3000, "old:33: this is nested more than 32 levels deep"),
         ("keepalived", "a {" * 3000, "old:1: this is nested more than 32 levels deep"),
-        ("keepalived", "include old", "old:1: definitions, loops or included files go on without end: more than 15"),
-        ("keepalived", "include " + "{a,b}" * 500, "old:1: definitions, loops or included files go on without end"),
-        ("keepalived", f"$A={'${A}' * 20_000}\n$A", "old:2: definitions, loops or included files go on without end"),
+        ("keepalived", "include old", "old:1: definitions, loops or included files expand without limit: more than 15"),
+        ("keepalived", "include " + "{a,b}" * 500, "old:1: definitions, loops or included files expand without limit"),
+        ("keepalived", f"$A={'${A}' * 20_000}\n$A", "old:2: definitions, loops or included files expand without limit"),
         ("corosync", "a {\n" * 3000 + "}\n" * 3000, "old:33: this is nested more than 32 levels deep"),
         ("cman", "<cluster>\n" + "<a>" * 3000, "old:2: "),
     ],

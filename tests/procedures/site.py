@@ -193,7 +193,7 @@ class Site(sbd.NewMachines):
 
     def _assert_crossing_refused(self) -> None:
         ran = self.give("cluster", "stop", HERE)
-        assert (ran.code, "To go on with it" in ran.err) == (1, True), ran
+        assert (ran.code, "To continue" in ran.err) == (1, True), ran
 
     def _noted(self, on: str, words: tuple[str, ...], ran: Ran) -> Ran:
         self._note(f"{on}# {' '.join(words)[:200]}\n{ran.err}{ran.out}exit {ran.code}")

@@ -91,7 +91,7 @@ def test_devices_that_the_daemon_cannot_tell_apart_fence_no_node() -> None:
     agents = {"fence_x": Abilities(actions=frozenset({"off", "status"}), parameters=frozenset({"port_as_ip"}))}
     status = replace(OURS, setup=Setup(electorate=Electorate(votes={}), timers=Timers(), agents=agents))
     found = gaps("primitive a stonith:fence_x\nprimitive b stonith:fence_x", status)
-    assert found["node1"] == "nothing tells which of a and b is its device"
+    assert found["node1"] == "it is not known which of a and b is its device"
 
 
 def test_a_broken_device_leaves_the_next_level() -> None:

@@ -123,7 +123,7 @@ def test_if_nothing_tells_devices_apart_none_is_used():
     document = cib(*ONE_EACH)
     assert used(document) == []
     why = why_none(document, TARGET, Caller(NodeId("node2"), lambda _: IPMI), has_to_end=False)
-    assert why.startswith("nothing tells which of for2 for3 fences node3: set pcmk_host_list in each")
+    assert why.startswith("it is not known which of for2 for3 fences node3: set pcmk_host_list in each")
     assert used(cib(ONE_EACH[1])) == ["for3"]
 
 

@@ -1,4 +1,4 @@
-"""The short run touches every part, has one real fail-over, and needs nothing that may not be installed."""
+"""The short run touches every part, has one real failover, and needs nothing that may not be installed."""
 
 from __future__ import annotations
 

@@ -92,7 +92,7 @@ def run_there(hosts: Hosts, argv: Sequence[str], words: Sequence[str], values: M
             return code
         if not isinstance(wanted, Call):  # The rest of a script is lost, and so is the draft of a prompt.
             by_hand = _by_hand(link, console.goes_on)
-            raise TimedOut(f"{link.host} reboots, which ends this shell. When it is back, go on with: {by_hand}")
+            raise TimedOut(f"{link.host} reboots, which ends this shell. When it is back, continue with: {by_hand}")
         kept = [word for word in _KEPT if word in words and word not in console.goes_on]
         needs = Needs(changes=True, takes_keys=needs.takes_keys)
         request = request_for((*kept, *options, *console.goes_on), needs, screen_here(needs), hosts.variables)
@@ -132,8 +132,8 @@ def _after_boot(old: Link, request: Request, words: Sequence[str], manner: Manne
                     return go(link)
                 link.close()
     except KeyboardInterrupt:
-        raise TimedOut(f"Interrupted while {old.host} reboots. When it is back, go on with: {by_hand}") from None
-    raise TimedOut(f"{old.host} is not back after {BOOT_LIMIT_S / 60:g} min. When it is, go on with: {by_hand}")
+        raise TimedOut(f"Interrupted while {old.host} reboots. When it is back, continue with: {by_hand}") from None
+    raise TimedOut(f"{old.host} is not back after {BOOT_LIMIT_S / 60:g} min. When it is, continue with: {by_hand}")
 
 
 def _by_hand(link: Link, words: Sequence[str]) -> str:

@@ -134,7 +134,7 @@ class Link:
         ends = time.monotonic() + limit_s
         protocol, _, self.boot = self._greeting(ends).partition(" ")
         if protocol != str(PROTOCOL):
-            why = "its hashell and this one are too far apart for --host: update the older one."
+            why = "its hashell version is not compatible with this one for --host: update the older one."
             raise NotBegun(self.host, why)
         try:
             self.channel.send(request)
@@ -209,7 +209,10 @@ class Link:
         if code == _OF_SSH:
             return NotBegun(self.host, said or "ssh could not log in.")
         if f"unknown option {SERVE}" in printed:
-            why = f"its hashell is too old for --host. Update it, or run the command with: ssh {self.host} hashell …"
+            why = (
+                "its hashell is too old for --host. Upgrade it to 0.2.0 or later, or run the command with: "
+                f"ssh {self.host} hashell …"
+            )
         elif code == _NOT_FOUND:
             why = "hashell is not installed there, or is not on the PATH of a login by ssh."
         else:

@@ -80,7 +80,7 @@ def _not_connected() -> NoReturn:
     if is_running():
         if os.geteuid() and not _is_member():
             _not_a_member()
-        raise Unreachable("Pacemaker on this node is just starting or ending: it does not answer. Try again.")
+        raise Unreachable("Pacemaker on this node is starting or stopping: it does not answer. Try again.")
     if is_installed():
         raise Unreachable(
             f"Pacemaker does not run on this node. Start it with {START}; for a cluster of hashelld, "

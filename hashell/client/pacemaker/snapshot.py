@@ -102,5 +102,5 @@ def _text_or_reason() -> str:
 
     ended = cli.run(QUERY)
     if ended.code != cli.OK:
-        raise Refused(f"Pacemaker did not give its configuration: {cli.reason(ended)}")
+        raise Refused(f"Pacemaker did not return its configuration: {cli.reason(ended)}")
     return ended.out

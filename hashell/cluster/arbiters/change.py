@@ -362,7 +362,7 @@ class _Change:
                         f"The cluster has neither an arbiter nor a quorum disk now{', but two_node' * now.two_node}. "
                     )
             kind = TimedOut if isinstance(error, TimedOut) else Failed
-            raise kind(f"{error}\n{left}To go on, run the same command again.") from None
+            raise kind(f"{error}\n{left}To continue, run the same command again.") from None
 
 
 def _with_disk(toml: str, *, table: dict[str, object], keeps_path: bool) -> str:

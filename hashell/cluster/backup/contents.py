@@ -126,7 +126,7 @@ def _checked_body(data: bytes, name: str) -> str:
     if last is None and not (text.startswith(_MAGIC) or _MAGIC.startswith(text)):
         raise Refused(f"{name} is not a file of cluster backup. A saved configuration is read by configure load.")
     if last is None:
-        raise Refused(f"{name} is cut short or damaged: it does not end with its checksum. Use another copy.")
+        raise Refused(f"{name} is truncated or damaged: it does not end with its checksum. Use another copy.")
     summed = text.removesuffix(last[0])
     first, _, body = summed.partition("\n")
     form = _FIRST_LINE.fullmatch(first)
@@ -144,13 +144,13 @@ def _sum_of(text: str) -> str:
 def _flaws(backup: Backup) -> Iterator[str]:
     """What a checksum does not find: a file that was made by something else, or by a later release."""
     yield from filter(None, map(NODE.flaw, backup.members))
-    yield from (f"it has files of {name!r}, which is no node" for name in backup.nodes.keys() - backup.members)
+    yield from (f"it has files of {name!r}, which is not a node" for name in backup.nodes.keys() - backup.members)
     if backup.made_on not in backup.nodes:
         yield f"the files of {backup.made_on!r} are missing"
     if not (backup.folder.startswith("/") and backup.folder.isprintable()) or ".." in backup.folder.split("/"):
-        yield f"{backup.folder!r} is not a folder for {CONFIG_NAME}"
+        yield f"{backup.folder!r} is not a directory for {CONFIG_NAME}"
     for node, saved in backup.nodes.items():
-        yield from (f"{name!r} of {node} is no name of a file in it" for name in saved.files if not is_file_name(name))
+        yield from (f"{name!r} of {node} is not a valid file name" for name in saved.files if not is_file_name(name))
         if CONFIG_NAME not in saved.files:
             yield f"{CONFIG_NAME} of {node} is missing"
     if digest(backup.configuration) != backup.digest:

@@ -59,8 +59,8 @@ class NewCluster:
             self._commit(self._layout.configuration)
         elif not self._is_loaded(now):
             raise Refused(
-                "The cluster of an earlier restore runs, and its configuration was changed since. To restore all the "
-                "same, stop it first: cluster stop --all --force."
+                "The cluster of an earlier restore runs, and its configuration was changed since. To restore anyway, "
+                "stop it first: cluster stop --all --force."
             )
         session.progress.event(
             f"it has the configuration: {counted(len(self._backup.configuration.objects), 'object')}"

@@ -62,7 +62,7 @@ def _check_and_restore(session: Session, backup: Backup, work: _Restore, *, ends
     if not found and work.is_done and not (ends_maintenance and properties(session.applied().cib).is_in_maintenance):
         text = (
             f"The running cluster {backup.cluster} was restored from this backup, and has its configuration. "
-            "Nothing was changed. To restore it anew, with the files of the nodes, first use: cluster stop --all"
+            "Nothing was changed. To restore it again, with the files of the nodes, first use: cluster stop --all"
         )
         return Message(text=text, data={**contents_data(backup), "changed": False})
     if ends_maintenance and backup.by_agents and not session.options.force:
@@ -103,7 +103,7 @@ def _require_machines(session: Session) -> None:
 
 def _question(backup: Backup) -> str:
     return (
-        f"Create the cluster {backup.cluster} anew on {listed(backup.members)}, as it was at "
+        f"Create the cluster {backup.cluster} again on {listed(backup.members)}, as it was at "
         f"{made_text(backup)}? A machine or disk that was replaced must never start with its old store."
     )
 
@@ -195,7 +195,7 @@ class _Restore:
             "load the configuration in maintenance, and look for resources that run",
             "end the maintenance, and wait until the resources run" * ends_maintenance,
         ]
-        return [deed for deed in (*(["go on with an earlier restore"] if self._is_begun else first), *then) if deed]
+        return [deed for deed in (*(["continue an earlier restore"] if self._is_begun else first), *then) if deed]
 
     def carry_out(self, *, ends_maintenance: bool) -> Message:
         """All steps. A failure or Ctrl-C tells in which state the nodes are."""

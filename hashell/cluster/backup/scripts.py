@@ -59,7 +59,7 @@ def files_in(answer: Answer) -> dict[str, File]:
         for name, rights, size, content in answer.rows("file"):
             mode, *owners = rights.decode(errors="replace").split(" ")
             if int(size) != len(content):
-                raise Refused(f"{name.decode(errors='replace')} was not read whole")
+                raise Refused(f"{name.decode(errors='replace')} was not read completely")
             found[name.decode(errors="replace")] = _owned(File(content=content, mode=int(mode, 8) & 0o777), owners)
     except ValueError:
         raise Refused("its answer is damaged") from None

@@ -199,7 +199,7 @@ def obstacles(survey: Survey, backup: Backup, mark: str, *, is_forced: bool) -> 
         yield (
             f"hashelld runs on {listed(running)}. A restore creates a new cluster, so stop the old one first: "
             f"cluster stop {' '.join(running)}. "
-            "To put back only the configuration or one node, see hashelld-operation(7)."
+            "To put back only the configuration or one node, see hashell-backup(7)."
         )
 
 

@@ -187,7 +187,9 @@ def _split_expected(task: Task, status: StatusIs, cib: Cib) -> str:
     is_pair = status.quorum.two_node and node not in status.quorum.remotes
     if properties(cib).has_fencing and fencing_devices(cib):
         if task.is_demo:
-            return f"Expected: the other nodes fence {node}, and it comes back. This shell goes on through one of them."
+            return (
+                f"Expected: the other nodes fence {node}, and it comes back. This shell continues through one of them."
+            )
         return (
             f"Expected: the other nodes FENCE {node}, which also ends this shell"
             + (f", or {node} fences the other node" if is_pair else "")

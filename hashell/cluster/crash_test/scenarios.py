@@ -61,7 +61,7 @@ def split(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     watch.begin(f"cutting off {task.node} for {task.for_ms / 1000:g} s")
     watch.session.expect(Isolate(task.for_ms), Done)
     watch.wait("the other nodes are out of contact", lambda status: not _heard(status), task.for_ms)
-    watch.seen("no contact to any other node")
+    watch.seen("no contact with any other node")
     had_quorum = _until_healed(watch, task)
     if had_quorum:
         watch.note(f"{task.node} had a quorum while it was cut off")

@@ -7,5 +7,5 @@ command -v hashell >/dev/null || fail "hashell is not installed there"
 cd / || exit
 decoded "$request" | timeout "$limit_s" hashell "$option"
 code=$?
-[ "$code" != 124 ] || fail "it took longer than $limit_s s; a file system may hang, or a listed folder is too large"
+[ "$code" != 124 ] || fail "it took longer than $limit_s s; a file system may hang, or a listed directory is too large"
 exit "$code"

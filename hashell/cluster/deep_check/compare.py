@@ -180,7 +180,7 @@ class _File:
     def _changed(self, node: NodeId, reference: NodeId) -> DeepFinding | None:
         path, state, wanted = self._path, self._states[node], self._states[reference]
         if state.is_folder != wanted.is_folder:
-            text = f"{path} is a {'folder' if state.is_folder else 'file'} on {node}, but not on {reference}"
+            text = f"{path} is a {'directory' if state.is_folder else 'file'} on {node}, but not on {reference}"
             return self._finding(DeepKind.CONTENT, node, text, advice="move it away, and check again")
         is_secret = Origin.SECRET in self._origins
         if state.digest and wanted.digest and state.digest != wanted.digest and not self._is_per_node:

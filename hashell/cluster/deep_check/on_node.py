@@ -58,7 +58,7 @@ def answer_request() -> str:
         raise Refused("The request cannot be read: install the same release of hashell on all nodes.") from None
     node, around = _of_pacemaker() if request.is_pacemaker else _of_hashelld()
     if node != request.node:
-        raise Refused(f"ssh {request.node} leads to {node or 'a machine that is no node'}")
+        raise Refused(f"ssh {request.node} leads to {node or 'a machine that is not a node'}")
     secrets = PACEMAKERS_SECRETS if request.is_pacemaker else secrets_dir()
     check = NodeCheck(request, around, Places(ocf_root=Path(around.ocf_root)), secrets)
     return msgspec.json.encode(check.report()).decode()

@@ -58,7 +58,7 @@ def _ask(runner: Runner, request: NodeRequest) -> NodeReport | str:
     script = _CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=limit_s)
     answer = runner.read(request.node, script, limit_s=limit_s + READ_S, rights=Rights.ROOT)
     if answer.code == Usage.exit_code:
-        return "its hashell is older, and has no cluster readiness --deep"
+        return "its hashell is older than 0.2.0, and has no cluster readiness --deep"
     if answer.code != 0:
         return answer.error.removeprefix("error: ").removesuffix(".")
     try:

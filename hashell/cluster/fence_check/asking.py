@@ -86,7 +86,11 @@ class Asker:
         if not device.tells_status or device.parameters.get("pcmk_status_action", "status") != "status":
             ended = self._call(device, "monitor", node)
             is_working = ended.code == 0
-            return (PowerState.WORKING, "it cannot tell a state") if is_working else (PowerState.FAILED, _why(ended))
+            return (
+                (PowerState.WORKING, "it cannot report the state of a node")
+                if is_working
+                else (PowerState.FAILED, _why(ended))
+            )
         ended = self._call(device, "status", node)
         if ended.code is not None and ended.code in _STATES:
             return _STATES[ended.code], ""

@@ -93,9 +93,7 @@ def _fit_status(session: Session) -> StatusIs:
     if status.dc is None:
         raise Refused(f"There is no DC, so it is not known which nodes run. {_SINGLE}")
     if status.fencing:
-        raise Refused(
-            f"Fencing is under way ({status.fencing[0]}), and a question could keep its device busy. {_SINGLE}"
-        )
+        raise Refused(f"Fencing is under way ({status.fencing[0]}), and a query could keep its device busy. {_SINGLE}")
     return status
 
 
@@ -121,9 +119,9 @@ def _of_silent(heard: dict[NodeId, _Heard], offline: Sequence[str]) -> Iterator[
             yield verdict.finding(WARNING, text, node=node, advice=advice)
         elif one.error:
             text = f"it is not known whether {node} reaches the devices: {one.error}"
-            yield verdict.finding(CRITICAL, text, node=node, advice=f"mend that, {_BY_HAND}")
+            yield verdict.finding(CRITICAL, text, node=node, advice=f"fix that, {_BY_HAND}")
     for name in offline:
-        text = f"{name} is not online, so it has asked nothing"
+        text = f"{name} is not online, so the devices were not queried from it"
         yield verdict.finding(WARNING, text, node=name, advice="check again when it is back")
 
 
@@ -200,10 +198,10 @@ class _Questioning:
     def _heard_in(self, answer: Answer, node: NodeId) -> _Heard:
         if (told := _told_in(answer)) is None:
             if answer.code == Usage.exit_code:
-                return _Heard(error="its hashell is older, and has no cluster health --fencing")
+                return _Heard(error="its hashell is older than 0.2.0, and has no cluster health --fencing")
             return _Heard(error=_error_in(answer))
         if told.asked_from != (node,):
-            return _Heard(error=f"ssh {node} leads to {listed(told.asked_from) or 'a machine that is no node'}")
+            return _Heard(error=f"ssh {node} leads to {listed(told.asked_from) or 'a machine that is not a node'}")
         asked = {(one.node, one.device) for one in told.answers}
         if asked != {(target, device.id) for target, device in self._questions[node]}:
             return _Heard(error="it has asked other devices: the configuration has changed, or its agents differ")
@@ -251,4 +249,4 @@ def _failed(heard: _Heard) -> set[str]:
 
 def _busy(device: str, node: str) -> Finding:
     text = f"{device} answered {node} only at the second try, when no other node was asking"
-    return verdict.finding(NOTE, text, node=node, device=device, advice="it may take only one login at a time")
+    return verdict.finding(NOTE, text, node=node, device=device, advice="it may accept only one login at a time")

@@ -47,7 +47,7 @@ def of_configuration(plan: FenceCheckPlan) -> Iterator[Finding]:
         yield finding(WARNING, one.text, device=one.device, advice=one.advice)
     for name in dict.fromkeys(device.id for device in plan.used.values() if device.agent.type == NULL):
         text = f"{name} is stonith:null, which reports success and fences nothing"
-        yield finding(CRITICAL, text, device=name, advice="replace it by a real device: ra list stonith")
+        yield finding(CRITICAL, text, device=name, advice="replace it with a real device: ra list stonith")
     yield from _shared_outlets(plan.used)
 
 
@@ -91,7 +91,7 @@ def of_answers(plan: FenceCheckPlan, answers: Sequence[PowerAnswer], running: Co
         yield finding(WARNING, text, device=name, advice="repair it before another one is lost; see: cluster sbd")
     mute = (plan.used[NodeId(one.node), one.device] for one in answers if one.state is PowerState.WORKING)
     for name in dict.fromkeys(device.id for device in mute if does_fence(device.agent)):
-        text = f"{name} works, but cannot tell the state of a node"
+        text = f"{name} works, but cannot report the state of a node"
         yield finding(NOTE, text, device=name, advice="only fencing shows that it switches the right machine")
 
 

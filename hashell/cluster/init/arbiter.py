@@ -19,7 +19,10 @@ def with_arbiter_placed(machines: Machines, plan: InitPlan) -> InitPlan:
     ours = host.service_of(plan.toml)
     if ours is None and host.is_older:
         if host.files:
-            raise Refused(f"{arbiter.name} serves another cluster, and its hashelld is too old for two: upgrade it.")
+            raise Refused(
+                f"{arbiter.name} serves another cluster, and its hashelld is too old for two: "
+                "upgrade it to 0.2.0 or later."
+            )
         return plan
     here = machines.toml()
     written = config_files.arbiter_in(here) if instances.is_of_cluster(here, plan.toml) else None

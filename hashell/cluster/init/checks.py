@@ -1,4 +1,4 @@
-"""What stands in the way of a new cluster on a machine, with the command that mends it. Pure."""
+"""What stands in the way of a new cluster on a machine, with the command that fixes it. Pure."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ class Defect(msgspec.Struct, frozen=True, kw_only=True):
     node: str
     text: str
     mend: str
-    """The command that mends it, to be run on the node."""
+    """The command that fixes it, to be run on the node."""
     is_blocking: bool = False
-    """The cluster cannot be set up before this is mended."""
+    """The cluster cannot be set up before this is fixed."""
 
 
 class Wanted(msgspec.Struct, frozen=True, kw_only=True):

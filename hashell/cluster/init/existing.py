@@ -42,7 +42,7 @@ def exists_elsewhere(found: str, own: str, other: str) -> Refused:
     """The refusal for a machine that lacks the files of a cluster which `other` has."""
     return Refused(
         f"Nothing was changed: {found}.\n"
-        f"If {own} was installed anew, run this on a running node, such as {other}: hashell cluster replace {own}\n"
+        f"If {own} was reinstalled, run this on a running node, such as {other}: hashell cluster replace {own}\n"
         "If the cluster does not run, get its token there with cluster token, and use cluster join here.\n"
         "To give that cluster up, stop hashelld on all its nodes, and add --force."
     )

@@ -22,7 +22,7 @@ def why_incomplete(status: StatusIs, wanted: AbstractSet[str], port: int) -> str
         return f"the daemons hear each other, but {what} yet. A slow disk or a busy machine delays that."
     if status.epoch.number:
         return (
-            "the daemons hear each other and vote, but have not elected a DC yet. They go on trying. If disks or "
+            "the daemons hear each other and vote, but have not elected a DC yet. They keep trying. If disks or "
             "machines are slow, choose longer timers with --timers."
         )
     return (

@@ -198,7 +198,7 @@ def _ask_all(steps: Steps, members: list[Member], progress: Progress) -> tuple[d
 
 def _refuse_defects(wrong: list[Defect], progress: Progress) -> None:
     for defect in wrong:
-        progress.event(f"{defect.node}: {defect.text}. Mend it there: {defect.mend}")
+        progress.event(f"{defect.node}: {defect.text}. To fix it on that node: {defect.mend}")
     blocking = [f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking]
     if blocking:
         raise Refused("\n".join(("Nothing was changed, because of these problems:", *blocking)))

@@ -137,7 +137,7 @@ class Recording:
             if self._is_alive(found):
                 raise Refused(
                     f"Nothing was done: {found.title} is running on {found.runner} (process {pid_of(found.process)}). "
-                    "Wait for its end, or end that process."
+                    "Wait for it to finish, or stop that process."
                 )
             if is_same and {*found.about} <= {*own.about}:
                 self.earlier = found

@@ -41,7 +41,7 @@ def find_recipe(name: str, *, is_in_web: bool = False) -> Recipe:
     """The recipe with this name; raises `NoSuch`, or `Refused` if it is not valid."""
     known = origins(is_in_web=is_in_web)
     if name not in known:
-        raise NoSuch(f"There is no script '{name}'. {did_you_mean(name, known) or 'script list shows them.'}")
+        raise NoSuch(f"There is no recipe '{name}'. {did_you_mean(name, known) or 'script list shows them.'}")
     return _read(name, known[name])
 
 

@@ -70,7 +70,7 @@ def disk(cluster: Cluster, device: str, _fstype: str) -> None:
 
 def by_hand(_cluster: Cluster, _text: str) -> None:
     """Only the user can tell."""
-    raise Unknown("hashell cannot see everything that this script needs")
+    raise Unknown("hashell cannot see everything that this recipe needs")
 
 
 def given(cib: Cib, *parameters: str) -> Iterator[tuple[str, str]]:

@@ -97,7 +97,7 @@ def _handler_flaw(facts: Facts, command: str, script: str, software: str) -> str
     try:
         words = [word.removesuffix(";") for word in shlex.split(command)]
     except ValueError:
-        return "has a quote without an end"
+        return "has an unclosed quote"
     program = next((word for word in words if word.startswith("/") and word.endswith(f"/{script}")), None)
     if program is None:
         return f"does not call {script}" if words else "is not set"
@@ -121,11 +121,11 @@ def data(facts: Facts, name: str) -> str:
     lines = facts.lines("drbd_disks", name)
     states = [line.partition("/")[0] for line in lines if line.partition("/")[0].isalpha()]
     if any("No valid meta data" in line for line in lines):
-        raise Unmet(f"the disk of {name} has no metadata of DRBD")
+        raise Unmet(f"the disk of {name} has no DRBD metadata")
     if "Diskless" in states:
         raise Unmet(f"{name} runs without its disk")
     if not states or len(states) < len(lines):
-        raise Unknown(f"drbdadm does not tell the state of {name}: {' '.join(lines)}")
+        raise Unknown(f"drbdadm does not report the state of {name}: {' '.join(lines)}")
     return " ".join(states)
 
 

@@ -101,7 +101,8 @@ class Facts:
         if found == "missing":
             raise Unmet(f"{path} does not exist")
         if found and found != kind:
-            raise Unmet(f"{path} is not a {'block device' if kind == 'device' else kind}")
+            name = {"device": "block device", "folder": "directory"}.get(kind, kind)
+            raise Unmet(f"{path} is not a {name}")
 
     def text(self, path: str) -> str:
         """The content of a configuration file, as a server reads it."""

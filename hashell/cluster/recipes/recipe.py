@@ -115,7 +115,7 @@ def read_recipe(name: str, text: str) -> Recipe:
     lines = text.strip().splitlines()
     head = [line.removeprefix(MARK).strip() for line in lines if line.startswith(MARK)]
     if not head:
-        raise Refused(f"{name} is not a script: it must start with a line '{MARK} SUMMARY'.")
+        raise Refused(f"{name} is not a recipe: it must start with a line '{MARK} SUMMARY'.")
     parameters: list[Wanted] = []
     preconditions: list[Precondition] = []
     steps: list[str] = []

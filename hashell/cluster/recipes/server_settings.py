@@ -89,7 +89,7 @@ def _redis(facts: Facts, path: str, above: tuple[str, ...] = ()) -> Pairs:
 def _lines(facts: Facts, way: tuple[str, ...]) -> Iterator[tuple[int, str]]:
     """The lines of the last of these files, each of which includes the next, without empty ones and comments."""
     if way[-1] in way[:-1] or len(way) > SERVERS_DEPTH:
-        raise Unmet(f"the includes of {way[0]} form a circle, or have more than {SERVERS_DEPTH} levels")
+        raise Unmet(f"the includes of {way[0]} form a loop, or have more than {SERVERS_DEPTH} levels")
     lines = enumerate((line.strip(" \t\r") for line in facts.text(way[-1]).split("\n")), start=1)
     return ((number, line) for number, line in lines if line.strip() and not line.lstrip().startswith("#"))
 

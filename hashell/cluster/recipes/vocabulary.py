@@ -62,7 +62,7 @@ TERMS: Final = {
     ),
     "driver": Term("FSTYPE", "the kernel has {0}", "boot a kernel that has it", on_node=node_checks.driver),
     "file": Term("PATH", "the file {0} exists", "create it, or name another", on_node=node_checks.file),
-    "folder": Term("PATH", "the folder {0} exists", "create it, or name another", on_node=node_checks.folder),
+    "folder": Term("PATH", "the directory {0} exists", "create it, or name another", on_node=node_checks.folder),
     "no-file": Term("PATH", "{0} does not exist", "remove it", on_node=node_checks.no_file),
     "file-on-all-but-one": Term(
         "PATH", "{0} exists on all nodes but one", on_node=Facts.kind, between_nodes=node_checks.all_but_one
@@ -125,7 +125,7 @@ TERMS: Final = {
     "drbd-resource": Term(
         "RESOURCE",
         "the cluster has two nodes, and the DRBD resource {0} is configured alike on both",
-        "both nodes need the same file in /etc/drbd.d, with their names: see DRBD in man hashell-databases",
+        "both nodes need the same file in /etc/drbd.d, with their names: see man hashell-drbd",
         in_cluster=drbd.two_nodes,
         on_node=drbd.resource,
         between_nodes=drbd.same_resource,
@@ -145,12 +145,12 @@ TERMS: Final = {
     "drbd-data": Term(
         "RESOURCE",
         "the disks of {0} have metadata, and one copy is up to date",
-        "create the metadata and make the first sync: see DRBD in man hashell-databases",
+        "create the metadata and make the first sync: see man hashell-drbd",
         on_node=drbd.data,
         between_nodes=drbd.one_good_copy,
     ),
     "drbd-device": Term(
-        "RESOURCE DEVICE FOLDER",
+        "RESOURCE DEVICE DIRECTORY",
         "{1} is a device of {0} and is not mounted, and /etc/fstab mounts neither it, nor its disk, nor {2}",
         "name the device that drbdadm sh-dev {0} prints; unmount it, and take it out of /etc/fstab",
         in_cluster=drbd.device_unused,

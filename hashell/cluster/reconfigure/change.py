@@ -48,8 +48,8 @@ PATIENCE_S: Final = 60.0
 PROBES_S: Final = 300.0
 SCRIPT_S: Final = 120.0
 NOTE, HOLD, STOP, START, AWAIT, RELEASE = STEPS = (
-    "Note the old files on every node",
-    "Put the cluster into maintenance: resources run on without monitors, and no node is fenced",
+    "Record the old files on every node",
+    "Put the cluster into maintenance: resources keep running without monitors, and no node is fenced",
     "Stop all daemons",
     f"Write the new files, keep the old ones as {OLD}, and start all daemons",
     "Wait until the cluster has formed, and has found every resource where it ran; otherwise go back",
@@ -108,10 +108,10 @@ class Change:
             except _STOPPED as failure:
                 reason = _reason(failure)
                 self._tell(self._session.progress.warn, f"{reason}. Going back to the old files.")
-                self._go_back(f"{reason}.\nThe way back has failed, too: ", {FAILED: self._plan.new})
+                self._go_back(f"{reason}.\nThe rollback also failed: ", {FAILED: self._plan.new})
                 self.is_undone = not self._has_lapses
                 left = "stays in maintenance, as it was" if self._before.was_in_maintenance else "is not in maintenance"
-                nodes = "But for what follows, the nodes" if self._has_lapses else "All nodes"
+                nodes = "Except as noted below, the nodes" if self._has_lapses else "All nodes"
                 told = f"{reason}.\n{nodes} have their old files, and the cluster {left}."
                 raise _logged("\n".join((told, *self.warnings))) from None
             try:
@@ -308,8 +308,8 @@ def _reason(failure: BaseException) -> str:
 def _stuck(reason: str) -> Failed:
     return _logged(
         f"{reason}\n"
-        "The cluster may still be in maintenance: resources run on, but nothing is monitored or recovered.\n"
-        "  To go on, on any node:    the same command\n"
+        "The cluster may still be in maintenance: resources keep running, but nothing is monitored or recovered.\n"
+        "  To continue, on any node: the same command\n"
         "  For the old files:        cluster reconfigure --back\n"
         "  If a node stays down:     make sure that it is off; then node fence NODE --confirm, and "
         "maintenance off --force\n"

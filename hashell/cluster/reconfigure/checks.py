@@ -71,7 +71,7 @@ def forbidden(
     if new.cluster_name != old.cluster_name:
         yield f"the cluster is called {old.cluster_name}, and keeps its name: cluster init creates another one"
     if new.keys != old.keys:
-        yield "the file names another key: to change keys, see REPLACE THE KEY in hashelld-operation(7)"
+        yield "the file names another key: to change keys, see hashell-security(7)"
     for key in ("state", "socket"):
         if getattr(new, key) != getattr(old, key):
             yield f"node.{key} {_FOR_LIFE}: use cluster stop NODE, edit its file, and use cluster start NODE"

@@ -171,7 +171,7 @@ class Nodes:
             try:
                 links = msgspec.json.decode(answer.out, type=_Report).status.links
             except UNDECODABLE:
-                found.append(f"{node} does not tell its status: {answer.error or 'its answer cannot be read'}")
+                found.append(f"{node} does not report its status: {answer.error or 'its answer cannot be read'}")
                 continue
             silent = (one.node for one in links if one.node in sockets and one.presence != "alive")
             found += [f"{node} does not hear {peer}" for peer in silent]

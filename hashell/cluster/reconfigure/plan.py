@@ -110,7 +110,7 @@ class Planner:
         begun = self._survey(own, here, members)
         is_in_turns = self._request.third_vote is not None
         if is_in_turns and begun is not None and not begun.is_in_turns:
-            _refuse("cluster reconfigure has not come to its end: run it again, or use cluster reconfigure --back")
+            _refuse("cluster reconfigure did not finish: run it again, or use cluster reconfigure --back")
         old = begun.old if begun is not None else self._present() if is_in_turns else self._working_files()
         old_configs = _configs(old)
         new = old if self._request.goes_back else self._new_files(old if begun is not None else self._present())
@@ -212,7 +212,7 @@ class Planner:
         if sound is None or not edited:
             return present
         found = self._for_nodes(text_in(present[sound], sound), _texts(present))[0]
-        self._notes.append(f"The file was edited on {listed(edited)}: the way back is that of {sound}.")
+        self._notes.append(f"The file was edited on {listed(edited)}: a rollback uses the file of {sound}.")
         return present | {node: found[node].encode() for node in edited}
 
     def _new_files(self, base: Mapping[str, bytes]) -> dict[str, bytes]:
@@ -285,7 +285,7 @@ class Planner:
         for which, results in (("new", answers), ("old", self._nodes.check(old))):
             _refuse(
                 *(
-                    f"hashelld on {node} does not take the {which} file: {_TRIAL.sub('', error_of(ended))}"
+                    f"hashelld on {node} does not accept the {which} file: {_TRIAL.sub('', error_of(ended))}"
                     for node, ended in results.items()
                     if ended.code != 0
                 )
@@ -296,7 +296,7 @@ class Planner:
     def _check_cluster(self, old: Mapping[str, DaemonConfig]) -> None:
         """All nodes are there, the cluster is idle, and it would stay so without the failures that restarts forget.
 
-        A node that cannot join because of its timers is what this command mends.
+        A node that cannot join because of its timers is what this command fixes.
         """
         session = self._session
         inactive = [node for node, one in self._surveys.items() if not one.is_active]
@@ -336,7 +336,7 @@ class Planner:
     def _doubt(self, *risks: str) -> None:
         """Refuse, unless the user forces it."""
         if risks and not self._session.options.force:
-            _refuse(*(f"{risk} (--force goes on anyway)" for risk in risks))
+            _refuse(*(f"{risk} (--force continues anyway)" for risk in risks))
         self._notes += (risk for risk in risks if risk not in self._notes)
 
 

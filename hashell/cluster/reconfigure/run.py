@@ -91,7 +91,7 @@ def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
     steps = STEPS_BACK if request.goes_back else STEPS
-    begun = ("An earlier change has not come to its end. This goes on from there.",) * plan.is_resumed
+    begun = ("An earlier change did not finish. Continuing from there.",) * plan.is_resumed
     numbered = (f"{number}. {step}" for number, step in enumerate(steps, start=1))
     return Message(
         text="\n".join((*begun, *_differences(plan), *numbered)),

@@ -19,11 +19,11 @@ from hashelld.wire.self_check import SelfCheck
 def member_to_replace(status: StatusIs, toml: str, node: str) -> Member:
     """The node as this node's file has it; `Refused` if this command cannot replace it."""
     if node == status.node:
-        raise Refused(f"{node} is this node. Give the command on a node that has stayed in the cluster.")
+        raise Refused(f"{node} is this node. Run the command on a node that has stayed in the cluster.")
     if node == status.quorum.arbiter:
         raise Refused(f"{node} is the arbiter. This sets it up on a fresh machine: cluster add --arbiter {node}")
     if status.node == status.quorum.arbiter:
-        raise Refused(f"This is the arbiter, which lacks what {node} needs. Give the command on a node.")
+        raise Refused(f"This is the arbiter, which lacks what {node} needs. Run the command on a node.")
     member = next((one for one in config_files.members_in(toml) if one.name == node and one.addresses), None)
     if member is None:
         raise Refused(f"{CONFIG_NAME} has no address of {node}. To add a node: cluster add {node}=ADDRESS")
@@ -88,4 +88,4 @@ def lack_texts(node: str, check: SelfCheck) -> Iterator[str]:
         users = f" for {listed(lack.resources)}" if lack.resources else ""
         yield f"{node} still lacks the {lack.kind} {lack.name}{users}{f': {lack.why}' * bool(lack.why)}"
     if check.unlisted:
-        yield f"{node} lacks more than it can report: see cluster readiness when you have mended these"
+        yield f"{node} lacks more than it can report: see cluster readiness when you have fixed these"

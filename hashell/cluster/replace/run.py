@@ -141,16 +141,16 @@ class _Replacement:
         obstacles = [*checks.of_machine(self._member, facts, seen.text("host"), self._toml)]
         if seen.has("daemon") and not obstacles:
             obstacles.append(
-                f"hashelld runs on {self._node}, but is not heard: see cluster links. If that machine is to be set up "
-                "anew, first run there: systemctl stop hashelld"
+                f"hashelld runs on {self._node}, but is not heard: see cluster links. To set up that machine again, "
+                "first run there: systemctl stop hashelld"
             )
         obstacles += (f"{one.node}: {one.text}" for one in defects if one.is_blocking)
         if not self._session.options.force:
-            obstacles += (f"{risk} (--force goes on anyway)" for risk in self._risks(seen))
+            obstacles += (f"{risk} (--force continues anyway)" for risk in self._risks(seen))
         if obstacles:
             raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
         for one in defects:
-            self._session.progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
+            self._session.progress.event(f"{one.node}: {one.text}. To fix it on that node: {one.mend}")
         return facts
 
     def _risks(self, seen: Answer) -> Iterator[str]:
@@ -211,7 +211,7 @@ class _Replacement:
 
         found = await_status(self._session, f"asking {node} what it lacks", judge, REPORT_S, Clock())
         lacks = None if isinstance(found, NotYet) else found.lacks
-        unknown = (f"{node} has not told what it lacks for the services",)
+        unknown = (f"{node} has not reported whether it can run the services",)
         text = (
             f"{node} {'is replaced' if is_changed else 'was replaced already'}: it has joined{', and votes' * votes}.\n"
             "The programs, files and data of the services were not copied. Check them: hashell cluster readiness --deep"

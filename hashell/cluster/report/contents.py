@@ -49,7 +49,7 @@ versions.txt       of the programs, and of the machine on which this was made
 
 SECRETS
 
-Values whose names tell that they are secrets (passwd, password, secret, token, ...) are
+Values whose names mark them as secrets (passwd, password, secret, token, ...) are
 replaced by {stars}, and so are the same values elsewhere, unless they are names or ordinary words,
 and passwords in the command lines of well-known programs.
 Names of nodes, addresses and paths are as they are: check the contents before you send it.

@@ -97,7 +97,7 @@ def _in_boot(node: str, boot: Boot) -> Iterator[Moment]:
 
 def _end(node: str, boot: Boot) -> str:
     if boot.was_shut_down:
-        return f"{node} was shut down in order"
+        return f"{node} was shut down cleanly"
     return f"The journal of {node} ends without a shutdown: the node was reset, crashed or lost its power"
 
 

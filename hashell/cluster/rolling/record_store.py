@@ -139,6 +139,8 @@ class RecordStore:
         if found == self.stored:
             return
         if found is None:
-            raise Displaced("Somebody has given up this rolling run, or deleted its record. This shell does no more.")
+            raise Displaced("Somebody aborted this rolling run, or deleted its record. This shell stops here.")
         where = f" on {found.runner}" * bool(found.runner)
-        raise Displaced(f"Another shell{where} has taken the rolling run. To follow it: cluster rolling --continue")
+        raise Displaced(
+            f"Another shell{where} has taken over the rolling run. To follow it: cluster rolling --continue"
+        )

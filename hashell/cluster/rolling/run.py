@@ -111,7 +111,7 @@ class Run:
             return ""
         if not record.process:
             is_due = node != self._hosts.own and snapshot.status.wall_ms < record.changed_ms + self._request.within_ms
-            return f"{node} reboots, and then goes on with a rolling run." * (is_due and not insists)
+            return f"{node} reboots, and then continues a rolling run." * (is_due and not insists)
         is_alive = record.process != self._hosts.process() and self._hosts.is_alive(node, record.process)
         if not isinstance(is_alive, Silence):
             return f"A rolling run is under way on {node} (process {pid_of(record.process)})." * is_alive
@@ -122,9 +122,9 @@ class Run:
     def _new(self, snapshot: RollingSnapshot) -> RollingRecord:
         request = self._request
         if request.only_goes_on:
-            raise Refused("There is no rolling run to go on with.")
+            raise Refused("There is no rolling run to continue.")
         if others := [name for name in request.nodes if name not in snapshot.nodes]:
-            raise Refused(f"{stated(others, 'is no full member')} of the cluster. Use cluster run for such nodes.")
+            raise Refused(f"{stated(others, 'is not a full member')} of the cluster. Use cluster run for such nodes.")
         has_record = self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents is not None
         return RollingRecord(
             began_ms=snapshot.status.wall_ms,
@@ -149,7 +149,7 @@ class Run:
             return record
         if request.reboots != begun.reboots and set(begun.unpatched) != set(begun.nodes):
             how = "with" if begun.reboots else "without"
-            raise Refused(f"A rolling run {how} --reboot has not ended: go on {how} it.\n{self._advice(begun)}")
+            raise Refused(f"A rolling run {how} --reboot has not ended: continue {how} it.\n{self._advice(begun)}")
         return replace(record, command=request.digest, reboots=request.reboots)
 
     def _checked(
@@ -192,7 +192,7 @@ class Run:
         ]
         if others and not self._request.nodes:
             found.append(
-                f"{stated(dict.fromkeys(others), 'is left out')}: arbiters and Pacemaker's remote nodes have no turn"
+                f"{stated(dict.fromkeys(others), 'is left out')}: arbiters and Pacemaker's remote nodes are skipped"
             )
         return tuple(found)
 
@@ -226,7 +226,7 @@ class Run:
             session.progress.warn(warning)
         session.intend(deed_of(plan), question=self._question(plan))
         if store.stored is not None:
-            session.progress.paragraph(f"The rolling run of {local_time(plan.record.began_ms)} goes on.")
+            session.progress.paragraph(f"The rolling run of {local_time(plan.record.began_ms)} continues.")
         try:
             store.save(replace(plan.record, runner=self._hosts.own, process=self._hosts.process()))
             try:
@@ -245,7 +245,7 @@ class Run:
             advice = self._release("")
             if isinstance(end, KeyboardInterrupt):
                 session.progress.warn(
-                    f"The rolling run is interrupted. What it has started on a node runs on.\n{advice}"
+                    f"The rolling run is interrupted. Any command that it started on a node keeps running.\n{advice}"
                 )
             raise
 
@@ -256,8 +256,8 @@ class Run:
             return ""
         if record.done and session.status().wall_ms - record.changed_ms > DAY_MS:
             return (
-                f"A rolling run has rested since {local_time(record.changed_ms)}; cluster rolling --abort ends it. "
-                f"Go on with it, without {listed(record.done)}?"
+                f"A rolling run has been idle since {local_time(record.changed_ms)}; cluster rolling --abort ends it. "
+                f"Continue it without {listed(record.done)}?"
             )
         is_asked = session.is_interactive and not session.options.is_script
         return f"This will {deed_of(plan)}. Continue?" * is_asked
@@ -293,11 +293,13 @@ class Run:
         if why := hosts.reboot(hosts.own, str(store.record.changed_ms), record.boot):
             raise Failed(f"it could not be rebooted: {why}")
         if go_on_with(words):
-            rest = "The run goes on after the boot."
+            rest = "The run continues after the boot."
         elif unarranged:
-            rest = f"It cannot go on by itself ({unarranged}). After the boot, run: cluster rolling --continue"
+            rest = f"It cannot continue by itself ({unarranged}). After the boot, run: cluster rolling --continue"
         else:
-            rest = f"After the boot it goes on by itself, as {AFTER_BOOT}. For the summary: cluster rolling --continue"
+            rest = (
+                f"After the boot it continues by itself, as {AFTER_BOOT}. For the summary: cluster rolling --continue"
+            )
         data: dict[str, object] = {"state": "rebooting", "changed": True, "done": record.done, "node": hosts.own}
         return Message(text=f"\n{hosts.own} reboots now, so this shell ends before the run.\n{rest}", data=data)
 
@@ -409,12 +411,12 @@ class Run:
         session = self._session
         snapshot = self._store.snapshot()
         if snapshot.cib.find(SET) is None:
-            return Message(text="No rolling run has begun, so there is nothing to give up.", data={"changed": False})
+            return Message(text="No rolling run has begun, so there is nothing to abort.", data={"changed": False})
         try:
             record = record_in(snapshot.cib)
         except Refused:
             record = None
-        session.intend("give up the rolling run", edits=(Delete(SET),))
+        session.intend("abort the rolling run", edits=(Delete(SET),))
         summary = None if record is None else replace(self._summary(record, snapshot), state="aborted")
         if summary is not None:
             self._hosts.keep(msgspec.json.encode(summary))
@@ -423,7 +425,7 @@ class Run:
             return Message(text="The record of the rolling run is deleted.", data={"changed": True, "state": "aborted"})
         said = message_of(summary)
         if record.node in summary.in_standby and not record.keeps_standby:
-            return replace(said, text=f"{said.text}\n\nWhen {record.node} is fit for work: node online {record.node}")
+            return replace(said, text=f"{said.text}\n\nWhen {record.node} is ready: node online {record.node}")
         return said
 
 
@@ -439,7 +441,7 @@ def check_request(request: RollingRequest, *, aborts: bool) -> None:
     if aborts and (request.line or request.reboots or request.fails_back or request.only_goes_on):
         raise Usage("--abort takes no command and no other option of cluster rolling.")
     if request.only_goes_on and request.reboots:
-        raise Usage("--continue goes on as the run has begun: leave out --reboot.")
+        raise Usage("--continue uses the original options of the run: leave out --reboot.")
     if not (aborts or request.only_goes_on or request.line.strip()):
         raise Usage("cluster rolling needs a command, in quotes. To only reboot: cluster rolling --reboot true")
     if "\0" in request.line:

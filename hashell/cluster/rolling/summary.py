@@ -86,15 +86,15 @@ def position_of(record: RollingRecord) -> str:
     """How far a run has come, in sentences."""
     parts = [stated(record.done, "is done.")] * bool(record.done)
     parts += [f"It is the turn of {record.node}: {_NEXT[record.stage]}."] * bool(record.node)
-    return " ".join(parts + [f"Still to come: {listed(record.waiting)}."] * bool(record.waiting))
+    return " ".join(parts + [f"Remaining: {listed(record.waiting)}."] * bool(record.waiting))
 
 
 def advice_of(record: RollingRecord, *, is_in_standby: bool) -> str:
     """How to go on with a run that has stopped."""
     again = (
-        "give the command again, on any node; you may correct it" if record.unpatched else "cluster rolling --continue"
+        "run the command again, on any node; you may correct it" if record.unpatched else "cluster rolling --continue"
     )
     in_standby = is_in_standby and record.node and record.stage is not Stage.SETTLE
     lines = [position_of(record), f"{record.node} stays in standby." * bool(in_standby)]
-    lines += [f"To go on: {again}", "To give up: cluster rolling --abort"]
+    lines += [f"To continue: {again}", "To abort: cluster rolling --abort"]
     return "\n".join(filter(None, lines))

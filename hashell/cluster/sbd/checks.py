@@ -68,7 +68,7 @@ def of_machine(node: str, machine: Machine, watchdog: str) -> Iterator[str]:
         elif numbers.setdefault(disk.number, path) != path:
             yield f"{node}: {numbers[disk.number]} and {path} are the same disk"
         elif disk.is_in_use:
-            yield f"{node}: {path} is mounted, or has partitions or volumes: give sbd a disk or partition alone"
+            yield f"{node}: {path} is mounted, or has partitions or volumes: give sbd its own disk or partition"
         elif disk.size < _LEAST_BYTES:
             yield f"{node}: {path} is too small: sbd needs 1 MiB, and 4 MiB with sectors of 4 KiB"
 

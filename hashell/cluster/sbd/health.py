@@ -20,7 +20,7 @@ from hashelld.takeover.pills import disks_of
 
 
 _SET_UP: Final = "cluster sbd setup"
-_TWICE: Final = "it would count as fenced while it runs on"
+_TWICE: Final = "it would count as fenced while it is still running"
 
 
 def used_disks(cib: Cib, machine: Machine) -> tuple[str, ...]:
@@ -111,9 +111,9 @@ def _reading(cib: Cib, node: str, machine: Machine, *, is_reporting: bool) -> It
         )
     lost = [path for path in paths if machine.disks[path].header is None] if machine.is_installed else []
     for path in () if is_reporting else lost:
-        text = f"on {node}, the SBD disk {path} {machine.disks[path].flaw or 'has no header of sbd'}"
+        text = f"on {node}, the SBD disk {path} {machine.disks[path].flaw or 'has no SBD header'}"
         if 2 * len(lost) >= len(paths):
-            yield _no_fence(f"{text}: {node} cannot fence", "repair the disk or the way to it")
+            yield _no_fence(f"{text}: {node} cannot fence", "repair the disk or the path to it")
         else:
             yield Finding(WARNING, "device", "NO FENCE", f"{text}: one more would reset {node}", advice="repair it")
     for path in (path for path in paths if path not in lost and machine.is_running):
@@ -166,7 +166,7 @@ def _slots(cib: Cib, path: str, disk: Disk, nodes: Sequence[str], online: Mappin
 
 
 def _timeouts(found: Mapping[str, Timeouts]) -> Iterator[Finding]:
-    anew = "see SBD in hashell-fencing(7) for how to change them"
+    anew = "see hashell-sbd(7) for how to change them"
     if len(set(found.values())) > 1:
         told = "; ".join(f"{path}: {one.text}" for path, one in found.items())
         yield _unsafe(f"the SBD disks have different timeouts, so sbd does not read all of them ({told})", anew)
@@ -183,7 +183,7 @@ def of_deadtime(machines: Iterable[Machine], deadtime_ms: int) -> Iterator[Findi
     if watchdog_s is not None and watchdog_s * 1000 < deadtime_ms:
         text = (
             f"the watchdog timeout of the SBD disks, {watchdog_s}s, is shorter than deadtime, "
-            f"{format_duration(deadtime_ms)}: sbd resets a node after a pause that the cluster would bear"
+            f"{format_duration(deadtime_ms)}: sbd resets a node after a pause that the cluster would tolerate"
         )
         wanted_s = watchdog_s_for(deadtime_ms)
         advice = (

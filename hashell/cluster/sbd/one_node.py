@@ -103,7 +103,7 @@ class NewNode:
             yield f"neither the token nor {machine.file} names the disks: get a new token with cluster token"
         for path, disk in machine.disks.items() if machine.is_installed else ():
             if disk.header is None and not disk.flaw:
-                yield f"{self._node}: {path} has no header of sbd, so it is not the disk that the other nodes have"
+                yield f"{self._node}: {path} has no SBD header, so it is not the disk that the other nodes have"
             elif disk.header and known and all(known.values()) and disk.header.uuid not in known.values():
                 yield f"{self._node}: {path} has the header {disk.header.uuid}, which no disk of the other nodes has"
         if machine.is_installed and not machine.agents:

@@ -138,7 +138,7 @@ class Preparation:
         found = []
         for path, disk in self._disks.items():
             lost = f", which overwrites what it holds ({disk.content})" if disk.content else ""
-            new = f"write a header of sbd to {path} ({self.timeouts.text}){lost}"
+            new = f"write an SBD header to {path} ({self.timeouts.text}){lost}"
             found.append(new if disk.header is None else f"keep the header on {path} ({self.timeouts.text})")
         nodes = listed(self.machines)
         return [*found, f"write {self.machines[self._first].file} on {nodes}", f"give {nodes} a slot on each disk"]

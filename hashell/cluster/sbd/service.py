@@ -77,7 +77,7 @@ UNTIE: Final = Script.beside(__file__, "untie.sh").given(
 )
 """Stops sbd, and takes `TIE` back. It leaves an sbd alone that hashell has not set up."""
 FOR_PACEMAKER: Final = (
-    f"sbd goes on with Pacemaker. On every node, after hashelld has stopped: systemctl stop sbd; rm {REQUIREMENT}"
+    f"sbd continues with Pacemaker. On every node, after hashelld has stopped: systemctl stop sbd; rm {REQUIREMENT}"
     f" {_ADAPTATION}; rm {UNIT_COPY} if its first line says that hashell wrote it; set SBD_PACEMAKER=yes and"
     " SBD_SYNC_RESOURCE_STARTUP=yes in sbd's file; systemctl enable sbd"
 )

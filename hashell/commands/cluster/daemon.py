@@ -150,7 +150,7 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     text = _DONE[verb].format(listed(names))
     text += f" {warning}" * bool(warning)
     if verb == "stop" and (other := machines.after_stop()):
-        text += f" This shell goes on through {other}."
+        text += f" This shell continues through {other}."
     done = Message(text=text, data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
 

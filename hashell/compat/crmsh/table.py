@@ -70,7 +70,7 @@ ROWS: Final[dict[str, Row]] = {
         refused={
             f"-N -i -u -U -A -M -I -o -C -m {_STAGES.replace(' sbd', '')}": _SET_UP,
             _QDEVICE: _ADD_ARBITER,
-            "-S --enable-sbd": "without disks, hashelld uses the watchdog itself; see hashell-fencing(7)",
+            "-S --enable-sbd": "without disks, hashelld uses the watchdog itself; see hashell-sbd(7)",
         },
         spelled={"-n": "--name", "-s": "--sbd-device", "-w": "--watchdog"},
         takes_options=True,
@@ -85,7 +85,7 @@ ROWS: Final[dict[str, Row]] = {
     "configure erase": Row(refused={"nodes": "use node delete for each node"}),
     "configure get-property": Row(answers.cluster_properties, reads="-t --true", answers=True),
     "configure graph": Row(translation.graph, 3, refused={"exportsettings": "graphs have no settings"}),
-    "configure load": Row(harmless={"xml": "the content tells what a file is"}),
+    "configure load": Row(harmless={"xml": "the format of a file is detected from its content"}),
     "configure preview": Row(
         translation.preview,
         0,

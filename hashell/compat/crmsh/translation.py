@@ -133,5 +133,5 @@ def graph(_session: Session, call: Call) -> list[Words]:
         return [["configure", "graph", *names]]
     form = names[2] if len(names) > 2 else "dot"
     if len(names) > 1 and not names[1].endswith(f".{form}"):
-        raise Refused(f"configure graph: the name of the file tells its format: use {names[1]}.{form}")
+        raise Refused(f"configure graph: the file name determines the format: use {names[1]}.{form}")
     return [["configure", "graph", *names[1:2]]]

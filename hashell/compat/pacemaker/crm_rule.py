@@ -74,7 +74,7 @@ def _judged(rule: Element | None, now_ms: int) -> tuple[int, str]:
     (date,) = dates
     spans = {one.tag: DateSpan(fields=one.picked(one.attributes.keys() - {"id"})) for one in date.children}
     if "date_spec" in spans and "years" not in dict(spans["date_spec"].fields):
-        return UNIMPLEMENTED, "a date_spec without years comes back again and again"
+        return UNIMPLEMENTED, "a date_spec without years recurs indefinitely"
     test = DateTest(
         operation=date.get("operation") or "in_range",
         start=date.get("start"),

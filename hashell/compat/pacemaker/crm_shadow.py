@@ -95,7 +95,7 @@ def _enter(name: str, *, is_batch: bool) -> Answer:
 def _file(session: Session, name: str) -> Answer:
     file = shadows.shadows_in(session).file_of(name)
     if not file:
-        raise ToolFailed(ERROR, f"hashell has made {name}, so it is no CIB file: use hashell cib export FILE {name}")
+        raise ToolFailed(ERROR, f"hashell has made {name}, so it is not a CIB file: use hashell cib export FILE {name}")
     return Answer(f"{file}\n")
 
 

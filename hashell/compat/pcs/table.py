@@ -235,7 +235,7 @@ _STONITH: Final = (
     ("confirm", "NODE", "on_cluster:confirm", "node fence NODE --confirm", "--force --yes"),
     ("history show", "[NODE]", "on_cluster:fence_history", "node fence-history NODE"),
     ("history cleanup|update", "", "",
-     "node fence-history NODE; the history is the same on all nodes, and hinders nothing"),
+     "node fence-history NODE; the history is the same on all nodes, and blocks nothing"),
     ("history", "[NODE]", "on_cluster:fence_history", "node fence-history NODE"),
     ("cleanup", "[DEVICE] [node=NODE] [operation=OPERATION] [interval=INTERVAL]", "resources.failures:cleanup",
      "resource cleanup ID NODE", "--strict --node --wait (--all)"),
@@ -248,7 +248,7 @@ _STONITH: Final = (
     ("describe", "AGENT", "on_cluster:describe_device", "ra info stonith:AGENT", "-f"),
     ("sbd status", "", "on_cluster:sbd", "cluster sbd", "(--full)"),
     ("sbd config", "", "on_cluster:sbd", "cluster sbd"),
-    ("sbd", "", "", "cluster sbd setup DISK…, which also creates the fencing device; see hashell-fencing(7)"),
+    ("sbd", "", "", "cluster sbd setup DISK…, which also creates the fencing device; see hashell-sbd(7)"),
     ("update-scsi-devices", "", "", "resource param ID set devices …"),
     ("", "[DEVICE…] [node=NODE]", "reading.status:devices", "resource status", "-f --hide-inactive --full"),
 )  # fmt: skip
@@ -304,7 +304,7 @@ _CLUSTER: Final = (
     ("setup", "NAME NODE…", "", "cluster init NODE=ADDRESS NODE=ADDRESS --name NAME, then on the others: cluster join "
      "TOKEN"),
     ("auth", "", "", "cluster token, and on the new node: cluster join TOKEN"),
-    ("destroy", "", "", "cluster stop, then delete the folder [node] state of hashelld.toml"),
+    ("destroy", "", "", "cluster stop, then delete the directory [node] state of hashelld.toml"),
     ("config show", "", "reading.membership:cluster_config", "cluster links", "--output-format"),
     ("config", "", "reading.membership:cluster_config", "cluster links", "--output-format"),
     ("config update|uuid", "", "", "change hashelld.toml on all nodes: see hashelld.toml(5)"),

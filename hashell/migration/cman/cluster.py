@@ -23,7 +23,7 @@ from hashelld.model.number import is_number
 
 _TOKEN_MS: Final = 10_000
 """The default, according to cman's manual."""
-_MARKS: Final = "hashelld has its own marks for the cluster and its versions"
+_MARKS: Final = "hashelld has its own identifiers for the cluster and its versions"
 _LOCKS: Final = "hashelld has no lock manager"
 _WITHOUT_EFFECT: Final = {
     "logging": LOGS,

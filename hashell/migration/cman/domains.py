@@ -48,7 +48,7 @@ def domain_of(service: Tag, rm: Tag, nodes: tuple[str, ...]) -> Domain:
         if member.get("name") in nodes:
             scores[member.take("name")] = str(_HIGHEST - _STEP * _priority(member, is_ordered=is_ordered))
         else:
-            member.entry.notice(f"'{member.get('name')}' is no clusternode, and is left out", whole=True)
+            member.entry.notice(f"'{member.get('name')}' is not a clusternode, and is left out", whole=True)
     found.ignore("the domain has all nodes", "restricted")
     if not scores and found.is_on("restricted"):
         service.notice("domain", f"DOES NOT RUN: {service.get('name')} is restricted to {wanted}, which has no node")

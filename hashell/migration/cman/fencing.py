@@ -159,7 +159,9 @@ def _device(device: Tag, name: str, more: dict[str, str], meta: dict[str, str]) 
     device.take("agent")
     agent = _agent_of(device)
     if agent in _GONE:
-        device.notice("agent", f"{agent} is no longer among the fence agents: bring it along, or use another device")
+        device.notice(
+            "agent", f"{agent} is no longer among the fence agents: copy it from the old system, or use another device"
+        )
     params = _params(device, device, but=frozenset({*more, *(("plug",) if "pcmk_host_map" in more else ())}))
     return objects.primitive(name, Agent("stonith", "", agent), params | more, interval="60s", timeout="60s", meta=meta)
 

@@ -30,7 +30,8 @@ def read_disk(disk: Tag, membership: Membership, *, is_pair: bool) -> None:
         disk.ignore("the device is named", "label")
     else:
         text = (
-            f"this does not tell the device: set the path in quorum.disk of hashelld.toml (mkqdisk -f {label} finds it)"
+            "this does not identify the device: "
+            f"set the path in quorum.disk of hashelld.toml (mkqdisk -f {label} finds it)"
         )
         disk.notice("label", text)
     if disk.get("votes") != "1":
@@ -42,7 +43,7 @@ def read_disk(disk: Tag, membership: Membership, *, is_pair: bool) -> None:
         disk.notice("tko", f"it becomes {tko}: hashelld needs {TKO_MIN} to {TKO_HIGHEST}", warns=False)
     timers = (f" --interval {interval_s}s" if interval_s else "") + (f" --tko {tko}" if tko else "")
     command = f"hashell cluster qdisk create {path or 'DEVICE'} --cluster {membership.cluster}{timers}"
-    disk.entry.notice(f"when the old cluster has stopped, make the quorum disk anew: {command}")
+    disk.entry.notice(f"when the old cluster has stopped, create the quorum disk again: {command}")
     membership.disk = Disk(
         path=disk.take("device") or _UNKNOWN_PATH + Names().new(label),
         interval_ms=interval_s * 1000 if interval_s else None,

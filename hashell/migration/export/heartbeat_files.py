@@ -151,7 +151,7 @@ def _fencing(cib: Cib, inventory: Inventory, messages: Messages) -> Iterator[str
         known = STONITH_PARAMETERS.get(member.agent.type)
         inventory.take(found)
         if known is None:
-            messages.notice(found.id, f"{member.agent}: heartbeat's devices are others (stonith -L lists them)")
+            messages.notice(found.id, f"{member.agent}: heartbeat uses different devices (stonith -L lists them)")
             continue
         bans = [one for one in cib.constraints if isinstance(one, Location) and _is_ban(one, found.id)]
         inventory.take(*bans)

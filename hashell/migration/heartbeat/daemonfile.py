@@ -75,7 +75,7 @@ def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], account: A
             )
     if len(ha.nodes) == 2:
         account.notice(
-            HA_CF, "two_node is set: as before, either node goes on alone when the other one is lost", warns=False
+            HA_CF, "two_node is set: as before, either node continues alone when the other one is lost", warns=False
         )
     elif len(ha.nodes) > 2 and not ha.is_crm:
         account.notice(HA_CF, f"quorum: resources run only where more than half of the {len(ha.nodes)} nodes are")

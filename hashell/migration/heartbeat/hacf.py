@@ -242,7 +242,9 @@ def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool
     if here not in nodes and is_open:
         nodes[here] = HA_CF
     elif not nodes:
-        account.error(HA_CF, "there is no node line: name the nodes after the folder, as node1=ADDRESS node2=ADDRESS")
+        account.error(
+            HA_CF, "there is no node line: name the nodes after the directory, as node1=ADDRESS node2=ADDRESS"
+        )
     elif here not in nodes:
         advice = f"Import on a member, or say with --own which of {listed(nodes)} this machine is"
         account.error(HA_CF, f"Current node [{here}] not in configuration! {advice}")

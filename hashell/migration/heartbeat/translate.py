@@ -60,7 +60,7 @@ def read(
 
 def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], account: Account) -> HaCf | None:
     if files.ha_cf is None:
-        account.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the folder and be readable")
+        account.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the directory and be readable")
         return None
     return read_ha_cf(files.ha_cf, host, account, given)
 

@@ -129,7 +129,7 @@ class Checks:
             line.entry.notice(f"{what}: there is no definition of this name; keepalived ignores the line, too")
             return None
         if places[id(named[0])] > places[id(user)]:
-            text = f"{what}: it is left out, as in keepalived, which knows no definition that stands further down"
+            text = f"{what}: it is left out, as in keepalived, which ignores definitions that come later in the file"
             line.entry.notice(f"{text}. To use the check, move it above {user.key} {user.value}")
             return None
         return named[0]

@@ -75,7 +75,7 @@ class Reader:
             return list(self._file(file, DEPTH_MAX))
         except TooMuch as what:
             self._account.error(
-                self._where, f"definitions, loops or included files go on without end: more than {what}"
+                self._where, f"definitions, loops or included files expand without limit: more than {what}"
             )
             return []
 

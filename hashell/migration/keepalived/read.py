@@ -58,12 +58,14 @@ def _refuse_empty(top: Statement, account: Account) -> None:
             text = f"vrrp_instance {line.value} is inside {block.key} at {block.entry.where}"
             account.error(line.entry.where, f"{text}: close that block with a brace on a line of its own")
     if not account.errors:
-        account.error(top.entry.where, "there is no vrrp_instance in this file, so there is nothing to take over")
+        account.error(top.entry.where, "there is no vrrp_instance in this file, so there is nothing to import")
 
 
 def _quorum(count: int) -> str:
     if count == 2:
-        return "a node goes on when the other is lost; one that starts waits for the other, unless it ran alone before"
+        return (
+            "a node continues when the other is lost; one that starts waits for the other, unless it ran alone before"
+        )
     return f"the addresses are only up while {count // 2 + 1} of the {count} nodes are online"
 
 
@@ -110,5 +112,5 @@ def _use_peers(lines: list[tuple[Statement, str]], others: list[str], addresses:
         return
     for line, address in lines:
         if not any(address in known for known in addresses.values()):
-            text = f"unicast_peer {address} is no node of the new cluster; if it should be one, add NAME={address}"
+            text = f"unicast_peer {address} is not a node of the new cluster; if it should be one, add NAME={address}"
             line.entry.notice(text)

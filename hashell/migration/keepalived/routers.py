@@ -70,7 +70,7 @@ def _once(members: tuple[Member, ...]) -> tuple[Member, ...]:
     found: list[Member] = []
     for member in members:
         if any(other.params == member.params for other in found):
-            member.entry.notice("it stands twice, and becomes one resource", warns=False)
+            member.entry.notice("it appears twice, and becomes one resource", warns=False)
         else:
             found.append(member)
     return tuple(found)

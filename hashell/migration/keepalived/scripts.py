@@ -112,7 +112,5 @@ def notify_params(block: Statement, user: str) -> dict[str, str]:
             params[key] = script.command
             if script.rest:
                 params[f"{key}_user"] = ":".join(script.rest)
-                line.entry.notice(
-                    "the word behind the command is its user, which every node must have; not an argument"
-                )
+                line.entry.notice("the word after the command is its user, which every node must have; not an argument")
     return params | users(user) if params else {}

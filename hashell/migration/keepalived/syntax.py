@@ -115,7 +115,7 @@ class Statement(msgspec.Struct):
         word = "".join(self.words[at : at + 1])
         if re.fullmatch(r"[-+]?\d{1,10}", word) and low <= int(word) <= high:
             return int(word)
-        self.entry.notice(f"'{word}' is not a number from {low} to {high}, so the default counts")
+        self.entry.notice(f"'{word}' is not a number from {low} to {high}, so the default is used")
         return None
 
     def span_ms(self, *keys: str) -> int | None:
@@ -124,7 +124,7 @@ class Statement(msgspec.Struct):
         if line is None:
             return None
         if not _SECONDS.fullmatch(line.value):
-            line.entry.notice(f"'{line.value}' is not a number of seconds, so the default counts")
+            line.entry.notice(f"'{line.value}' is not a number of seconds, so the default is used")
             return None
         line.take()
         return round(float(line.value) * 1000)
@@ -154,7 +154,9 @@ def parse(lines: Iterable[Line], name: str, account: Account) -> Statement:
             elif len(blocks) > 1:
                 blocks.pop()
             else:
-                account.enter("}", line.where).notice("it closes no block: look whether the one before ends too early")
+                account.enter("}", line.where).notice(
+                    "it closes no block: check whether the previous block ends too early"
+                )
     for block in [one for one in blocks if one is not top][:1]:
         account.notice(block.entry.where, f"{block.key}: a closing brace is missing, so the rest of the file is inside")
     return top

@@ -17,10 +17,10 @@ _ON_INTERFACE: Final = (
 )
 _OF_SYSTEM: Final = "this belongs in the network configuration of the system"
 _BALANCING: Final = (
-    "load balancing is not taken over, and ends with keepalived. To keep it, do not disable keepalived:"
+    "load balancing is not imported, and ends with keepalived. To keep it, do not disable keepalived:"
     " restart it with -C and a file of these blocks alone"
 )
-_NOT_CALLED: Final = "the script is not called; an alert is told of every change"
+_NOT_CALLED: Final = "the script is not called; an alert is notified of every change"
 
 _NO_EFFECT: Final = {
     "hashelld sends no VRRP packets, and notices a lost node after its own deadtime": (

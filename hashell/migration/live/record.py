@@ -44,7 +44,7 @@ def load(path: Path = FILE) -> MoveRecord | None:
     except FileNotFoundError:
         return None
     except (OSError, *UNDECODABLE) as error:
-        raise Refused(f"{path}: {error}. It says how far a move has come: see hashell-pacemaker(7)") from None
+        raise Refused(f"{path}: {error}. It records the progress of a move: see hashell-migration(7)") from None
 
 
 def save(record: MoveRecord, path: Path = FILE) -> None:

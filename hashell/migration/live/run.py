@@ -46,15 +46,15 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     if os.geteuid() != 0:
         raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
     session.confirm(
-        f"Move {', '.join(nodes.workers)} from {old.title} to {new.title}? The resources run on, but until the end"
-        " they are not monitored, and no node can be fenced."
+        f"Move {', '.join(nodes.workers)} from {old.title} to {new.title}? The resources keep running, "
+        "but until the end they are not monitored, and no node can be fenced."
     )
     try:
         Move(session, nodes, record, old, target).carry_out()
     except Refused as refused:
         again = "cluster import pacemaker" if to == HASHELLD else "cluster export pacemaker"
         back = "cluster export pacemaker" if to == HASHELLD else "cluster import pacemaker"
-        advice = f"To go on, run this again on {here}: hashell {again}"
+        advice = f"To continue, run this again on {here}: hashell {again}"
         if record.original:
             advice += f"\nTo go back to {old.title}: hashell {back}"
         raise Refused(f"{refused}\n{advice}") from None

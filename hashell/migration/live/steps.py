@@ -133,7 +133,7 @@ class Move:
         self._target.before_stop(self._nodes)
         for name in self._nodes.of(self._old):
             self._on(name, f"stopping {self._old.title}", self._nodes.stack_on(name, self._old).stop)
-            self._progress.event(f"{name}: {self._old.title} has ended, the resources run on")
+            self._progress.event(f"{name}: {self._old.title} has stopped; the resources keep running")
         self._make_sure()
 
     def _make_sure(self) -> None:
@@ -204,7 +204,7 @@ class Move:
         has_run_on = bool(seen.places) or not self._record.places
         for action, ticket in self._record.tickets:
             if action == "grant" and not has_run_on:
-                self._progress.event(f"no resource has run on, so the ticket {ticket} is not granted again")
+                self._progress.event(f"no resource kept running, so the ticket {ticket} is not granted again")
                 continue
             self._nodes.hashell(self._new, "--yes", "cluster", "ticket", action, ticket)
             self._progress.event(f"the ticket {ticket} is {'granted' if action == 'grant' else 'in standby'} as before")
@@ -234,7 +234,7 @@ def refuse_booth(seen: MoveSnapshot) -> None:
     steps = [f"booth revoke -w {name}; then at the other site: booth grant {name}" for name in held]
     steps += [f"hashell --wait resource stop {name}, and start it again after the move" for name in seen.booths]
     if steps:
-        reason = "boothd would go on telling the old cluster software about its tickets. First:"
+        reason = "boothd would keep reporting its tickets to the old cluster software. First:"
         raise Refused("\n  ".join((f"The cluster cannot move while booth works at this site: {reason}", *steps)))
 
 
@@ -267,7 +267,9 @@ def steps_of(old: Stack, new: Stack, names: tuple[str, ...], remotes: tuple[str,
     texts = {
         "check": f"Check that all nodes are online and idle, and that {new.title} can run this configuration",
         "prepare": f"{on}: install what {new.title} needs, and write its files",
-        "freeze": f"{old.title}: {frozen}. Resources run on without monitors; no node can be fenced until the end",
+        "freeze": (
+            f"{old.title}: {frozen}. Resources keep running without monitors; no node can be fenced until the end"
+        ),
         "stop": f"{on}: {old.stop_text}",
         "start": f"{on}: start {new.title}, now and at every boot",
         "compare": f"{new.title}: load the configuration with {frozen}, and find each resource where it runs",

@@ -34,7 +34,7 @@ def surely_at_home(situation: Situation) -> dict[str, Resting]:
 
 
 def may_be_away(situation: Situation, past: Past, at_home: Container[str]) -> bool:
-    """False if all is surely at home, or if neither a preference nor a fail-over gives anything a home."""
+    """False if all is surely at home, or if neither a preference nor a failover gives anything a home."""
     if all(top.id in at_home for top in situation.top):
         return False
     if has_preferences(situation):

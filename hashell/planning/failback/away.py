@@ -1,7 +1,7 @@
 """Which resources are away from home, and whether home is ready for them.
 
 A resource's home is where its constraints would put it without stickiness. If they name no preference, it is where the
-resource ran before a fail-over or a standby. The promoted role of a clone has a home of its own.
+resource ran before a failover or a standby. The promoted role of a clone has a home of its own.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class Away(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     is_role: bool = False
     """It is the promoted role that is away."""
     is_preferred: bool = False
-    """The constraints name its home; else it ran there before a fail-over or a standby."""
+    """The constraints name its home; else it ran there before a failover or a standby."""
     follows: tuple[ResourceId, ...] = ()
     """The resources with which it must run, and that are away with it."""
     obstacle: str = ""

@@ -1,4 +1,4 @@
-"""Where resources ran before a fail-over or a standby, from what the cluster remembers.
+"""Where resources ran before a failover or a standby, from what the cluster remembers.
 
 - A move counts only if something shows that it was forced: its node was lost, fenced, leaving or in standby, or the
   resource failed there. Any other move, such as `resource move` or a failback, makes the new node the home. So a

@@ -1,6 +1,6 @@
 """Places resources as the policy engine does, but without stickiness: where they are at home.
 
-Among nodes with equal scores, a resource takes the one from which a fail-over took it, and else stays where it is.
+Among nodes with equal scores, a resource takes the one from which a failover took it, and else stays where it is.
 """
 
 from __future__ import annotations

@@ -24,7 +24,7 @@ from hashelld.policy.state.stages import Kind
 def service_homes(view: ClusterView, past: Past) -> dict[str, NodeId]:
     """The homes that `away_from_home` finds, also of services that are at home.
 
-    A service is left out if it would stay on any node: no constraint prefers one, and no fail-over has moved it.
+    A service is left out if it would stay on any node: no constraint prefers one, and no failover has moved it.
     """
     homes = Homes(view, Failovers(view, past))
     homes.place(is_all_ready=True)

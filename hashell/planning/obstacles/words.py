@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 NAMED_MAX: Final = 8
-_STORED: Final = "The change is stored, and takes effect as soon as nothing hinders it."
+_STORED: Final = "The change is stored, and takes effect as soon as nothing blocks it."
 
 
 def obstacles_of(missed: Sequence[Missed]) -> tuple[Obstacle, ...]:

@@ -70,7 +70,7 @@ class Causes:
             assert one.home is not None
             reasons.setdefault(why_unpromoted(self._situation, one), {})[self._situation.node_id(one.home)] = None
         why = "; ".join(f"on {', '.join(nodes)}, {reason}" for reason, nodes in reasons.items())
-        return why, f"make another instance fit for promotion; resource why {service} shows the scores"
+        return why, f"make another instance eligible for promotion; resource why {service} shows the scores"
 
     def _stale_for(self, top: Item) -> StaleCopy | None:
         """A stale copy of a disk that the service needs, if no instance of that is promoted."""

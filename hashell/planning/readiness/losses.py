@@ -134,7 +134,7 @@ def _sbd_disk(cluster: Cluster, name: str) -> Loss:
     takeover = after.going_on_with(cluster.voters.present.difference(reset), Wait("sbd", cluster.disks.watchdog_ms))
     loss, unread = _loss(LossKind.DISK, name, takeover), cluster.disks.unread(reset[0])
     advice = "use three disks on separate storage: cluster sbd setup DISK DISK DISK"
-    advice = f"repair {listed(unread)}, or the way to it from {reset[0]}; see: cluster sbd" if unread else advice
+    advice = f"repair {listed(unread)}, or the path to it from {reset[0]}; see: cluster sbd" if unread else advice
     if len(reset) == len(cluster.nodes):
         loss = replace(loss, survival=Survival.FAILS)
         text = "sbd resets all nodes"
@@ -177,7 +177,7 @@ def _split(cluster: Cluster, address: str, sides: list[frozenset[NodeId]]) -> Lo
         able = sides
     if len(able) > 1:
         if not cluster.has_fencing:
-            text = "each node goes on alone, and services run twice"
+            text = "each node continues alone, and services run twice"
             return Loss(kind=LossKind.LINK, name=address, survival=Survival.FAILS, cause="split", text=text)
         loss = _loss(LossKind.LINK, address, max(map(cluster.going_on_with, able), key=_harm))
         if loss.fails:

@@ -39,7 +39,7 @@ def examine(
     `more_lacks` count like those that the nodes tell themselves.
     """
     if status.quorum == HIDDEN_QUORUM:
-        raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be told.")
+        raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be determined.")
     if not status.quorum.has_quorum:
         return Readiness(is_ready=False, summary=f"the cluster has no quorum now ({status.quorum.reason})")
     if held := held_takeover(view.cib, status):
@@ -135,11 +135,11 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
     if asked := dict.fromkeys(name for loss in losses if loss.kind is LossKind.NODE for name in loss.asked):
         yield f"{stated(asked, 'has no host list')}: check with node power NODE status that each node is known"
     if not cluster.has_fencing and status.quorum.unsafe:
-        yield "without fencing, a node that only seems lost may go on running its services"
+        yield "without fencing, a node that only seems lost may keep running its services"
     if remote := [node.node for node in status.nodes if node.is_remote]:
         yield f"remote and guest nodes are not examined: {listed(remote)}"
     if status.is_restricted:
-        yield "access rights hide parts of the cluster from you: the answer holds only for what you may see"
+        yield "access rights hide parts of the cluster from you: the result covers only what you may see"
     elif status.setup is None and status.quorum.voters:
         yield "this hashelld is too old to report its timers and links: times and links are left out"
     elif status.setup is None:
@@ -147,4 +147,4 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
         yield f"votes, timers and links are not known here: one vote for each node is assumed{pair}"
     elif not cluster.is_pacemaker and (mute := [node for node in cluster.nodes if node not in status.setup.checks]):
         text = f"{some(mute)} {by_count(len(mute), 'was', 'were')} not asked for agents, secrets and disks"
-        yield f"{text}: hashelld is older there, or has just started"
+        yield f"{text}: hashelld there is older than 0.2.0, or has just started"

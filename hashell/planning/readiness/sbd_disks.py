@@ -1,4 +1,4 @@
-"""Which SBD disks each node reads, and what sbd does with fewer (hashell-fencing(7), How many disks)."""
+"""Which SBD disks each node reads, and what sbd does with fewer (hashell-sbd(7))."""
 
 from __future__ import annotations
 

@@ -148,7 +148,7 @@ class Cluster:
             return missing.text, missing.advice
         if self.disks.can_write_pill(caller) or all(one.id != device for one in pill_devices(self.view.cib)):
             return None
-        return self.disks.unread_text(caller), f"repair the disk, or the way to it from {caller}; see: cluster sbd"
+        return self.disks.unread_text(caller), f"repair the disk, or the path to it from {caller}; see: cluster sbd"
 
     def going_on_with(self, side: frozenset[NodeId], *before: Wait) -> Takeover:
         """All voters but these are lost, after the waits `before`."""
@@ -252,10 +252,10 @@ class Cluster:
             return Obstacle("quorum", text, f"bring {absent[0]} back" if absent else "add a node")
         if not voters.has_quorum(side):
             verdict = voters.verdict(side)
-            text = f"the rest has no quorum ({verdict.votes} of {verdict.expected} votes)"
+            text = f"the remaining nodes have no quorum ({verdict.votes} of {verdict.expected} votes)"
             if voters.arbiter in side and (apart := voters.without_arbiter(side)):
                 text += f": {listed(apart)} cannot reach {voters.arbiter_called}"
-                advice = f"repair the way from {apart[0]} to {voters.arbiter_called}; see cluster quorum on {apart[0]}"
+                advice = f"repair the path from {apart[0]} to {voters.arbiter_called}; see cluster quorum on {apart[0]}"
                 return Obstacle("quorum", text, advice)
             return Obstacle("quorum", text, self._more_votes())
         if voters.lacks_pings(side, silent_ping):

@@ -75,5 +75,5 @@ def unfinished(facts: Facts) -> Iterator[Finding]:
     from hashell.planning.failback.away import temporary_constraints
 
     for name in dict.fromkeys(one.resource or "" for one in temporary_constraints(facts.cib)):
-        text = f"a failback of {name} is under way, or was cut short and has left a constraint that ends by itself"
+        text = f"a failback of {name} is under way, or was interrupted and left a constraint that will expire"
         yield Finding(NOTE, "leftover", "MOVED", text, name, command=f"failback {name}")

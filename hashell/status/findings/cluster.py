@@ -28,7 +28,7 @@ def quorum(facts: Facts) -> Iterator[Finding]:
         yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum")
     if votes.rule == "joint":
         text = f"the voters are being changed: {votes.verdict}"
-        yield Finding(WARNING, "quorum", "QUORUM", text, advice="if this lasts, bring back the previous voters")
+        yield Finding(WARNING, "quorum", "QUORUM", text, advice="if this persists, bring back the previous voters")
     if status.watchdog is not None and status.watchdog.ended:
         text = f"{status.node} is being ended by its watchdog: {status.watchdog.ended}"
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=status.node, advice="see the log of hashelld")
@@ -38,7 +38,7 @@ def unplanned(facts: Facts) -> Iterator[Finding]:
     """A DC without a plan. That concerns every resource."""
     found, everything = facts.status.unplanned, facts.within(facts.services)
     if found is not None:
-        state, advice = (CRITICAL, MEND_PLANNING) if found.failure else (WARNING, "wait, or take the last change back")
+        state, advice = (CRITICAL, MEND_PLANNING) if found.failure else (WARNING, "wait, or roll back the last change")
         text = f"there has been no plan {since(found.since_ms)}, because {found.text}. {advice.capitalize()}"
         yield Finding(state, "unplanned", "NO PLAN", text, resources=everything, command="history log")
     elif told := next((text for text in facts.status.blocked if text.startswith(UNPLANNED + PLANNING_FAILED)), ""):

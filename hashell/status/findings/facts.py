@@ -60,7 +60,7 @@ class Facts:
         self.blocks = derived.blocks
         """The primitives that the cluster has given up on."""
         self.past = past
-        """What the cluster remembers of fail-overs."""
+        """What the cluster remembers of failovers."""
         self.secret_flaw = secret_flaw
         """Tells why the file of a secret cannot be used on this machine; None if this machine does not count."""
         self._has_time = has_time

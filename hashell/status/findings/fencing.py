@@ -37,7 +37,7 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS
             if is_old or (tries and all(one.acknowledged_by for one in tries)):
                 continue
-            text += f". That is over; once you know why, run: acknowledge fencing {name}"
+            text += f". Once you know the cause, dismiss this with: acknowledge fencing {name}"
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, command=f"node power {name} status")
 
 
@@ -68,7 +68,7 @@ def devices(facts: Facts) -> Iterator[Finding]:
     for name in fencing_devices(cib):
         if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
             text = f"{name} is stonith:null, which reports success and fences nothing"
-            yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it by a real device: ra list stonith")
+            yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it with a real device: ra list stonith")
     from hashelld.takeover.coverage import Coverage
 
     coverage = Coverage(cib, facts.status)

@@ -1,4 +1,4 @@
-"""Findings about a replacement of the cluster key that is not finished (hashelld-operation(7), REPLACE THE KEY)."""
+"""Findings about a replacement of the cluster key that is not finished (hashell-security(7))."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from hashelld.model.wording import listed
 from hashelld.wire.self_check import SelfCheck
 
 
-_MANUAL: Final = "see REPLACE THE KEY in hashelld-operation(7)"
+_MANUAL: Final = "see hashell-security(7)"
 
 
 def replacement(facts: Facts) -> Iterator[Finding]:

@@ -11,7 +11,7 @@ LABELS: Final = {
     "DOUBLE": "a resource runs on several nodes, or did so and nobody has acknowledged it",
     "UNCLEAN": "a lost node may still run its resources",
     "FENCING": "a node is being fenced, or could not be fenced",
-    "LOST": "a node is not heard any more",
+    "LOST": "a node has stopped sending heartbeats",
     "UNKNOWN": "it is not known whether a resource runs",
     "FAILED": "an operation of a resource failed",
     "DOWN": "a service that should run does not, or has no promoted instance",
@@ -22,16 +22,16 @@ LABELS: Final = {
     "BLOCKED": "the cluster cannot carry out an action, or hashelld cannot run a resource",
     "ONGOING": "a procedure, such as a rolling run, is under way or unfinished",
     "SILENT": "a host answers, but its daemon does not",
-    "LINK": "a node is heard over some links, but not over all",
+    "LINK": "a node is reachable over only some of its links",
     "OFFLINE": "a node or arbiter is not in the cluster",
     "STANDBY": "a node is in standby",
     "TICKET": "resources need a ticket that this site does not hold, or that is in standby",
     "IGNORED": "an operation fails, and on-fail=ignore keeps the cluster from repairing that",
     "LIMIT": "a resource may not run on a node, because it failed there",
     "BEHIND": "a node's copy of a DRBD disk is not up to date, so that node cannot take over",
-    "MISSING": "a node lacks the agent, the unit or the interface of a resource that it may get",
+    "MISSING": "a node is missing the agent, unit or interface of a resource that may run there",
     "EXPOSED": "a service has no other node to go to, or would not survive a single loss",
-    "NO FENCE": "no device can fence a node, or a host list has a name that is no node",
+    "NO FENCE": "no device can fence a node, or a host list has a name that is not a node",
     "MOVED": "a constraint of resource move or ban is still there",
     "AWAY": "a resource does not run at home, and its home is ready: failback moves it there",
     "PAUSED": "the cluster or a node is in maintenance, or a resource is not managed",
@@ -39,8 +39,8 @@ LABELS: Final = {
     "SECRET": "the file of a secret cannot be used on a node",
     "KEY": "the cluster key is being replaced, or a daemon has refused its key file",
     "NOTICE": "the daemon has a warning or does only a part of what is configured",
-    "RISK": "something may hurt later; only cluster health and the page Health show it",
-    "EARLIER": "what went wrong in the last 24 hours, and is over",
+    "RISK": "something may cause trouble later; only cluster health and the web UI show it",
+    "EARLIER": "problems of the last 24 hours that are resolved",
 }
 """Every label with its meaning, in the order in which findings of the same severity are shown. At most 8 letters."""
 
@@ -79,8 +79,8 @@ KINDS: Final = {
     "key": "the cluster key is being replaced, or a key file was refused",
     "notice": "the daemon has a warning",
     "unsupported": "hashelld does only a part of what a resource or node asks for",
-    "risk": "something may hurt later",
-    "earlier": "something went wrong, and is over",
+    "risk": "something may cause trouble later",
+    "earlier": "a problem occurred and is resolved",
 }
 """Every kind with its meaning."""
 

@@ -17,7 +17,7 @@ from hashelld.wire.work import CONFIRMATION, LEFT_OUT, RESTART_GRACE, Takeover
 
 
 _ABSENT: Final = frozenset({"offline", "pending", "arbiter lost"})
-_UNHEARD: Final = "is its daemon running, and do UDP and TCP on the cluster's port reach it?"
+_UNHEARD: Final = "check that its daemon is running and the cluster's port is open for UDP and TCP"
 
 
 def absent(facts: Facts) -> Iterator[Finding]:
@@ -107,7 +107,7 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     if presence == "left":  # To Pacemaker, a node that was lost and fenced looks the same.
         return found("OFFLINE", f"{name} {'is offline' if is_pacemaker else 'left the cluster'}", advice="")
     if node.state == "pending" or (is_left_out and presence == "alive"):
-        return found("OFFLINE", f"{name} is heard but has not joined", "", f"see the log of the daemon on {name}")
+        return found("OFFLINE", f"{name} is reachable but has not joined", "", f"see the log of the daemon on {name}")
     return found("OFFLINE", f"{name} is offline")
 
 

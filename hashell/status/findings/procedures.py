@@ -15,7 +15,7 @@ def with_procedures(facts: Facts, found: Iterable[Finding]) -> Iterator[Finding]
     """One finding for each procedure, and the others without commands that would undo a step of it."""
     records = records_in(facts.cib)
     for record in records:
-        advice = f"to give it up: {record.way_out}"
+        advice = f"to abort: {record.way_out}"
         yield Finding(
             WARNING, "procedure", "ONGOING", record.text, node=record.node, command=record.again, advice=advice
         )

@@ -115,8 +115,8 @@ def crash_loops(facts: Facts) -> Iterator[Finding]:
         if is_tried_there and (name, node) not in limits and facts.states.get(node) == "online":
             text = f"{name} has failed {times(count.in_a_row)} in a row on {node}, each time soon after its start"
             if count.pause_ms:
-                text += f"; the next try comes after a pause of {format_duration(count.pause_ms)}"
-            text += f". Mend the cause and run resource cleanup {name}, or set migration-threshold to let it move"
+                text += f"; the next attempt is delayed by {format_duration(count.pause_ms)}"
+            text += f". Fix the cause and run resource cleanup {name}, or set migration-threshold to let it move"
             yield Finding(WARNING, "looping", "LOOPING", text, name, node, command=f"resource why {name}")
 
 

@@ -42,9 +42,9 @@ def risks(facts: Facts) -> Iterator[Finding]:
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
     for one in (one for one in status.drops if one.kind not in ROUTINE):
         what = DROPS.get(one.kind, "of a kind that this shell does not know")
-        advice = "who sends it? keep others away from the cluster's port; io.dropped in the log of hashelld tells more"
+        advice = "find the sender (io.dropped in the log of hashelld), and restrict access to the cluster's port"
         if one.kind in _LOCAL:
-            advice = f"a user or program on {status.node} sends these; the log of hashelld tells when"
+            advice = f"a user or program on {status.node} sends these; the log of hashelld shows when"
         text = f"{one.count} {one.kind} dropped by {status.node}: {what}"
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
 
@@ -110,17 +110,17 @@ def _fencing(facts: Facts) -> Iterator[tuple[str, str]]:
     if watchdog is not None and watchdog.mode == _PROCESSES_ONLY and counts_on_watchdogs(status):
         yield (
             (
-                "lost nodes count as fenced by their watchdogs, and mode=supervisor ends processes alone: no "
-                "addresses, mounts or units of systemd"
+                "lost nodes count as fenced by their watchdogs, and mode=supervisor only kills processes: addresses, "
+                "mounts and systemd units remain"
             ),
-            'use a device of the kernel: [watchdog] mode = "device"',
+            'use a kernel watchdog device: [watchdog] mode = "device"',
         )
 
 
 def _clocks(status: StatusIs) -> Iterator[tuple[str, str]]:
     advice = (
-        "have chrony or ntpd set both: logs cannot be compared, and dates and failure-timeouts are judged by the "
-        "clock of whichever node is DC"
+        "synchronize both with chrony or ntpd: logs cannot be compared, "
+        "and dates and failure-timeouts are judged by the clock of whichever node is DC"
     )
     for link in status.links:
         if abs(link.clock_ahead_ms) >= CLOCKS_APART_MS:
@@ -136,4 +136,4 @@ def _fail_counts(status: StatusIs) -> Iterator[tuple[str, str]]:
             if 0 < one.count < INFINITY:
                 name = without_number(one.resource)
                 text = f"{name}: {one.operation} failed {times(one.count)} on {view.node}"
-                yield text, f"see why, then: resource cleanup {name}"
+                yield text, f"fix the cause, then: resource cleanup {name}"

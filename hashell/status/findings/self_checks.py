@@ -35,7 +35,7 @@ def arbiters(facts: Facts) -> Iterator[Finding]:
         else:
             text = f"{node} does not reach the quorum disk, so it cannot count on its vote"
             why = status.quorum.disk if node == status.node else ""
-            advice = why or f"repair the disk or the way to it; cluster quorum on {node} says what is wrong"
+            advice = why or f"repair the disk or the path to it; cluster quorum on {node} says what is wrong"
             yield Finding(WARNING, "notice", "NOTICE", text, node=node, command="cluster readiness", advice=advice)
     for node, check in _of_voters(facts).items():
         if status.setup is not None and (silent := check.unreached_pings):
@@ -72,7 +72,7 @@ def sbd_disks(facts: Facts) -> Iterator[Finding]:
     for node in filter(disks.unread, checks):
         result = f"one more would reset {node}" if disks.can_write_pill(node) else f"{node} cannot fence with SBD"
         text = f"{disks.unread_text(node)}: {result}"
-        advice = "repair the disk or the way to it"
+        advice = "repair the disk or the path to it"
         yield Finding(WARNING, "device", "NO FENCE", text, node=node, command="cluster sbd", advice=advice)
 
 

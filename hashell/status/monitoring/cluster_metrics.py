@@ -145,7 +145,7 @@ def _locations(cib: Cib) -> Iterator[Sample]:
 def _quorum(report: StatusReport, cib: Cib) -> Iterator[Metric]:
     status = report.status
     quorum, own = status.quorum, status.node
-    yield Metric(f"{_PREFIX}_corosync_quorate", "Has the node quorum?", (({}, quorum.has_quorum),))
+    yield Metric(f"{_PREFIX}_corosync_quorate", "Does the node have quorum?", (({}, quorum.has_quorum),))
     votes = {
         "expected_votes": quorum.total,
         "highest_expected": quorum.total,

@@ -23,7 +23,9 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
     build = {"version": status.daemon_version, "cluster": status.cluster}
     yield Metric("hashell_build_info", "The version of the daemon; always 1", ((build, 1),))
     yield Metric(
-        "hashell_quorum_margin_votes", "Votes that may be lost before quorum is", (({}, quorum.votes - quorum.needed),)
+        "hashell_quorum_margin_votes",
+        "Votes that can be lost without losing quorum",
+        (({}, quorum.votes - quorum.needed),),
     )
     yield Metric(
         "hashell_unsafe",
@@ -99,7 +101,7 @@ def incident_metrics(incidents: Iterable[Incident]) -> Iterator[Metric]:
     fenced = {str(one.node): one for one in found if one.kind == FENCING and one.outcome == DONE}
     yield Metric(
         "hashell_fencing_last_success_timestamp_seconds",
-        "When a node was fenced last; a device that was never tried is a hope",
+        "When a node was last fenced",
         tuple(({"node": node}, one.ended_ms / 1000) for node, one in fenced.items()),
     )
     yield Metric(

@@ -23,7 +23,7 @@ REFUSED: Final = {
     "mon": "You are in mon already.",
     "configure edit": f"configure edit needs the terminal for the editor. {_LEAVE}",
     "cluster init": f"cluster init needs the terminal for its questions. {_LEAVE}",
-    "web": f"web needs the terminal until it is ended. {_LEAVE}",
+    "web": f"web needs the terminal for as long as it runs. {_LEAVE}",
     **dict.fromkeys(("up", "cd"), _NO_LEVELS),
     **{f"configure {name}": _NO_DRAFT for name in ("commit", "undo", "redo", "refresh", "resume", "merge")},
 }
@@ -56,11 +56,11 @@ def _refusal(call: Call | Target | None) -> str:
     if path in REFUSED:
         return REFUSED[path]
     if path == "demo" and not call.arguments:
-        return f"demo needs the terminal until it is ended. {_LEAVE}"
+        return f"demo needs the terminal for as long as it runs. {_LEAVE}"
     if call.command.level == "cib":
         return f"Shadows are chosen and changed at the prompt. {_LEAVE}"
     if option := next((name for name in ENDLESS if call.options.get(name)), ""):
-        return f"{path} --{option} needs the terminal until it is ended. {_LEAVE}"
+        return f"{path} --{option} needs the terminal for as long as it runs. {_LEAVE}"
     if path in ("cluster import", "cluster export") and "pacemaker" in call.arguments[:1]:
         return "" if call.options.get("dry_run") else f"{path} pacemaker needs the terminal for ssh. {_LEAVE}"
     if "-" in (*call.arguments, *call.options.values()) and path != "configure save":

@@ -101,7 +101,7 @@ class Passwords:
         with self._one_at_a_time:
             wait_ms = self._tries.wait_ms(self._clock.now(), asked.user, network)
             if wait_ms:
-                return SignedIn(refusal=f"Too many wrong tries. Wait {-(-wait_ms // 1000)} s, then try again.")
+                return SignedIn(refusal=f"Too many failed attempts. Wait {-(-wait_ms // 1000)} s, then try again.")
             user = self._check(asked.user, asked.password, asked.address)
             if user is None:
                 self._tries.failed(self._clock.now(), asked.user, network)

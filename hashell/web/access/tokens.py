@@ -47,8 +47,8 @@ def link(session: Session, user: str, for_ms: int, address: Path = Path(ADDRESS)
         server = text_in(address).strip()
     except OSError:
         raise Refused(
-            "The web service does not run on this node. Start it with systemctl enable --now hashell-web, or serve the "
-            "page yourself with hashell web."
+            "The web service does not run on this node. Start it with systemctl enable --now hashell-web, "
+            "or serve the web UI yourself with hashell web."
         ) from None
     session.intend(f"make a link that signs {user or 'you'} in at {server}")
     made = session.expect(MakeToken(user=user, for_ms=for_ms or SESSION_MS, is_link=True), TokenIs)
@@ -70,7 +70,7 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
     text = (
         f"{made.token}\n"
         f"It has the rights of {made.about.user} until {end}, and is shown only now.\n"
-        f"To use it: curl -H 'Authorization: Bearer TOKEN'. To end it: hashell web revoke {made.about.id}"
+        f"To use it: curl -H 'Authorization: Bearer TOKEN'. To revoke it: hashell web revoke {made.about.id}"
     )
     return Message(text=text, data={"token": made.token, **_data(made.about)})
 

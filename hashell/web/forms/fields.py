@@ -64,7 +64,7 @@ def sentence(text: str) -> str:
 
 def ask_id(form: Form, session: Session, what: str, proposed: str | None = None) -> str:
     """The id of a new object. It is required, unless the form proposes one."""
-    help_ = f"A name for the {what}." + ("" if proposed is None else " If you leave it empty, a name is made up.")
+    help_ = f"A name for the {what}." + ("" if proposed is None else " If you leave it empty, a name is generated.")
     field = Field(key="id", label="Name", help=help_, is_required=proposed is None)
     name = form.ask(field) or proposed or ""
     found = session.cib().find(name)

@@ -44,7 +44,7 @@ _HEADINGS: Final = {
     "systemd": "systemd units",
     "stonith": "Fencing agents",
     "lsb": "Init scripts",
-    "heartbeat": "Scripts of Heartbeat 1",
+    "heartbeat": "Heartbeat 1 scripts",
 }
 
 

@@ -26,7 +26,7 @@ def change_page(session: Session, viewer: Viewer, _query: Query, version: str) -
         "view": view_of(session.status()),
         "change": joined(head, buttons(viewer, before, after), _back()),
         "difference": section("What was changed", _difference(session, version)),
-        "effect": section("What it set in motion", _effect(session, version)),
+        "effect": section("Actions that it caused", _effect(session, version)),
     }
     return Page(title=f"Version {entry.version}", pieces={name: str(piece) for name, piece in pieces.items()})
 

@@ -19,7 +19,7 @@ from hashell.web.values import Page, Viewer
 EDITOR: Final = "editor"
 """The id of the form."""
 _AS_TYPED: Final = {"autocomplete": "off", "autocapitalize": "off", "spellcheck": "false"}
-ONLY_READING: Final = "Access rights permit you to read, and to change nothing."
+ONLY_READING: Final = "You have read-only access."
 
 
 def form_page(first: str, session: Session, viewer: Viewer, _query: Query, *rest: str) -> Page:

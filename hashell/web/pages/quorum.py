@@ -27,7 +27,7 @@ def quorum_sentence(status: StatusIs, viewer: Viewer) -> Html:
 def _margin(status: StatusIs) -> str:
     quorum = status.quorum
     if quorum.two_node:
-        return "One of the two nodes may fail: the other one makes sure that it is off, and goes on alone."
+        return "One of the two nodes may fail: the other one makes sure that it is off, and continues alone."
     if not quorum.needed:
         return ""
     spare = spare_nodes(status)

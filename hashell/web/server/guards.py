@@ -125,7 +125,7 @@ class Guarded(RequestHandler):
         if status_code == 401 and self.context.sign_in_method.takes_passwords:
             self.show(sign_in_page(), Viewer(user="", cluster=""))
             return
-        reason = "An internal error; the log of hashell web has more." if status_code == 500 else f"{self._reason}."
+        reason = "An internal error; see the log of hashell web." if status_code == 500 else f"{self._reason}."
         text = SIGNED_OUT if status_code == 401 else reason
         user = "" if self.signed_in is None else self.signed_in.person.user
         viewer = Viewer(user=user, cluster="")

@@ -38,7 +38,7 @@ BODY_BYTES_MAX: Final = 1 << 20
 HEADER_BYTES_MAX: Final = 16 << 10
 TIDY_S: Final = 30.0
 _NO_TLS: Final = (
-    "{} is not an address of this machine alone, and without TLS others could read along and act in your name. "
+    "{} is not a loopback address, and without TLS others could eavesdrop and act in your name. "
     "Use 127.0.0.1, and from another computer: ssh -L {port}:127.0.0.1:{port} HOST"
 )
 

@@ -80,13 +80,13 @@ def _certificate(options: Options, places: Sequence[Place]) -> Certificate | Non
             return Certificate(options.certificate, options.key)
         except Refused as refused:
             raise Refused(f"{refused}\n{_advice(options.certificate, options.key)}") from None
-    told = "Others could read along without TLS: name a certificate and its key with --certificate and --key."
+    told = "Others could eavesdrop without TLS: name a certificate and its key with --certificate and --key."
     raise Refused(f"{told}\n{_advice('/etc/hashell/web.pem', '/etc/hashell/web.key')}")
 
 
 def _advice(certificate: str, key: str) -> str:
     made = making(certificate, key, socket.gethostname())
-    return f"To make one that this machine signs itself:\n  {made}\n  chgrp hashell-web {key} && chmod 640 {key}"
+    return f"To create a self-signed certificate:\n  {made}\n  chgrp hashell-web {key} && chmod 640 {key}"
 
 
 def _listening(place: Place, *, has_tls: bool) -> list[socket.socket]:

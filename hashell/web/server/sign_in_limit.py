@@ -30,7 +30,7 @@ class SignInLimit:
     async def ask(self, question: Callable[[], A], address: str = "") -> A:
         """The answer; None and errors count as failures."""
         if self._taken.count(address) >= PLACES or len(self._taken) >= 2 * PLACES:
-            raise HTTPError(503, reason="Too many people are signing in, try again in some seconds")
+            raise HTTPError(503, reason="Too many people are signing in, try again in a few seconds")
         self._taken.append(address)
         loop = asyncio.get_running_loop()
         answer = None

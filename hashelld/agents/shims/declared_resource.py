@@ -82,7 +82,7 @@ RESOURCE: Final = Known(
     harmless=VERBOSE | {"type": "a resource is found by its id", "fancy": "the text has only one form"},
     not_offered={
         "--delete -D": "use hashell configure delete",
-        "--digests": "hashell configure preview tells whether a change restarts a resource",
+        "--digests": "hashell configure preview shows whether a change restarts a resource",
         "--set-name -s --nvpair -i": "use hashell configure edit to change one of several sets",
     },
 )

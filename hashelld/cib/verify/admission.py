@@ -1,7 +1,7 @@
 """What the daemon refuses in a commit, whatever way it came, and even if it is forced.
 
 Only what the commit brings in counts. A configuration that an earlier release stored may break these rules: it must
-still open, and its owner must be able to change and mend it.
+still open, and its owner must be able to change and fix it.
 """
 
 from __future__ import annotations

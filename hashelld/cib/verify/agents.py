@@ -142,7 +142,7 @@ def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[s
 
 def _check_test_device(primitive: Primitive, agent: Agent) -> Iterator[Diagnostic]:
     if agent == Agent("stonith", "", NULL):
-        message = f"{primitive.id}: {agent} is only for tests: it reports success, and the node runs on"
+        message = f"{primitive.id}: {agent} is only for tests: it reports success, but the node keeps running"
         yield _diagnostic(Severity.WARNING, "test-device", message, primitive, str(agent))
 
 

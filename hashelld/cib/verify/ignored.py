@@ -65,7 +65,7 @@ def _of_rules(conditional: Properties) -> Iterator[Diagnostic]:
     for pair in conditional.set.pairs:
         option = cluster_property(pair.name)
         if option is not None and option.name in READ_WITHOUT_RULES:
-            message = f"{conditional.id}: hashelld does not always heed the rule for {pair.name}"
+            message = f"{conditional.id}: hashelld does not always apply the rule for {pair.name}"
             why = "nodes also act on it when no plan is made"
             yield _warning(conditional, pair, f"{message}: {why}", "move it to a set without a rule")
 

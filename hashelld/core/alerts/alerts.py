@@ -1,4 +1,4 @@
-"""Calls the alert agents of this node: a few at a time, after everything else, so that no fail-over waits for one.
+"""Calls the alert agents of this node: a few at a time, after everything else, so that no failover waits for one.
 
 Every node reports which nodes it hears and which were fenced; operations and attributes are reported by their node.
 """

@@ -35,7 +35,7 @@ def flaw_of(change: SetAttribute) -> str:
     """Why no node takes this change; empty if it is valid."""
     text = change.name + (change.value or "")
     if not change.name or len(text) > ATTRIBUTE_LENGTH_MAX or "\0" in text:
-        return f"an attribute has a name, and {ATTRIBUTE_LENGTH_MAX} characters with it at most"
+        return f"an attribute needs a name, and can have at most {ATTRIBUTE_LENGTH_MAX} characters including the name"
     if change.value is not None:  # What an earlier release took can still be deleted.
         flaw = ATTRIBUTE.flaw(change.name) or control_flaw(f"the value of {change.name}", change.value)
         if flaw:

@@ -113,4 +113,4 @@ def disk_awaits(state: NodeState, disk: QuorumDiskVote, since_ms: Millis, versio
             yield f"{state.node} does not see what {node} writes: the two do not share one disk"
     disk.vouch(version)
     if not (disk.is_held_since(since_ms) and disk.vouches(version.epoch, version.serial)):
-        yield "the disk has not confirmed the DC's log; if it has a later history, create it anew"
+        yield "the disk has not confirmed the DC's log; if it has a later history, create it again"

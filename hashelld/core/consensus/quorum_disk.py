@@ -263,7 +263,7 @@ class QuorumDiskVote:
         uuid, header = read.header.uuid, read.header
         wanted = self._electorate_disks()
         if not wanted and self._is_foreign(read.sectors):
-            return "another cluster has written to it; if that one does not use it any more, create it anew"
+            return "another cluster has written to it; if that one does not use it any more, create it again"
         if wanted and DISK + uuid not in wanted:
             expected = " or ".join(sorted(name.removeprefix(DISK) for name in wanted))
             return f"it is another disk: its uuid is {uuid}, the electorate's is {expected}"

@@ -113,7 +113,7 @@ class Waits:
                 yield Awaited(("left out", node), text, 0 if is_late else state.settings.initdead_ms)
             elif is_late and node in state.members:
                 text = f"the DC waits for {node} to join, and starts nothing meanwhile: {self._why(node)}"
-                yield Awaited(("join", node), f"{text}; to go on without it: {self._way_out(node)}", 0)
+                yield Awaited(("join", node), f"{text}; to continue without it: {self._way_out(node)}", 0)
 
     def _way_out(self, node: NodeId) -> str:
         """Each new daemon cancels the fencing of the one before it, so a slow device would never act."""
@@ -132,7 +132,7 @@ class Waits:
                 f"its daemon runs with other timings than that on {state.node}; restart one with the file of the other"
             )
         if state.needs_upgrade(node):
-            return "its hashelld is too old; upgrade it"
+            return "its hashelld is too old; see hashell-upgrading(7)"
         if state.is_spare_arbiter(node):
             return "its hashelld.toml makes it an arbiter; correct that"
         if self._nodes.latecomers.keeps_restarting(node):
@@ -156,7 +156,7 @@ class Waits:
             if self._nodes.is_there(one.node):
                 name = "probe" if one.operation == "monitor" and not one.interval_ms else one.operation
                 what = f"the {name}{f' of {one.resource}' if one.resource else ''} on {one.node}, which is overdue"
-                way_out = f"look for a process that hangs there; to go on without that node: node fence {one.node}"
+                way_out = f"look for a process that hangs there; to continue without that node: node fence {one.node}"
                 yield self._awaited(("operation", one), what, way_out, one.timeout_ms)
 
     def _ordered(self) -> Iterator[UnderWay]:
@@ -189,7 +189,7 @@ class Waits:
             return
         for node in filter(nodes.is_there, sorted({*nodes.leaving, *([state.node] if state.is_leaving else [])})):
             what = f"the resources of {node} to stop, so that it can leave, but cannot order that yet"
-            yield self._awaited(("leave", node), what, "first resolve what else status names")
+            yield self._awaited(("leave", node), what, "first resolve the other problems in status")
 
     def _transition(self) -> Iterator[Awaited]:
         """Whatever the cause: a transition has not ended, and nothing is under way that would let it go on."""
@@ -200,5 +200,5 @@ class Waits:
         if controller.disk_wait.until_ms is None and not any(action.kind is ActionKind.FENCE for action in begun):
             names = shortened((action.label for action in begun), SHOWN_MAX) or "its next action"
             what = f"{names}, which no node carries out"
-            way_out = f"see the log of {self._state.node}; resource refresh has the DC plan again"
+            way_out = f"see the log of {self._state.node}; resource refresh makes the DC plan again"
             yield self._awaited(("transition", controller.transition_number), what, way_out)

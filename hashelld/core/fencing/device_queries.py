@@ -49,7 +49,7 @@ class Questions:
             if event.rc in (STATUS_ON, STATUS_OFF):
                 return Answer(is_yes=True)
             why = why_failed(device, "status", event)
-            return Answer(is_yes=False, reason=f"does not tell the state of {request.target}: {why}", is_final=False)
+            return Answer(is_yes=False, reason=f"does not report the state of {request.target}: {why}", is_final=False)
         names = listed_in(event.stdout) if event.rc == 0 else None
         if names is not None:
             self._lists[device.id] = _Listed(device, names, now)
@@ -57,7 +57,7 @@ class Questions:
         if listed is not None:  # An old list is better than none.
             return listed.answer(request)
         why = "has no list" if event.rc == 0 else why_failed(device, "list", event)
-        return Answer(is_yes=False, reason=f"does not tell which nodes it can fence: {why}", is_final=False)
+        return Answer(is_yes=False, reason=f"does not report which nodes it can fence: {why}", is_final=False)
 
     def _listed(self, device: Device) -> _Listed | None:
         """What a device with this very configuration has listed."""

@@ -209,8 +209,8 @@ class Pills:
         older = [one for one in peers.lacking(SBD) if peers.is_heard(one) and not state.is_arbiter(one)]
         if older and any(not one.is_stopped for one in self._devices):
             yield (
-                f"an older hashelld on {listed(older)} counts a poison pill even if no sbd reads it, and does not tell"
-                " whether its own sbd runs: make sure that sbd runs on all nodes, and upgrade it"
+                f"hashelld 0.1 on {listed(older)} counts a poison pill even if no sbd reads it, and does not report "
+                "whether its own sbd runs: make sure that sbd runs on all nodes, and upgrade it"
             )
 
 

@@ -111,7 +111,7 @@ class WatchdogFencing:
     def _objection(self, target: NodeId) -> str:
         state = self._state
         if state.electorate.two_node:
-            return "of two nodes neither may count on the other's watchdog"
+            return "with two nodes, neither can rely on the other's watchdog"
         why = state.watchdog_promises.objection(target, state.epoch)
         return why and f"{why}; {by_hand(target) if state.membership.is_heard(target) else way_out(target)}"
 

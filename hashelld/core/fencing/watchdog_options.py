@@ -60,7 +60,7 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
     elif is_pair:
         yield f"{name} has no effect: when two nodes lose each other, neither knows whose watchdog fires"
     elif policy not in STOPPING:
-        yield f"{name} has no effect: with no-quorum-policy={policy} a node that is cut off runs on"
+        yield f"{name} has no effect: with no-quorum-policy={policy} a node that is cut off keeps running"
     elif span_ms > wanted_ms > 0:
         needed = f"{span_ms / 1000:g}s, which it may need to stop or be ended"
         yield f"a lost node counts as fenced after {needed}: {name} is shorter"

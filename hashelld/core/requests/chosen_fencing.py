@@ -36,7 +36,7 @@ def objection(machines: Machines, request: FenceNode) -> str:
         return f"'{operation}' is not a fencing operation: use off or reboot"
     usual, older = properties(state.log.cib).fence_operation, older_peers(machines)
     if older and operation != usual:
-        return f"an older hashelld on {listed(older)} fences only by stonith-action ({usual}): upgrade it first"
+        return f"hashelld 0.1 on {listed(older)} fences only by stonith-action ({usual}): upgrade it first"
     if operation != "off" or node not in state.members:
         return ""
     if state.off_nodes.is_off(node):

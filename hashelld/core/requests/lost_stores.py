@@ -50,7 +50,7 @@ def _way_out(state: NodeState, sound: frozenset[NodeId]) -> str:
     best = max(sorted(versions), key=lambda name: (versions[name], name in sound), default=None)
     if best is None or versions[best] == NO_VERSION:
         return _MANUAL
-    force = f"run {_FORCE} on {best}, which goes on with version {versions[best]}"
+    force = f"run {_FORCE} on {best}, which continues with version {versions[best]}"
     others = " ".join(sorted(sound & versions.keys()))
     if best in sound or not others:
         return force

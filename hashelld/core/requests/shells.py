@@ -175,7 +175,7 @@ class Requests:
             case RecordCommand() if self._machines.role.heard in self._machines.state.membership.lacking(
                 COMMAND_RECORDS
             ):
-                return Refused("invalid", "the DC runs an older hashelld, which does not record commands")
+                return Refused("invalid", "the DC runs hashelld 0.1, and does not record commands")
             case _:
                 return None
 

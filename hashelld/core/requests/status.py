@@ -242,7 +242,7 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
         yield from told_of_remotes(machines.state, applied)
         if properties(applied.cib).no_quorum_policy == "ignore" and is_pair_without_mode(applied.electorate):
             yield (
-                "no-quorum-policy=ignore keeps running what runs, but does not take over from a lost node;"
+                "no-quorum-policy=ignore keeps resources running, but does not take over from a lost node;"
                 " for that, run: cluster quorum set two_node on"
             )
 

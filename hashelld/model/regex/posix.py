@@ -80,7 +80,7 @@ class PosixReader(Reader):
             return program
         if word[1:] and word[1] in "123456789":
             if int(word[1]) not in self._complete:
-                raise BadPattern(f"{word} refers to a group that does not stand before it")
+                raise BadPattern(f"{word} refers to a group that does not come before it")
             self.referred.add(int(word[1]))
             return (Again(int(word[1])),)
         return (Text(self._bracket() if word == "[" else _SETS.get(word) or re.escape(word[-1])),)
@@ -91,7 +91,7 @@ class PosixReader(Reader):
         members = [self._member()]
         while not self.take(r"\]"):
             if self.take(r"-(?=[^\]])"):
-                raise BadPattern("in brackets, a '-' must stand first, last, or between the two ends of a range")
+                raise BadPattern("in brackets, a '-' must come first, last, or between the two ends of a range")
             members.append(self._member())
         return f"{opening}{''.join(members)}]"
 

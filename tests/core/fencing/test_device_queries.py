@@ -134,9 +134,9 @@ def test_fencing_fails_when_no_device_lists_the_target(rig):
 @pytest.mark.parametrize(
     ("ended", "calls", "reason"),
     [
-        ({"rc": 0, "stdout": "N/A"}, 2, "d1: does not tell which nodes it can fence: has no list"),
+        ({"rc": 0, "stdout": "N/A"}, 2, "d1: does not report which nodes it can fence: has no list"),
         ({"rc": 0, "stdout": "NOTICE: List option is not working on this device yet"}, 2, "has no list"),
-        ({"rc": 1, "stderr": "Failed: no route"}, 2, "d1: does not tell which nodes it can fence: Failed: no route"),
+        ({"rc": 1, "stderr": "Failed: no route"}, 2, "d1: does not report which nodes it can fence: Failed: no route"),
         ({"rc": None}, 2, "timed out after 1min"),
     ],
 )
@@ -190,7 +190,7 @@ def test_a_device_without_any_list_is_asked_for_its_list_then_for_the_state_of_t
     rig.end(1, stderr="Failed: no such plug")
     rig.end(1, stderr="Failed: no such plug")
     assert [(d.ok, d.reason) for d in rig.done] == [
-        (False, "d2: does not tell the state of node3: Failed: no such plug")
+        (False, "d2: does not report the state of node3: Failed: no such plug")
     ]
 
 

@@ -105,7 +105,7 @@ def test_a_timeout_without_a_watchdog_has_to_be_forced() -> None:
         (
             ("stonith-watchdog-timeout=60s", "no-quorum-policy=freeze"),
             WATCHDOG,
-            "with no-quorum-policy=freeze a node that is cut off runs on",
+            "with no-quorum-policy=freeze a node that is cut off keeps running",
         ),
     ],
 )

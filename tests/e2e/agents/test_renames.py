@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("pacemaker:Dummy")]
 
 
 def test_the_service_is_there_after_apply_has_renamed_it(tmp_path: Path):
-    """The agent's state is a file that a parameter names. There is no monitor that would mend its loss."""
+    """The agent's state is a file that a parameter names. There is no monitor that would fix its loss."""
     nodes = ("1st-db", "192.0.2.2")
     with LoopbackCluster(tmp_path, nodes, '[agents]\nocf_root = "/usr/lib/ocf"') as cluster:
         cluster.start()

@@ -1,4 +1,4 @@
-"""The daemon refuses control characters whatever way they come, and what an earlier release stored can be mended."""
+"""The daemon refuses control characters whatever way they come, and what an earlier release stored can be fixed."""
 
 from __future__ import annotations
 

@@ -77,7 +77,7 @@ def check_refusals(lab: SbdLab, older: tuple[str, ...]) -> None:
         named = name if name in older else " and ".join(older)
         for feature, words in ASKED.items():
             ran = lab.network[name].shell("--force", "--yes", *words)
-            told = f"{OF_ALL_NODES[feature]} needs this version of hashelld on all nodes: upgrade hashelld on {named}"
+            told = f"{OF_ALL_NODES[feature]} needs hashelld 0.2.0 or later on all nodes: upgrade hashelld on {named}"
             assert (ran.code, told in ran.err) == (1, True), (name, ran)
     assert first.shell("configure", "show").ok().out == before
 

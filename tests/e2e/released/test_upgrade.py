@@ -298,7 +298,7 @@ def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: M
     assert (ran.code, "This hashelld is older" in ran.err) == (1, True)
     mixed.replace(first, ROOT)
     ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
-    assert (ran.code, "an older hashelld on" in ran.err) == (1, True)
+    assert (ran.code, "hashelld 0.1 on" in ran.err) == (1, True)
 
 
 def test_an_address_waits_until_all_daemons_have_its_agent(mixed: Mixed) -> None:

@@ -12,7 +12,7 @@ from tests.machines.timeline import Power
 
 
 def as_printed(lab: Lab) -> None:
-    """From the installation to the tested fail-over."""
+    """From the installation to the tested failover."""
     first, second = lab.machines
     _build, *blocks, failover = (script(block, {}) for block in BLOCKS)
     for block in blocks:

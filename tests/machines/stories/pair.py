@@ -119,7 +119,7 @@ def copies_of_an_address(lab: Lab) -> None:
 
 
 def stepped_clocks(lab: Lab) -> None:
-    """The clocks are set a day ahead and a day back. Nothing happens, and a fail-over still works."""
+    """The clocks are set a day ahead and a day back. Nothing happens, and a failover still works."""
     server = lab.served()
     for machine, step in ((server, "1 day"), (lab.other_than(server), "1 day ago"), (server, "2 days ago")):
         machine.run(f"date -s '{step}'")

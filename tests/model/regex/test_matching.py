@@ -98,7 +98,7 @@ def test_a_pattern_that_would_fill_the_memory_is_too_large(pattern: str):
         ("[z-a]", "the range z-a ends before it begins"),
         ("a{3,1}", "the first number of {3,1} is larger than the second"),
         ("web\\", "it ends with a backslash"),
-        (r"\1(a)", r"\1 refers to a group that does not stand before it"),
+        (r"\1(a)", r"\1 refers to a group that does not come before it"),
     ],
 )
 def test_an_invalid_pattern_is_explained(pattern: str, said: str):

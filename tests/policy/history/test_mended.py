@@ -1,4 +1,4 @@
-"""A wrong parameter is mended after an operation failed: it is tried again, and once only."""
+"""A wrong parameter is fixed after an operation failed: it is tried again, and once only."""
 
 from __future__ import annotations
 

@@ -44,7 +44,7 @@ def test_the_sample_of_format_1_opens() -> None:
 def test_a_file_that_is_cut_anywhere_is_refused() -> None:
     data = SAMPLE.read_bytes()
     for length in range(len(data)):
-        with pytest.raises(Refused, match="cut short"):
+        with pytest.raises(Refused, match="truncated"):
             read_backup(data[:length], "it")
 
 
@@ -78,7 +78,7 @@ def test_a_setting_of_a_later_release_is_not_dropped_in_silence() -> None:
 )
 def test_an_odd_name_of_a_file_is_refused(name: str) -> None:
     data = edited(lambda content: content["nodes"]["node2"]["files"].update({name: {"content": ""}}))
-    with pytest.raises(Refused, match="is no name of a file"):
+    with pytest.raises(Refused, match="is not a valid file name"):
         read_backup(data, "it")
 
 
@@ -106,7 +106,7 @@ def test_a_damaged_file_is_refused_before_any_program_runs(tmp_path: Path) -> No
     (tmp_path / "cut").write_bytes(SAMPLE.read_bytes()[:-9])
     shell = Shell(answers=True)
     for options in ("", "--force --end-maintenance", "--dry-run", "--check", f"--unpack {tmp_path}/out"):
-        with pytest.raises(Refused, match="cut short"):
+        with pytest.raises(Refused, match="truncated"):
             shell.run(f"cluster restore {tmp_path}/cut {options}")
     assert (shell.programs.ran, list(tmp_path.iterdir())) == ([], [tmp_path / "cut"])
 

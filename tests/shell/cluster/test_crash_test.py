@@ -166,7 +166,7 @@ def test_a_node_that_was_cut_off_comes_back() -> None:
     assert wrong(said) == []
     assert wire.Isolate(2_000) in scenario.cluster.asked
     texts = [step["text"] for step in said.data["steps"]]  # type: ignore[union-attr, attr-defined]
-    assert texts[:2] == ["no contact to any other node", "node1 has lost its quorum: no-quorum-policy applies"]
+    assert texts[:2] == ["no contact with any other node", "node1 has lost its quorum: no-quorum-policy applies"]
 
 
 def test_a_cut_that_does_not_end() -> None:

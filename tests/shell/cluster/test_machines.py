@@ -71,7 +71,7 @@ def test_the_socket_of_the_service_is_the_usual_one_or_that_of_its_file(tmp_path
 def test_the_files_of_another_daemon_are_those_beside_its_socket(tmp_path_factory: pytest.TempPathFactory) -> None:
     shell, folder = Shell(), tmp_path_factory.mktemp("own")
     shell.client.path = str(folder / "hashelld.sock")
-    with pytest.raises(Refused, match="name its folder with --dir"):
+    with pytest.raises(Refused, match="name its directory with --dir"):
         shell.run("cluster add node3=127.0.0.3")
     shell.run(f"cluster init node1=127.0.0.1 node2=127.0.0.2 --own node1 --dir {folder}")
     shell.run("cluster add node3=127.0.0.3")

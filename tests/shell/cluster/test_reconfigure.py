@@ -118,7 +118,7 @@ def test_differences_have_derived_values_and_no_secrets() -> None:
         (NODES, NODES + DISK, "the quorum disk cannot be changed"),
         (NODES + DISK, NODES.replace("node2", "x").replace("node3", "node2").replace('"x"', '"node3"') + DISK, "order"),
         (NODES, f'[cluster]\nname = "other"\n{NODES}', "keeps its name"),
-        (NODES, f'[cluster]\nkey = "other.key"\n{NODES}', "REPLACE THE KEY"),
+        (NODES, f'[cluster]\nkey = "other.key"\n{NODES}', "to change keys, see hashell-security"),
         (NODES, f'[node]\nstate = "/srv"\n{NODES}', "node.state cannot be changed"),
     ],
 )

@@ -179,7 +179,7 @@ def test_quorum_shows_the_watchdog() -> None:
     assert said(shell, "cluster quorum").text.endswith("; a lost node counts as fenced after 26.8s")
     shell.client.cib = read_cib("primitive a Dummy\nproperty stonith-watchdog-timeout=10s")[0]
     texts = [one.text for one in examine(shell.client.status, shell.client.cib)]
-    assert any("mode=supervisor ends processes alone" in text for text in texts)
+    assert any("mode=supervisor only kills processes" in text for text in texts)
     assert not any("there is no device" in text for text in texts)
     ended = replace(counted, ended="without quorum")
     shell.client.status = replace(shell.client.status, watchdog=ended)

@@ -53,8 +53,8 @@ def test_settings_that_ask_for_nothing_else_are_not_mentioned(text: str) -> None
         ("rsc_defaults requires=Nothing", "requires=Nothing: a node without quorum"),
         ("primitive web Dummy\ngroup all web meta requires=nothing", "all: hashelld does not carry out requires"),
         ("primitive web Dummy op monitor interval=1h interval-origin=noon", "interval-origin=noon: this is not a time"),
-        ("property night: rule date spec hours=0-5 maintenance-mode=true", "heed the rule for maintenance-mode"),
-        ("property night: rule date spec hours=0-5 fencing-enabled=false", "heed the rule for fencing-enabled"),
+        ("property night: rule date spec hours=0-5 maintenance-mode=true", "apply the rule for maintenance-mode"),
+        ("property night: rule date spec hours=0-5 fencing-enabled=false", "apply the rule for fencing-enabled"),
     ],
 )
 def test_each_place_of_a_setting_is_looked_at(text: str, told: str) -> None:

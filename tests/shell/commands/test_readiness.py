@@ -36,14 +36,14 @@ Ready: every service would survive the loss of any one node.
   if this is lost  then                                               back after
 * node1            web moves to node2                                 1.7 s
 * node2            apps moves to node3                                1.6 s
-* node3            services go on
+* node3            services keep running
 * link 10.0.0.1    the nodes talk over another link
 * link 10.0.1.1    the nodes talk over another link
-- device pw        services go on, but node1, node2 and node3 could
+- device pw        services keep running, but node1, node2 and node3 could
                    not be fenced
 
 Time for node1: deadtime 0.6 s, election 0.1 s, fencing 1.0 s.
-Not measured yet, and taken as 1 s each: fencing with pw.
+Not measured yet, assumed to be 1 s each: fencing with pw.
 """
 
 
@@ -115,7 +115,7 @@ def test_with_a_node_missing_the_next_loss_costs_the_quorum() -> None:
     shell.client.lose("node3")
     found = readiness(shell)
     assert [(one.name, one.text, one.advice) for one in found.losses if one.fails] == [
-        (name, "the rest has no quorum (1 of 3 votes)", "bring node3 back") for name in ("node1", "node2")
+        (name, "the remaining nodes have no quorum (1 of 3 votes)", "bring node3 back") for name in ("node1", "node2")
     ]
     assert "node3 is not online" in found.notes
 

@@ -52,7 +52,7 @@ def test_without_a_name_each_resource_stands_below_what_it_needs():
         "    web runs",
         "    `-- apps",
         "        apps",
-        "Below a reso",
+        "Each resourc",
     ]
 
 

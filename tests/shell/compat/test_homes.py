@@ -32,7 +32,7 @@ PREFERRING = {
 }
 """In each configuration, all services prefer node1."""
 ROLE = f"{DB}location l dbs rule role=Promoted 50: #uname eq node1"
-"""This role returns by itself after a fail-over."""
+"""This role returns by itself after a failover."""
 INDIFFERENT = {
     "alone": WEB,
     "equal scores": f"{WEB}location l web 50: node1\nlocation m web rule 50: #uname eq node2",

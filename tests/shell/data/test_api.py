@@ -100,7 +100,7 @@ def test_options_may_stand_before_the_command(cluster):
     cluster.run("--dry-run -y configure erase")
     cluster.run("--dry-run --force configure primitive more ocf:hashell:Dummy")
     assert ids(cluster) == before
-    with pytest.raises(Usage, match="--cib cannot stand before the command"):
+    with pytest.raises(Usage, match="--cib cannot come before the command"):
         cluster.run("--cib other.xml status")
     with pytest.raises(Usage, match="not possible from Python"):
         cluster.run("--yes mon")

@@ -84,7 +84,7 @@ def test_a_node_is_killed_and_revived_and_web_stays_away_until_failback(demo: De
     with pytest.raises(NoSuch, match="Its nodes are node1, node2, node3"):
         prompt.say("demo kill node9")
     killed = prompt.say("demo kill node1")
-    assert "This shell goes on through node2." in killed.text
+    assert "This shell continues through node2." in killed.text
     assert killed.warnings == ()
     assert demo.nodes[0].pids() == []
     prompt.await_place("node2", "node3")
@@ -135,7 +135,7 @@ def test_a_command_of_mon_takes_the_whole_shell_to_another_node(prompt: Prompt) 
 def test_cluster_stop_and_start_act_on_the_daemons_of_the_demo(demo: DemoCluster, prompt: Prompt) -> None:
     with closing(OneShotClient(demo.nodes[0].socket)) as open_shell:
         open_shell.ask(GetStatus())
-        assert prompt.say("cluster stop").text == "Stopped hashelld on node1. This shell goes on through node2."
+        assert prompt.say("cluster stop").text == "Stopped hashelld on node1. This shell continues through node2."
         assert demo.nodes[0].pids() == []
         assert prompt.warnings == []
         assert prompt.say("cluster start").text == "Started hashelld on node1."

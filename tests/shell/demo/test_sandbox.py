@@ -89,7 +89,7 @@ def test_no_command_touches_the_machine(demo: DemoCluster, tmp_path: Path) -> No
     assert [text for _code, text in answers.values() if "internal error" in text] == []
     for name, reason in REFUSED.items():
         assert reason in answers[name][1], name
-    assert "only pretends" in answers["cluster rolling"][1]
+    assert "only simulates" in answers["cluster rolling"][1]
     for name in ("cluster stop", "cluster restart", "resource secret", "report", "options save", "cib commit"):
         assert answers[name][0] == 0, answers[name][1]
 

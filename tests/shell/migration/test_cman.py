@@ -163,7 +163,7 @@ def test_a_quorum_disk_votes_instead_of_two_node(tmp_path: Path):
 def test_the_label_of_a_quorum_disk_does_not_tell_its_path(tmp_path: Path):
     made = pair(tmp_path, '<quorumd label="q"/>')
     assert "REPLACE" in made.toml["quorum"]["disk"]["path"]
-    assert "label: this does not tell the device" in made.notices
+    assert "label: this does not identify the device" in made.notices
 
 
 def test_two_node_excludes_a_quorum_disk(tmp_path: Path):

@@ -63,7 +63,7 @@ def test_votes_count_unless_the_nodes_are_a_pair(tmp_path: Path):
     (tmp_path / "second").mkdir()
     made = convert(tmp_path / "second", "corosync", text.replace("{}", "two_node: 1"))
     assert [node.get("votes", 1) for node in made.toml["nodes"]] == [1, 1]
-    assert "the votes are not taken over" in made.notices
+    assert "the votes are not imported" in made.notices
 
 
 def test_the_lowest_node_is_that_with_the_lowest_id(tmp_path: Path):

@@ -78,7 +78,7 @@ def test_a_rollback_takes_back_the_user_s_last_change_and_nothing_of_agents(clus
     said = cluster.run("configure rollback -2")
     assert isinstance(said, Message)
     names = "db_REPL_INFO, has-copy of n1, has-copy of n2, master-db of n1 and master-db of n2"
-    assert said.notes == (f"Left as agents have written it: {names}.",)
+    assert said.notes == (f"Kept the values that agents wrote: {names}.",)
     assert_n2_is_primary(cluster)
     assert cluster.values("cib-bootstrap-options")["batch-limit"] == "5"
 

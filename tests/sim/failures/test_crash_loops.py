@@ -82,10 +82,10 @@ def test_the_status_says_what_it_waits_for_and_check_is_never_ok_until_the_resou
     loop = paused()
     (looping,), (down,) = loop.findings("LOOPING"), loop.findings("DOWN")
     assert looping.text == (
-        "web has failed 6 times in a row on n2, each time soon after its start; the next try comes after a pause of "
-        "16s. Mend the cause and run resource cleanup web, or set migration-threshold to let it move"
+        "web has failed 6 times in a row on n2, each time soon after its start; the next attempt is delayed by "
+        "16s. Fix the cause and run resource cleanup web, or set migration-threshold to let it move"
     )
-    reason = "it keeps failing on n2, so the next try comes after a pause of 16s"
+    reason = "it keeps failing on n2, so the next attempt is delayed by 16s"
     assert reason in down.text
     assert reason in repr(say(loop.world, "resource why web"))
     assert status_of(loop.world, "n3").phase == "idle"

@@ -27,7 +27,7 @@ def test_the_stop_of_an_unmanaged_resource_promises_nothing(site: Site) -> None:
     assert site.run("resource stop lone").text.splitlines() == [
         "lone keeps running on n2.",
         "  lone is not managed: resource manage lone",
-        "The change is stored, and takes effect as soon as nothing hinders it.",
+        "The change is stored, and takes effect as soon as nothing blocks it.",
     ]
 
 
@@ -177,7 +177,7 @@ def test_of_many_obstacles_the_first_are_told_and_programs_get_all() -> None:
 
 def test_a_repeated_command_claims_no_change(site: Site) -> None:
     site.do("resource unmanage lone")
-    for heading in ("The change was made, but:", "The cluster has not done what was asked for:"):
+    for heading in ("The change was made, but:", "The cluster did not reach the requested state:"):
         with pytest.raises(Failed, match=f"^{heading}"):
             site.run("resource stop lone --wait")
 

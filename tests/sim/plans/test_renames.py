@@ -19,7 +19,7 @@ from tests.sim.scenarios.steps import leave, say, status_of
 
 
 def service(name: str, node: str = "", *, of: str = "ip", agent: str = "Dummy", rest: str = "") -> str:
-    """A resource without a monitor, so that nothing mends a loss."""
+    """A resource without a monitor, so that nothing fixes a loss."""
     location = f"location at-{name} {name} 100: {node}\n" if node else ""
     return f"primitive {name} {agent} params sim_service={of} {rest}\n{location}"
 

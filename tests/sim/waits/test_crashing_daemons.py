@@ -73,7 +73,7 @@ def test_the_way_out_works_and_lasts_when_the_node_boots_into_the_same_crashes(l
     trial = Trial(web())
     world = trial.world
     crashes_before_it_joins(world, "n2", lifetime_ms)
-    await_notice(world, "to go on without it: stop hashelld on n2", 20_000)
+    await_notice(world, "to continue without it: stop hashelld on n2", 20_000)
     world.host("n2").is_wanted = False
     world.host("n2").crash_daemon()
     world.until(lambda: trial.places("web") == "n3", 30_000, "web is taken over")

@@ -175,7 +175,7 @@ def rejoin() -> None:
     put(world, "primitive more ocf:heartbeat:Dummy")
     is_told(world, f"{odd} is up again, but has not joined, so the cluster goes on without it")
     assert world.active_on("more")
-    assert shown(world, "OFFLINE") == f"{odd} is heard but has not joined"
+    assert shown(world, "OFFLINE") == f"{odd} is reachable but has not joined"
     assert (world.dc(), shots(world)) == (dc, [])
 
 
@@ -286,9 +286,9 @@ def crash_loop() -> None:
     put(world, "primitive app ocf:heartbeat:Dummy op monitor interval=1s\nlocation home app 100: n2")
     world.host("n2").agents.broken.add(("app", "monitor"))
     world.run(40_000)
-    assert "the next try comes after a pause of 30s" in shown(world, "LOOPING")
+    assert "the next attempt is delayed by 30s" in shown(world, "LOOPING")
     assert not world.active_on("app")
-    world.until(lambda: world.active_on("app") == ["n2"], PAUSE_MAX_MS, "the next try")
+    world.until(lambda: world.active_on("app") == ["n2"], PAUSE_MAX_MS, "the next attempt")
 
 
 @waits_for("a plan")

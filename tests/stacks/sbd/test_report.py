@@ -100,7 +100,7 @@ def test_the_report_has_the_cause_of_a_reset(tmp_path: Path):
         wait_until(lambda: lab.run("node1", "ssh", "node2", "true").code == 0, LIMIT_S, "node2 has ssh", LOOK_S)
         files = report_without_daemon(lab)
         assert_cause(files)
-        assert "node2 was shut down in order" in files["README"]
+        assert "node2 was shut down cleanly" in files["README"]
 
         sh(lab, "node1", VOLATILE)
         lab["node2"].cut_power()

@@ -165,7 +165,7 @@ def test_who_tries_too_soon_is_told_to_wait(pam: Pam) -> None:
         clock.now_ms += 2_000
     assert "Wait" not in service.answer(asked).refusal
     refused = service.answer(SignIn(user="anna", password=ANNA, address="::1"))
-    assert refused == SignedIn(refusal="Too many wrong tries. Wait 6 s, then try again.")
+    assert refused == SignedIn(refusal="Too many failed attempts. Wait 6 s, then try again.")
 
 
 def test_the_web_service_gets_a_token_over_the_socket(pam: Pam, tmp_path: Path) -> None:

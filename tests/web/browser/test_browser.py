@@ -126,7 +126,7 @@ def test_what_was_done_can_be_undone(window: Window) -> None:
     window.page.locator("#piece-state", has_text="standby").wait_for()
     window.click("Undo “Standby node1”")
     title = window.page.locator("dialog h2").inner_text()
-    assert title.startswith("Take back version")
+    assert title.startswith("Undo version")
     window.agree(title.removesuffix("?"))
     window.page.locator("#piece-state", has_text="online").wait_for()
 

@@ -294,7 +294,7 @@ def test_a_change_of_something_else_is_no_conflict(site: Site) -> None:
 def test_a_user_who_may_only_read_gets_no_form(site: Site) -> None:
     form, before = Filling(site.browser(), "/edit/web", {"params.port": "81"}), site.cluster.serial
     site.cluster.may_change = False
-    assert all("change nothing" in text for text in (form.errors()[""], form.preview(), form.run()))
+    assert all("read-only access" in text for text in (form.errors()[""], form.preview(), form.run()))
     assert site.cluster.serial == before
     assert {form.browser.get(one).status for one in ("/add", "/add/resource", NEW_WEB, "/edit/web")} == {403}
     for address in ("/configuration", "/resource/web"):

@@ -46,7 +46,7 @@ def test_who_may_only_read_cannot_act(site: Site) -> None:
     wait_until(lambda: site.server.context.hub.changes > changes, 10.0, "the server hears of it")
     assert 'value="node standby node1"' not in site.browser().get("/node/node1").text
     asked = browser.post("/question", command="resource stop web")
-    assert "permit you to read" in asked.text
+    assert "read-only access" in asked.text
 
 
 def test_wrong_commands_are_told(site: Site) -> None:

@@ -123,7 +123,7 @@ def test_half_a_request_does_not_stay(data: bytes) -> None:
 
 def test_addresses_that_others_reach_are_refused_without_tls() -> None:
     for text in ("0.0.0.0:80", "[::]:80", "10.0.0.1"):
-        with pytest.raises(Refused, match="without TLS others could read along"):
+        with pytest.raises(Refused, match="without TLS others could eavesdrop"):
             opened(read_place(text))
 
 

@@ -60,7 +60,7 @@ def test_a_recipe_is_previewed_and_run() -> None:
 def test_neither_a_path_nor_a_recipe_of_the_servers_account_is_taken(own_recipe: Path) -> None:
     assert "ours" in origins().keys() - web_recipes().keys()
     for name in ("ours", own_recipe, own_recipe.with_suffix(""), f"{BUILT_IN}/service", "../built_in/service"):
-        assert "There is no script" in actions.foretell(MemoryClient(), [f"script run {name}"], AGENTS).refusal
+        assert "There is no recipe" in actions.foretell(MemoryClient(), [f"script run {name}"], AGENTS).refusal
 
 
 @pytest.mark.parametrize("lines", [[PROXY], [PROXY, "resource stop web"]])

@@ -5,7 +5,7 @@
 put -n "/etc/systemd/system/$after_boot_unit" <<END || exit 1
 [Unit]
 Description=hashell, the rest of a rolling run
-Documentation=man:hashelld-operation(7)
+Documentation=man:hashell-maintenance(7)
 Wants=network-online.target
 After=network-online.target
 

@@ -75,7 +75,7 @@ def cluster_config(job: Job) -> Asking:
     if form == CMD:
         raise PcsRefused("'pcs cluster setup' does not set up hashelld: keep a copy of hashelld.toml instead")
     if job.software != HASHELLD:
-        raise PcsRefused("this shows the settings of hashelld; those of corosync stand in corosync.conf")
+        raise PcsRefused("this shows the settings of hashelld; those of corosync are in corosync.conf")
     return Asking(lambda session: Shown(_cluster_json(session) if form == JSON else _cluster_text(session)))
 
 

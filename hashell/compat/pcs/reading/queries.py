@@ -19,7 +19,7 @@ from hashelld.policy.state.stages import Kind, Stage
 
 
 FALSE: Final = 2
-_INCOMPLETE: Final = "the words are not those of the question"
+_INCOMPLETE: Final = "the arguments do not match the query"
 """A usage without a message would end with the same exit code as the answer False."""
 _ROLES: Final = ("Started", "Stopped", "Promoted", "Unpromoted", *dict.fromkeys(ACTIVITIES.values()))
 _Test = Callable[[Item], bool]

@@ -56,7 +56,9 @@ def as_lines(job: Job, objects: Sequence[Object], before: Cib) -> Shown:
     if not missed:
         return Shown(text)
     names = ", ".join(f"'{one.get('uname') or one.identity()}'" for one in missed)
-    told = f"Error: pcs has no words for all of {names}: these lines do not create the same. Use: pcs cluster cib FILE"
+    told = (
+        f"Error: pcs cannot express all of {names}: these lines do not recreate it exactly. Use: pcs cluster cib FILE"
+    )
     return Shown(text, told=told, code=1)
 
 

@@ -65,7 +65,7 @@ def add_remote(job: Job) -> Reply:
     address = rest.pop(0) if rest and "=" not in rest[0] and rest[0] not in ("op", "meta") else node
     given = parts(rest, ("op", "meta"), FIRST)
     if "server" in pairs(joined(given, FIRST)):
-        raise PcsRefused("invalid resource option 'server': give the address behind the name of the node")
+        raise PcsRefused("invalid resource option 'server': give the address after the name of the node")
     _check_new(job.cib, node, address)
     if job.software == HASHELLD:
         if rest:

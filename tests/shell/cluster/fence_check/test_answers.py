@@ -124,7 +124,7 @@ def test_off_is_a_problem_only_for_a_node_that_runs() -> None:
         client.lose("node3")
     health = nodes.check()
     assert (health.is_working, health.asked_from) == (True, ("node1", "node2"))
-    assert said(health, "warning") == ["node3 is not online, so it has asked nothing"]
+    assert said(health, "warning") == ["node3 is not online, so the devices were not queried from it"]
 
 
 @pytest.mark.parametrize(
@@ -169,7 +169,7 @@ def test_a_device_without_status_is_only_monitored(device: str) -> None:
     nodes = Nodes(ON + device)
     health = nodes.check()
     assert (health.is_working, [told["action"] for _, told in nodes.calls]) == (True, ["monitor"] * 3)
-    assert said(health, "note") == ["pdu works, but cannot tell the state of a node"]
+    assert said(health, "note") == ["pdu works, but cannot report the state of a node"]
 
 
 @pytest.mark.parametrize(

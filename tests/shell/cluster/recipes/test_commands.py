@@ -52,7 +52,8 @@ def test_show_lists_the_preconditions(shell: Shell) -> None:
     shown = shell.run("script show ours")
     assert isinstance(shown, Listing)
     assert (
-        f"It needs:\n  the file {EACH}/{{page}} exists\n\nIt advises:\n  the folder {EACH}/logs exists\n" in shown.text
+        f"It needs:\n  the file {EACH}/{{page}} exists\n\nIt advises:\n  the directory {EACH}/logs exists\n"
+        in shown.text
     )
 
 

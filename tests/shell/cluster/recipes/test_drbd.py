@@ -152,9 +152,7 @@ def test_the_disk_needs_metadata_and_one_good_copy(nodes: Nodes, disk: str) -> N
         return nodes.findings("needs drbd-data r0", nodes=("node1",))
 
     configure(nodes, FILE.replace("/dev/vdb", disk).replace("drbd0", f"drbd{minor}"))
-    assert nodes.findings("needs drbd-data r0", nodes=("node1",)) == [
-        "on node1: the disk of r0 has no metadata of DRBD"
-    ]
+    assert nodes.findings("needs drbd-data r0", nodes=("node1",)) == ["on node1: the disk of r0 has no DRBD metadata"]
     assert after("create-md") == ["no copy of r0 is up to date: it is Inconsistent on node1"]
     assert after("set-gi", "10:0:0:0:1:1") == []
     assert after("outdate") == ["no copy of r0 is up to date: it is Outdated on node1"]

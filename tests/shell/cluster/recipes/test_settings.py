@@ -93,7 +93,7 @@ def test_mariadb_reads_the_same(nodes: Nodes, files: dict[str, str]) -> None:
         ),
         ("a = 1\nb = two words", "a set", "conf:2 is not a setting that PostgreSQL can read"),
         ("include 'none'", "a set", "none does not exist"),
-        ("include 'conf'", "a set", "the includes of conf form a circle, or have more than 10 levels"),
+        ("include 'conf'", "a set", "the includes of conf form a loop, or have more than 10 levels"),
     ],
 )
 def test_settings_are_compared(nodes: Nodes, text: str, tests: str, expected: str) -> None:

@@ -50,7 +50,7 @@ def test_the_own_node_reboots_last_and_goes_on_after_its_boot() -> None:
     said = site.roll("true", reboots=True)
     assert (said.data["state"], site.in_standby) == ("rebooting", ["node1"])
     assert site.after_boot == ("cluster", "rolling", "--continue", "--within", "1min")
-    with pytest.raises(Refused, match="node1 reboots, and then goes on"):
+    with pytest.raises(Refused, match="node1 reboots, and then continues"):
         site.roll("true", reboots=True, on="node2")
     ended = site.roll(only_goes_on=True)
     assert site.deeds == [f"{node}: {deed}" for node in ("node2", "node3", "node1") for deed in ("true", "reboot")]
@@ -180,7 +180,7 @@ def test_a_second_run_is_refused_and_a_follower_gets_the_end() -> None:
         assert (follower.data["state"], follower.is_bad) == ("aborted", True)
 
     site.hooks["node2: true"] = second
-    with pytest.raises(Failed, match="Somebody has given up"):
+    with pytest.raises(Failed, match="Somebody aborted"):
         site.roll("true", reboots=True)
     assert (site.deeds, site.in_standby, site.record) == (["node2: true"], ["node2"], None)
 
@@ -236,7 +236,7 @@ def test_force_accepts_old_failures_but_no_new_one() -> None:
     with pytest.raises(Refused, match="cache has failed on node3"):
         site.roll("true")
     site.hooks["node2: true"] = lambda: site.client.fail("web", "node1")
-    with pytest.raises(Failed, match="stopped at node2: web has failed on node1: mend"):
+    with pytest.raises(Failed, match="stopped at node2: web has failed on node1: fix"):
         site.roll("true", force=True, reboots=True)
     assert site.deeds == ["node2: true"]
 
@@ -270,7 +270,7 @@ def test_a_machine_that_does_not_come_back_stops_the_run() -> None:
     site.hooks["node2: reboot"] = lambda: (site.silent.add("node2"), site.client.lose("node2"))
     with pytest.raises(TimedOut, match="after 1min of waiting for node2 to reboot: No route to host"):
         site.roll("true", reboots=True)
-    with pytest.raises(Refused, match="go on with it"):
+    with pytest.raises(Refused, match="continue with it"):
         site.roll("true")
     site.roll("true", reboots=True, happenings=[site.silent.clear])
     assert site.deeds.count("node2: reboot") == 1
@@ -328,11 +328,11 @@ def test_a_forgotten_run_does_not_silently_skip_nodes() -> None:
     with pytest.raises(KeyboardInterrupt):
         site.roll("true")
     site.client.status = replace(site.client.status, wall_ms=NOON_MS + 30 * DAY_MS)
-    with pytest.raises(Refused, match=r"has rested since .* without node2\?"):
+    with pytest.raises(Refused, match=r"has been idle since .* without node2\?"):
         site.roll("true")
     said = site.call().abort()
     assert "node3 and node1 were left out" in said.text.replace("node1 and node3", "node3 and node1")
-    assert said.text.endswith("When node3 is fit for work: node online node3")
+    assert said.text.endswith("When node3 is ready: node online node3")
     assert site.call().abort().data == {"changed": False}
 
 

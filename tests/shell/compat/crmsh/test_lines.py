@@ -103,7 +103,7 @@ WRONG = {
     "node attribute node1 show rack": "No such device or address",
     "configure show nobody": "object nobody does not exist",
     "configure get_property nonsense": "Property not set",
-    "configure show web and": "must stand between",
+    "configure show web and": "must be between",
     "configure delete nobody": "nobody",
     "status everything": "'everything' is not one of",
     "node fence node2": "use crm -F",

@@ -99,7 +99,7 @@ def test_what_pcs_has_no_words_for_is_an_error(tmp_path: Path):
     file = configured(tmp_path, NODES + ODD)
     ran = pcs(file, "resource config --output-format=cmd")
     assert ran.code == 1
-    assert "no words for all of 'box', 'told': " in ran.err
+    assert "cannot express all of 'box', 'told': " in ran.err
     assert "pcs resource promotable -- old olds" in pcs(file, "resource config olds plain --output-format=cmd").ok().out
 
 

@@ -30,7 +30,7 @@ ELSEWHERE: Final = {
     "cluster backup": "No backup was made|Only root",
     "cluster replace": "has to run on a node",
     "cluster reconfigure": "has to run on a node",
-    "cluster sbd": "has to run on a node|needs this version of hashelld",
+    "cluster sbd": "has to run on a node|needs hashelld 0.2.0 or later",
 }
 """Commands that the cluster in memory refuses, with words of the message. They have dry runs in other tests."""
 NOT_FOR_REAL: Final = {"demo", "web", "cluster crash-test"}

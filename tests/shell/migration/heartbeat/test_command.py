@@ -47,7 +47,7 @@ def test_without_node_lines_the_nodes_come_from_the_command_line(old):
 
 
 def test_without_any_nodes_the_error_says_where_to_name_them(old):
-    with pytest.raises(Refused, match="there is no node line: name the nodes after the folder") as refused:
+    with pytest.raises(Refused, match="there is no node line: name the nodes after the directory") as refused:
         written(old, "--own node1")
     assert "Bad nodename" not in str(refused.value)
 

@@ -44,7 +44,7 @@ def test_with_auto_the_cluster_moves_it_back_with_what_must_run_with_it():
     cluster = Cluster(WEB + members + "colocation together inf: apps web\n")
     said = cluster.said("resource failback web auto")
     assert "resource-stickiness of cache is now 0 (it was 500)." in said
-    assert "This also holds for apps" in said
+    assert "This also applies to apps" in said
     cluster.visit_standby("node1")
     assert cluster.places("web") == cluster.places("queue") == ["node1"]
 

@@ -55,8 +55,8 @@ def test_a_lost_node_is_a_warning_while_every_service_runs() -> None:
     found = checked(shell)
     assert found.state is CheckState.WARNING
     assert found.summary == (
-        "node2 is offline; web and apps would not survive the loss of node1 or node3: the rest has no quorum "
-        "(1 of 3 votes); 2 of 3 nodes online, every service runs"
+        "node2 is offline; web and apps would not survive the loss of node1 or node3: "
+        "the remaining nodes have no quorum (1 of 3 votes); 2 of 3 nodes online, every service runs"
     )
 
 

@@ -273,7 +273,7 @@ def test_an_arbiter_needs_no_sbd() -> None:
 
 def test_an_older_node_is_fenced_as_before_and_the_status_warns_of_it() -> None:
     world = with_pills(3, older=("n3",))
-    assert any(told.startswith("an older hashelld on n3 counts") for told in status_of(world, "n1").notices)
+    assert any(told.startswith("hashelld 0.1 on n3 counts") for told in status_of(world, "n1").notices)
     assert not unsafe(world, "n1")
     world.host("n3").pause()
     world.until(lambda: any(one.node == "n3" for one in confirmations(world, "n1")), LONG_MS, "n3 is fenced")
