@@ -144,7 +144,8 @@ class _Nodes:
         if operation in _OFF:
             self._put_off(node, NodeStatus(node=node, serial=self._serial(node)))
         else:
-            self._book(node).set_attribute(UNFENCED, str(self._view.now_ms // 1000))
+            # 0 would mean "never", and is the time of a file that has none.
+            self._book(node).set_attribute(UNFENCED, str(max(1, self._view.now_ms // 1000)))
             self._after[node] = msgspec.structs.replace(self._after[node], closed=(), cut=())
         return True
 

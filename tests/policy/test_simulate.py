@@ -264,3 +264,9 @@ def test_a_history_without_a_number_is_preferred():
 def test_nodes_that_get_a_state_are_reported(view):
     done = after(replace(view, reported=("n2",)), run("start", "guest"), run("monitor", "n1", expected_rc=7))
     assert done.reported == ("n2", "n1", "guest")
+
+
+def test_a_node_stays_unfenced_in_a_view_without_a_time(view: ClusterView) -> None:
+    unfenced = after(replace(view, now_ms=0), act(ActionKind.FENCE, "on", resource=None)).node("n1")
+    assert unfenced is not None
+    assert dict(unfenced.status.attributes)[UNFENCED] == "1"
