@@ -1,4 +1,4 @@
-"""The differences that hashelld has on purpose. Each is a row of the table in hashell-agents(7)."""
+"""The differences that hashelld has on purpose. Each is a row of the table in hashelld-agent-interface(7)."""
 
 from __future__ import annotations
 

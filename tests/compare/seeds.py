@@ -18,7 +18,7 @@ def scenario_of(seed: int) -> Scenario:
     dice = _Dice(seed)
     dice.choice([dice.database, dice.database, dice.group, dice.clone])()
     if any(line.startswith(("primitive db%", "primitive lock%")) and "ignore" in line for line in dice.lines):
-        dice.lines[0] = dice.lines[0].partition(" migration-threshold")[0]  # See hashell-agents(7).
+        dice.lines[0] = dice.lines[0].partition(" migration-threshold")[0]  # See hashelld-agent-interface(7).
     steps: list[str] = []
     while sum(not step.startswith(("fail", "disarm")) for step in steps) < STEPS:
         steps += dice.choice(dice.episodes())()

@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "cibadmin", "pacemaker
 
 MANUAL = (ROOT / "man/hashell-agents.7.md").read_text(encoding="utf-8")
 SECTION = MANUAL.partition("### Calls by full path")[2].partition("\n#")[0]
-DIVERT, UNDO = re.findall(r"^```text\n(.*?)^```", SECTION, flags=re.DOTALL | re.MULTILINE)
+DIVERT, UNDO = re.findall(r"^```sh\n(.*?)^```", SECTION, flags=re.DOTALL | re.MULTILINE)
 OVERLAYS = """
 for folder in /usr/sbin /var/lib/dpkg /var/log; do
     mkdir -p "upper$folder" "work$folder"

@@ -1,4 +1,4 @@
-"""The classic pair: an address, a file system and a service on DRBD, set up as hashell-databases(7) prints it."""
+"""The classic pair: an address, a file system and a service on DRBD, set up as hashell-drbd(7) prints it."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from tests.machines.stories.setting import Setting
 from tests.machines.timeline import Power
 
 
-MANUAL = (ROOT / "man" / "hashell-databases.7.md").read_text(encoding="utf-8")
-BLOCKS = blocks_of(re.split(r"^## ", MANUAL.partition("\n## DRBD\n")[2], flags=re.MULTILINE)[0])
+MANUAL = (ROOT / "man" / "hashell-drbd.7.md").read_text(encoding="utf-8")
+BLOCKS = blocks_of(re.split(r"^## ", MANUAL.partition("\n## SETUP\n")[2], flags=re.MULTILINE)[0])
 CONSTRAINT = "drbd-fence-by-handler"
 
 

@@ -28,9 +28,9 @@ pytestmark = [
 ]
 
 TWO = ("node1", "node2")
-DATABASES = (ROOT / "man/hashell-databases.7.md").read_text(encoding="utf-8")
-FILE = re.findall(r"r0.res <<'END'\n(.*?)END\n", DATABASES, flags=re.DOTALL)[0]
-LINE = re.findall(r"^\$ hashell --wait (script run drbd .*)", DATABASES, flags=re.MULTILINE)[0]
+MANUAL = (ROOT / "man/hashell-drbd.7.md").read_text(encoding="utf-8")
+FILE = re.findall(r"r0.res <<'END'\n(.*?)END\n", MANUAL, flags=re.DOTALL)[0]
+LINE = re.findall(r"^hashell --wait (script run drbd .*)", MANUAL, flags=re.MULTILINE)[0]
 FOR_9 = (
     re.sub(r"(  }\n  disk {\n)(    fencing .*\n)", r"\2\1", FILE)
     .replace("after-resync-target", "unfence-peer")

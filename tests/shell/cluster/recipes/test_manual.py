@@ -20,6 +20,8 @@ from tests.tidy.sources import ROOT
 
 
 DATABASES = (ROOT / "man/hashell-databases.7.md").read_text(encoding="utf-8")
+SERVICES = (ROOT / "man/hashell-services.7.md").read_text(encoding="utf-8")
+WITH_PRECONDITIONS = DATABASES + SERVICES[SERVICES.index("\n## SHARED DISK\n") :]
 FORMAT = (ROOT / "man/hashell-recipes.5.md").read_text(encoding="utf-8")
 CLUSTER = """\
 node node1
@@ -34,7 +36,7 @@ def block(page: str, containing: str) -> str:
 
 
 @pytest.mark.needs("heartbeat:pgsqlms", "heartbeat:galera", "fence_dummy", "haproxy")
-@pytest.mark.parametrize("line", re.findall(r"^hashell (script run .*)", DATABASES, flags=re.MULTILINE))
+@pytest.mark.parametrize("line", re.findall(r"^hashell (script run .*)", WITH_PRECONDITIONS, flags=re.MULTILINE))
 def test_the_real_agents_accept_each_line_without_a_warning(line: str, tmp_path: Path) -> None:
     (tmp_path / "cib.crm").write_text(CLUSTER)
     ran = run_program("hashell", "--cib", str(tmp_path / "cib.crm"), *line.split()).ok()
@@ -57,6 +59,13 @@ def test_the_settings_are_those_that_the_recipe_asks_for(nodes: Nodes, name: str
     assert nodes.findings(*header, nodes=("node1",))
     nodes.write({file: block(DATABASES, containing)})
     assert nodes.findings(*header, nodes=("node1",)) == []
+
+
+def test_every_built_in_recipe_is_listed() -> None:
+    section = SERVICES.partition("\n## RECIPES\n")[2].partition("\n## ")[0]
+    cells = re.findall(r"^\| (`.*?) \|", section, flags=re.MULTILINE)
+    listed = [name.strip("`") for cell in cells for name in cell.split(", ")]
+    assert sorted(listed) == sorted(path.stem for path in Path(BUILT_IN).glob("*.crm"))
 
 
 def test_every_precondition_is_described() -> None:

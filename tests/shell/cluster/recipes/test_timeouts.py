@@ -21,7 +21,7 @@ UNITS = [
 
 @pytest.mark.parametrize("operation", ["start", "stop"])
 def test_the_cluster_waits_longer_than_systemd(operation: str):
-    assert {"service.crm", "drbd.crm", "hashell-guide.7.md"} <= {name for name, _ in UNITS}
+    assert {"service.crm", "drbd.crm", "hashell-services.7.md"} <= {name for name, _ in UNITS}
     for name, statement in UNITS:
         timeout = re.search(rf"op {operation} timeout=(\d+)s", statement)
         assert timeout is not None, f"{name}: {statement}"

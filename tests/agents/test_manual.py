@@ -1,0 +1,67 @@
+"""The agent of hashell-writing-agents(7) works as printed, and so do the commands that test it."""
+
+from __future__ import annotations
+
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.install.guide import blocks_of
+from tests.labs.loopback import ROOT, SHELL_LIMIT_S, run_program
+
+
+AGENT, TRIAL, _ = blocks_of((ROOT / "man/hashell-writing-agents.7.md").read_text(encoding="utf-8"))
+
+
+@pytest.fixture
+def agent(tmp_path: Path) -> Path:
+    path = tmp_path / "Flag"
+    path.write_text(AGENT)
+    path.chmod(0o755)
+    return path
+
+
+def codes(agent: Path, file: Path | str, *operations: str) -> list[int]:
+    variables = {"PATH": "/usr/bin:/bin", "OCF_RESKEY_file": str(file)}
+    return [
+        subprocess.call([agent, operation], env=variables, cwd=agent.parent, timeout=SHELL_LIMIT_S)
+        for operation in operations
+    ]
+
+
+def test_start_and_stop_can_be_repeated(agent: Path, tmp_path: Path) -> None:
+    file = tmp_path / "with a space"
+    assert codes(agent, file, "monitor", "start", "start", "monitor") == [7, 0, 0, 0]
+    assert file.exists()
+    assert codes(agent, file, "stop", "stop", "monitor") == [0, 0, 7]
+    assert not file.exists()
+
+
+@pytest.mark.parametrize("file", ["", "relative"])
+def test_a_wrong_parameter_fails_the_start_but_not_the_stop(agent: Path, file: str) -> None:
+    assert codes(agent, file, "validate-all", "monitor", "start", "stop") == [6, 7, 6, 0]
+
+
+def test_other_errors_have_the_codes_of_the_table(agent: Path, tmp_path: Path) -> None:
+    assert codes(agent, tmp_path / "missing/file", "start", "stop", "promote") == [1, 0, 3]
+
+
+@pytest.mark.usefixtures("agent")
+def test_the_commands_install_describe_and_try_the_agent(tmp_path: Path) -> None:
+    """Only the paths are changed, so that all files are the test's own."""
+    lines = TRIAL
+    for path in ("/run/active", "/usr/lib/ocf", "flag.crm"):
+        assert path in lines
+        lines = lines.replace(path, str(tmp_path / Path(path).name))
+    variables = {"OCF_ROOT": f"{tmp_path}/ocf", "XDG_CACHE_HOME": str(tmp_path), "HASHELL_SOCKET": f"{tmp_path}/none"}
+    output = ""
+    for line in lines.splitlines():
+        if line.startswith("hashell "):
+            output += run_program(*shlex.split(line), more=variables).ok().out
+        else:
+            subprocess.run(["sh", "-c", line], cwd=tmp_path, timeout=SHELL_LIMIT_S, check=True)
+    assert "file* (string)" in output
+    tried = [line.split()[1] for line in output.splitlines() if line.startswith("flag ")]
+    assert tried == ["monitor", "start", "monitor", "stop", "monitor"]
