@@ -13,29 +13,36 @@ from pathlib import Path
 
 import pytest
 
-from hashell.client.connect import choose, connect
+from hashell.client.connect import choose, connect, keep_going
 from hashell.demo.nodes import DemoCluster
 from hashell.grammar.complete import complete
 from hashell.planning.wait import settle
 from hashell.run import run_line
 from hashell.session.session import Session
+from hashell.terminal.prompt.cluster_events import Watch
+from hashell.terminal.prompt.toolbar import prompt_state
 from hashell.views.render import written
 from hashell.views.theme import Theme
+from tests.manual.pages import TAB, Typed, examples_of, typed_in
 from tests.tidy.sources import ROOT
 
 
-BLOCK = re.compile(r"^```\w*\n(.*?)^```", flags=re.DOTALL | re.MULTILINE)
-TYPED = re.compile(r"^(hashell(?: \w+)?#|\$) (.*)\n", flags=re.MULTILINE)
-TAB, MORE = "<Tab>", "..."
+MORE = "..."
 VARYING = re.compile(r"\bDC(?: node\d)?|\d+\.node\d:\d+|\d+(?:\.\d+)? m?s\b")
 """Which node is DC, versions, and measured times."""
 
 
-def examples(page: str) -> Iterator[tuple[str, str, str]]:
-    """The prompt, the line, and the answer that the page shows."""
-    for block in BLOCK.findall((ROOT / page).read_text(encoding="utf-8")):
-        _, *parts = TYPED.split(block)
-        yield from zip(parts[::3], parts[1::3], parts[2::3], strict=True)
+def examples(page: str) -> Iterator[Typed]:
+    for example in examples_of((ROOT / page).read_text(encoding="utf-8")):
+        if example.tag == "console":
+            yield from typed_in(example.text)
+
+
+def prompt_of(session: Session) -> str:
+    watch = Watch(session.live_client.another, lambda: None)
+    watch.on_connected(session.client)
+    _style, mark = prompt_state(watch.report, trouble=watch.trouble)
+    return f"hashell({session.client.name}/{watch.status.node}{mark}){session.level}{'*' * session.is_dirty}#"
 
 
 def lines_of(text: str) -> list[str]:
@@ -72,15 +79,17 @@ def on_the_command_line(socket: str, folder: Path, line: str) -> str:
 @pytest.mark.slow
 @pytest.mark.parametrize("page", ["man/hashell-tour.7.md", "README.md"])
 def test_the_examples_answer_as_the_page_shows(demo: DemoCluster, tmp_path: Path, page: str) -> None:
-    socket, found = demo.nodes[-1].socket, list(examples(page))
+    socket, found = demo.nodes[0].socket, list(examples(page))
     assert len(found) >= 4
     with closing(connect(choose({}, cib=None, socket=socket, cluster=None))) as client:
         session = Session(client, ask_user=lambda question: pytest.fail(f"the page does not show: {question}"))
-        for prompt, line, shown in found:
-            if prompt == "$":
+        keep_going(client, lambda _text: None)
+        for prompt, level, line, shown in found:
+            if level is None:
                 answer = on_the_command_line(socket, tmp_path, line)
             else:
-                assert prompt == f"hashell {session.level}".strip() + "#", line
+                real = prompt_of(session)  # A busy machine may add a warning where the page shows none.
+                assert prompt in (real, real.replace("!", "")), line
                 answer = at_the_prompt(session, line)
             assert fits(shown, answer), f"{line}\n{answer}"
 
