@@ -10,8 +10,9 @@ import pytest
 from hatchling.builders.wheel import WheelBuilder
 
 from hashell.packaging.debian import FILES, VENDORED
+from hashelld import __version__
 from hashelld.config.file import load
-from tests.install.debian import Debian
+from tests.install.debian import BUILD_LIMIT_S, Debian
 from tests.install.machines import Lan, Machine
 from tests.install.web import PACKAGES, check_web
 from tests.labs.loopback import ROOT
@@ -29,6 +30,7 @@ BROUGHT = (
     "lib/systemd/system/hashell-sign-in.socket",
     "lib/sysusers.d/hashell.conf",
 )
+DEMO = "hashell demo --script failover"
 PIP = "pip --python /venv/bin/python3"
 SCRIPTS = sorted(str(path.relative_to(ROOT)) for path in (ROOT / "hashell").rglob("*.sh"))
 AS_LIBRARY = (
@@ -72,11 +74,12 @@ def test_pip_and_pipx(builder: Debian) -> None:
     """From a wheel, a source distribution, a git repository and with pipx, all files arrive, and the programs run."""
     builder.run(f"python3 -m venv --without-pip /venv; {PIP} install -q /dist/hashell-*.whl").ok()
     check_installed(builder, "/venv")
-    builder.run("/venv/bin/hashell demo --script failover").ok()
+    builder.run(f"cd / && /venv/bin/{DEMO}").ok()
     for source in ("/dist/hashell-*.tar.gz", "git+file:///src"):
         builder.run(f"{PIP} uninstall -q -y hashell").ok()
         builder.run(f"{PIP} install -q {source}").ok()
         check_installed(builder, "/venv")
+    builder.run(f"cd / && /venv/bin/{DEMO}").ok()  # From the git URL.
     builder.run("pipx install /dist/hashell-*.whl").ok()
     check_installed(builder, "/root/.local/pipx/venvs/hashell")
 
@@ -85,7 +88,8 @@ def check_installed(system: Debian, prefix: str) -> None:
     for path in BROUGHT:
         assert (system.folder / prefix[1:] / path).is_file(), path
     system.run(f"cd / && {prefix}/bin/python3 -c '{AS_LIBRARY}'").ok()
-    assert system.run(f"{prefix}/bin/hashell --version; {prefix}/bin/hashelld unit").ok().out.startswith("hashell ")
+    shown = system.run(f"{prefix}/bin/hashell --version; {prefix}/bin/hashelld unit").ok().out
+    assert shown.startswith(f"hashell {__version__}\n")
 
 
 @pytest.mark.slow
@@ -99,16 +103,17 @@ def test_the_source_distribution_is_complete(builder: Debian) -> None:
 @pytest.mark.slow
 @pytest.mark.needs("root", "ip", "debootstrap", "git")
 def test_the_debian_package(memory: Path, bare: Debian) -> None:
-    """On a bare machine it installs, starts a cluster, and goes away without a trace."""
+    """On a bare machine it installs, runs the demo, starts a cluster, and goes away without a trace."""
     with Lan(memory / "single", ("node1",), bare) as lan:
         host = lan["node1"]
         assert isinstance(host, Machine)
         host.boot()
-        host.run("sh", "-c", f"apt-get install -q -y /root/hashell_*.deb {PACKAGES}").ok()
+        host.run("sh", "-c", f"apt-get install -q -y /root/hashell_{__version__}_*.deb {PACKAGES}").ok()
         for path in BROUGHT:
             path = path.replace("site-functions", "vendor-completions") + ".gz" * path.startswith("share/man")
             host.run("test", "-f", f"/usr/{path}").ok()
         host.run("/usr/lib/hashell/bin/python3", "-P", "-c", AS_LIBRARY).ok()
+        host.run("sh", "-c", f"cd / && {DEMO}", limit_s=BUILD_LIMIT_S).ok()
         refused = host.run("hashelld", "run")
         assert "hashell cluster init" in refused.err
         host.shell("cluster", "init", f"node1={host.address}").ok()
