@@ -1,4 +1,4 @@
--- Turns manual pages from Markdown into man pages: `pandoc lua man_pages.lua`.
+-- Turns manual pages from Markdown into man pages: `pandoc lua man_pages.lua VERSION`.
 --
 -- Standard input is a JSON object, page (such as hashell.1) -> Markdown. Standard output is the same with man pages.
 -- The Markdown is what code-hosting sites show (gfm); what a terminal shows better in another way is changed here:
@@ -12,7 +12,8 @@
 local WIDTH = 71 -- Of a paragraph, on a terminal of 80 columns.
 local GAP = 3 -- Between two columns of a table.
 local PANDOC_WIDTH = 70 -- The widths of columns are given to pandoc as parts of this.
-local DATE = '2026-11-23' -- Fixed, so that the same text always gives the same page.
+local DATE = '2026-12-31' -- Of the release. Fixed, so that the same text always gives the same page.
+local VERSION = arg[1]
 
 local stringify = pandoc.utils.stringify
 
@@ -199,7 +200,8 @@ local function converted(page, text)
     :gsub('(\n%.S[HS] [^\n]*)\n%.PP\n', '%1\n')
   local preprocessor = body:find('\n.TS\n', 1, true) and "'\\\" t\n" or ''
   -- Lines end where words end: names of options are not hyphenated, and blanks not stretched.
-  local title = ('.TH "%s" "%s" "%s" "hashell" "hashell manual"\n.nh\n.nr HY 0\n.ad l\n'):format(name:upper(), section, DATE)
+  local title = ('.TH "%s" "%s" "%s" "hashell %s" "hashell manual"\n.nh\n.nr HY 0\n.ad l\n')
+    :format(name:upper(), section, DATE, VERSION)
   return preprocessor .. '.\\" Made from ' .. page .. '.md by python -m hashell.generate\n' .. title .. body .. '\n'
 end
 

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import msgspec
 
+from hashelld import __version__
+
 
 SCRIPT = Path(__file__).with_name("man_pages.lua")
 
@@ -23,7 +25,7 @@ class PageError(Exception):
 def man_pages(sources: dict[str, str]) -> dict[str, str]:
     """Convert pages from Markdown; the keys are names such as `hashell.1`."""
     done = subprocess.run(  # noqa: S603 - pandoc of our own environment and our own script
-        [_pandoc(), "lua", SCRIPT], input=msgspec.json.encode(sources), capture_output=True, check=False
+        [_pandoc(), "lua", SCRIPT, __version__], input=msgspec.json.encode(sources), capture_output=True, check=False
     )
     if done.returncode:
         raise PageError(done.stderr.decode(errors="replace").strip())

@@ -265,6 +265,8 @@ class LinkStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     incarnation: str = ""
     clock_ahead_ms: int = 0
     """The peer's wall clock minus that of the answering node."""
+    daemon_version: str = ""
+    """Empty if it is not known: the peer is not heard or has not reported it yet, or hashelld 0.1 answers."""
 
 
 class QuorumStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

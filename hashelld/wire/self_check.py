@@ -12,6 +12,9 @@ UNIT: Final = "unit"
 SECRET: Final = "secret"  # noqa: S105 - the name of a kind
 INTERFACE: Final = "interface"
 
+UNREPORTED_VERSION: Final = "0.1.0"
+"""The version of a daemon that does not report one to its peers: every version from 0.2.0 on does."""
+
 
 class Lack(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Something without which a node cannot run some resources, or call some fencing devices."""
@@ -58,3 +61,4 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The one of them that a reload has added last; empty if the daemon has had them all since its start."""
     is_key_file_refused: bool = False
     """Its last reload was refused, so its next daemon may not start with these keys."""
+    daemon_version: str = UNREPORTED_VERSION

@@ -15,6 +15,7 @@ from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT
+from hashelld import __version__
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply, touched
@@ -99,7 +100,7 @@ class MemoryClient:
             links=tuple(wire.LinkStatus(node=NodeId(n), presence="alive", silence_ms=20) for n in list(nodes)[1:]),
             nodes=(),
             wall_ms=NOON_MS,
-            daemon_version="0.1.0",
+            daemon_version=__version__,
             can_acknowledge=True,
             can_choose_fencing=True,
             older_agents=(),

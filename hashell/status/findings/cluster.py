@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.outcomes import CRITICAL, WARNING, Finding
+from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding
 from hashell.status.findings.facts import Facts
 from hashell.status.findings.self_checks import names_silent_pings
 from hashell.views.times import since
-from hashelld.model.wording import times
+from hashelld import __version__
+from hashelld.model.wording import listed, times
+from hashelld.wire.self_check import UNREPORTED_VERSION
 from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
 
 
@@ -82,6 +84,28 @@ def settings(facts: Facts) -> Iterator[Finding]:
     for text in facts.status.notices:
         if not text.startswith(told):
             yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")
+
+
+def versions(facts: Facts) -> Iterator[Finding]:
+    """Different versions of hashelld. Every upgrade passes through this state, so it is only a note."""
+    status = facts.status
+    if facts.is_file or not facts.view.is_of_hashelld:
+        return
+    running = {status.node: status.daemon_version} | {link.node: link.daemon_version for link in status.links}
+    nodes: dict[str, list[str]] = {}
+    for node, version in sorted(running.items()):
+        nodes.setdefault(version, []).append(node)
+    unknown = nodes.pop("", [])
+    if len(nodes) > 1:
+        each = "; ".join(f"{version} on {listed(names)}" for version, names in sorted(nodes.items()))
+        text = f"the nodes run different versions of hashelld: {each}"
+        text += f"; not known for {listed(unknown)}" if unknown else ""
+    elif status.daemon_version == UNREPORTED_VERSION:
+        text = f"this shell has version {__version__}, but {status.node} runs hashelld {status.daemon_version}"
+        text += ", which does not report the versions of other nodes" if unknown else ""
+    else:
+        return
+    yield Finding(NOTE, "version", "VERSION", text, advice="finish the upgrade: see hashell-upgrading(7)")
 
 
 def _by_cause(unsafe: tuple[str, ...]) -> list[str]:

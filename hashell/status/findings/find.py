@@ -44,6 +44,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     cluster.unplanned,
     cluster.replanning,
     cluster.settings,
+    cluster.versions,
     _keys,
     nodes.links,
     nodes.absent,

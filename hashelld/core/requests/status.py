@@ -388,6 +388,7 @@ def _link(machines: Machines, now: Millis, peer: NodeId) -> LinkStatus:
         silence_ms=now - heard_ms if heard_ms is not None else None,
         incarnation=str(incarnation) if incarnation != NO_INCARNATION else "",
         clock_ahead_ms=wall_offset_ms - machines.state.wall_offset_ms if wall_offset_ms is not None else 0,
+        daemon_version=machines.checks.daemon_version(peer),
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from hashelld import __version__
 from hashelld.agents.needs import Need
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
@@ -110,6 +111,7 @@ class OwnCheck:
             keys=self.keys.fingerprints,
             new_key=self.keys.new,
             is_key_file_refused=self.keys.is_file_refused,
+            daemon_version=__version__,
         )
 
 

@@ -10,6 +10,7 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from hashelld import __version__
 from hashelld.core.effects import PeersAccept
 from hashelld.core.events import Event, KeysLoaded, MachineChecked, MessageHeard
 from hashelld.core.self_check.needs import basis_of
@@ -18,7 +19,7 @@ from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.features import SELF_CHECK
 from hashelld.wire.peer import CheckHeard, CheckTold, Envelope
-from hashelld.wire.self_check import SelfCheck
+from hashelld.wire.self_check import UNREPORTED_VERSION, SelfCheck
 
 
 QUICK_TRIES: Final = 5
@@ -39,7 +40,7 @@ class SelfChecks:
 
     def __init__(self, state: NodeState, own: OwnCheck) -> None:
         self._state, self._own = state, own
-        self._told = CheckTold(0, "", SelfCheck())
+        self._told = CheckTold(0, "", SelfCheck(daemon_version=__version__))
         self._sent: dict[NodeId, _Sent] = {}
         self._received: dict[NodeId, tuple[Incarnation, CheckTold]] = {}
         self._accepted: dict[NodeId, tuple[str, ...]] = {}
@@ -56,6 +57,16 @@ class SelfChecks:
         return {
             node: replace(told.check, is_current=told.basis == basis) for node, told in sorted(reports.items()) if told
         }
+
+    def daemon_version(self, peer: NodeId) -> str:
+        """`LinkStatus.daemon_version`. A peer that is not heard has none: it may have been upgraded since."""
+        membership = self._state.membership
+        content = membership.content(peer)
+        if content is None or peer not in membership.heard:
+            return ""
+        if not content.has(SELF_CHECK):
+            return UNREPORTED_VERSION
+        return told.check.daemon_version if (told := self._report_of(peer)) else ""
 
     def takes(self, now: Millis, event: Event) -> bool:
         """Handle an event if it belongs to the self-check; False for any other."""

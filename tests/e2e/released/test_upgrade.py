@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import signal
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from hashell.cluster.backup.contents import read_backup
+from hashelld import __version__
 from hashelld.model.incident import Incident
 from hashelld.wire.client import (
     Acknowledge,
@@ -194,6 +196,22 @@ def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mi
     assert "too old for acknowledge" in mixed.cluster[dc].shell("acknowledge").err
     for words in (("status",), ("history", "events")):
         mixed.old_shell(dc, *words)
+    check_versions(mixed, old=dc)
+
+
+def check_versions(mixed: Mixed, old: str) -> None:
+    """An upgraded node knows the version of each node. The old daemon knows only its own."""
+    first, second = mixed.others(old)
+
+    def of_peers() -> dict[str, str]:
+        return {link.node: link.daemon_version for link in mixed.ask(first, GetStatus(), StatusIs).links}
+
+    wait_until(lambda: of_peers() == {old: "0.1.0", second: __version__}, LIMIT_S, "the versions are known")
+    shown = json.loads(mixed.shell(first, "--json", "status").out)
+    assert {link["node"]: link["daemon_version"] for link in shown["status"]["links"]} == of_peers()
+    (found,) = (one["text"] for one in shown["findings"] if one["kind"] == "version")
+    assert found.endswith(f"0.1.0 on {old}; {__version__} on {first} and {second}")
+    assert f"{old} runs hashelld 0.1.0" in mixed.shell(old, "--json", "cluster", "health").out
 
 
 def go_back(mixed: Mixed, home: str) -> str:

@@ -14,6 +14,7 @@ from hashell.cluster.report.contents import Answers, Gathered, contents
 from hashell.commands.report import archive
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
+from hashelld import __version__
 from hashelld.wire import client as wire
 from tests.shell.memory import WEB, MemoryClient, Shell
 
@@ -84,7 +85,7 @@ def test_the_archive_is_complete_and_has_no_secrets(shell: Shell, tmp_path: Path
     assert [entry["kind"] for entry in json.loads(found["history.json"])] == ["commit", "commit"]
     assert len(json.loads(found["status.json"])["nodes"]) == 3
     assert "status.json" in found["README"]
-    assert "hashelld 0.1.0" in found["versions.txt"]
+    assert f"hashelld {__version__}" in found["versions.txt"]
 
 
 def test_the_archive_is_private_and_replaces_files_only_with_force(shell: Shell, tmp_path: Path) -> None:

@@ -12,6 +12,7 @@ from hashell.demo.nodes import ADDRESS, free_ports
 from hashell.demo.polling import Move, Seen, node_of
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Listing, Message, StatusReport, Table
+from hashelld import __version__
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import NodeView
@@ -118,7 +119,7 @@ def test_an_unknown_argument_is_a_usage_error() -> None:
 def test_version() -> None:
     said = Shell().run("version")
     assert isinstance(said, Message)
-    assert said.data["daemon"] == "0.1.0"
+    assert said.data["daemon"] == __version__
 
 
 def test_agents_are_listed_and_described() -> None:

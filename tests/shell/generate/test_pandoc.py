@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.generate.pandoc import PageError, man_pages
+from hashelld import __version__
 
 
 HEAD = "# {0}(7)\n\n## NAME\n\n{0} \N{EN DASH} a thing\n\n"
@@ -35,6 +36,7 @@ def pages() -> dict[str, str]:
 
 def test_a_page_has_a_title_and_a_name_that_apropos_reads(pages):
     assert '.TH "PAGE0" "7"' in pages["page0.7"]
+    assert f'"hashell {__version__}" "hashell manual"' in pages["page0.7"]
     assert "\n.SH NAME\npage0 \\- a thing\n" in pages["page0.7"]
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld import __version__
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.core.events import KeysLoaded
@@ -31,6 +32,12 @@ def checks_on(world: SimWorld, name: str) -> dict[str, SelfCheck]:
     assert isinstance(status, StatusIs)
     assert status.setup is not None
     return {str(node): check for node, check in status.setup.checks.items()}
+
+
+def versions_on(world: SimWorld, name: str) -> dict[str, str]:
+    status = world.answer(name, GetStatus())
+    assert isinstance(status, StatusIs)
+    return {link.node: link.daemon_version for link in status.links}
 
 
 def agreed(world: SimWorld) -> dict[str, SelfCheck]:
@@ -63,6 +70,7 @@ def test_all_nodes_learn_of_a_lack_and_of_its_end(mode: Mode, remotes: int) -> N
     world = started(SimWorld(3, mode=mode, remotes=remotes))
     assert {check.is_arbiter_heard for check in agreed(world).values()} == {mode is Mode.ARBITER}
     for name in world.names:
+        assert versions_on(world, name) == {peer: __version__ for peer in world.names if peer != name}
         world.host(name).equipment.take(AGENT, DEVICE.name)
         assert lacks(world) == {name: (DEVICE,)}
         world.host(name).equipment.give(AGENT, DEVICE.name)
@@ -143,6 +151,10 @@ def test_an_older_daemon_is_sent_nothing_and_the_cluster_acts_the_same() -> None
     assert started(world).timeline.trace_hash == settled(3).timeline.trace_hash
     assert list(checks_on(world, "n1")) == ["n1", "n3"]
     assert not [one for one in world.network.checks_sent if "n2" in (one.sender, one.receiver)]
+    assert versions_on(world, "n1") == {"n2": "0.1.0", "n3": __version__}
+    world.isolate("n1")
+    world.run(world.host("n1").settings.deadtime_ms * 2)
+    assert versions_on(world, "n3") == {"n1": "", "n2": "0.1.0"}
 
 
 def test_each_node_tells_its_own_sight_of_ping_nodes() -> None:
