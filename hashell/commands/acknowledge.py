@@ -42,12 +42,12 @@ What = Annotated[
     in_web=True,
 )
 def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Message:
-    """Take note of problems that are over.
+    """Dismiss resolved problems.
 
-    Then `status`, `check` and the page no longer show them.
+    They disappear from `status`, `check` and the web UI, for all nodes and users, but remain in the history.
 
-    It holds for all nodes and users; the history keeps everything. What is still going on cannot be acknowledged, and
-    what happens again is shown again. To forget the failures that keep a resource from a node, use resource cleanup.
+    An ongoing problem cannot be acknowledged, and a problem that recurs is shown again. To clear the failures that keep
+    a resource off a node, use `resource cleanup`.
     """
     if not session.client.has_cluster:
         raise Refused("acknowledge needs a running cluster, not a file")

@@ -84,11 +84,11 @@ def check(
 ) -> Checked:
     """Check the cluster for a monitoring system.
 
-    Nagios, Icinga, Checkmk and others can read the answer.
+    This is a plugin for Nagios, Icinga, Checkmk and similar systems. It reports the same findings as `status`, without
+    the notes; see hashell-findings(7). The first line contains the result and performance data.
 
-    The first line has the verdict and figures for graphs. The exit code is 0 if all is well, 1 for a warning, 2 if
-    something that should run does not run or the node has no quorum, and 3 if the state is unknown. It tells
-    what status tells, without its notes; hashell-monitoring(7) lists the kinds of findings.
+    The exit code is 0 if all is well, 1 for a warning, 2 if a resource is down or the node has no quorum, and 3 if the
+    state is unknown.
     """
     try:
         with time_limit(timeout):

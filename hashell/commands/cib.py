@@ -48,9 +48,8 @@ Empty = Annotated[bool, flag("start empty, not from the cluster's configuration"
 def cib_new(session: Session, shadow: NewName, *, empty: Empty = False) -> Outcome:
     """Copy the configuration into a shadow, and work on it.
 
-    The copy is of the cluster's configuration. --force replaces an existing shadow.
-
-    On the command line, choose the shadow with --shadow NAME.
+    The shadow starts as a copy of the cluster's configuration. --force replaces an existing shadow. On the command
+    line, select the shadow with `--shadow NAME`.
     """
     live = session.live
     _make(session, shadow, SavedDraft(base=live.version, original=live.cib, cib=Cib() if empty else live.cib, at_ms=0))
@@ -121,13 +120,13 @@ def cib_preview(session: Session, shadow: ShadowName = "") -> Outcome:
 
 @command(LEVEL, "commit", examples=("cib commit", "cib commit test", "cib commit test --dry-run"), changes=True)
 def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
-    """Make a shadow the cluster's configuration.
+    """Commit a shadow to the cluster.
 
-    This is one step. The shadow is kept.
+    All changes are made in one commit, and the shadow is kept. Changes that others have committed since the shadow was
+    created are preserved; if they affect the same objects, the commit is refused.
 
-    Changes that others committed since the shadow was created are kept, and so is what agents have written, such as
-    promotion scores. If both changed the same objects, the commit is refused. A shadow that `crm` or `crm_shadow` has
-    made replaces the configuration, as in Pacemaker; there, too, what agents have written is kept.
+    A shadow created by `crm` or `crm_shadow` replaces the whole configuration, as in Pacemaker. Values written by
+    agents, such as promotion scores, are always kept.
     """
     name, saved = _meant(session, shadow)
     live = session.live

@@ -71,19 +71,18 @@ def demo(
 ) -> Outcome:
     """Try a cluster of three nodes on this machine.
 
-    It needs no root. At its prompt, you can kill and revive its nodes.
+    The demo starts three daemons with a few resources in a temporary directory, and opens a prompt where you can kill
+    and revive nodes. It does not need root, and removes everything when you leave.
 
-    Three daemons start, with their state in a temporary folder and a few resources; then comes the prompt. With
-    --script, a scenario runs instead, and each step is shown with its time. With --as, the first example of an older
-    cluster is imported, its own commands are used, and a node is killed. At the end everything is stopped and
-    removed.
+    With --script, it runs a scenario instead and times each step. With --as, it imports an example configuration of
+    other cluster software, runs that software's commands, and kills a node.
 
-    At the demo's prompt, demo alone lists the nodes. If the node of the prompt dies, the prompt goes on through
-    another one. With fencing on, the cluster has the power switch reboot a node that is killed or cut off.
+    At the demo's prompt, `demo` lists the nodes. If the node that you are connected to dies, the shell connects to
+    another. With fencing on, a simulated power switch reboots any node that is killed or cut off.
 
-    The demo leaves the machine alone. cluster start and cluster stop act on its own daemons, and it calls neither
-    systemctl nor ssh. Of the agents, only those of hashell and the dummies run: the others are replaced by stand-ins
-    that do nothing, and every fencing device is wired to the power switch.
+    The demo does not change your machine and calls neither systemctl nor ssh: `cluster start` and `cluster stop` act on
+    the demo's daemons. Only hashell's own agents and the dummy agents really run. Other agents are replaced by stubs,
+    and all fencing devices use the simulated switch.
     """
     if sum((bool(action), script is not None, as_ is not None)) > 1:
         raise Usage(f"{f'demo {action}, ' if action else ''}--script and --as are different scenes: choose one")

@@ -31,15 +31,15 @@ Name = Annotated[str, Kind(name="name", help="only after the word node or resour
 
 @command("describe", examples=("describe web", "describe node1", "describe node node1", "describe web --json"))
 def describe(session: Session, subject: Subject, name: Name | None = None) -> Outcome:
-    """Show all about one resource or node.
+    """Show the details of a resource or node.
 
-    This is what Enter shows in `mon`. For a resource: its state, why it runs there, its failures with the last words of
-    its agent, its dependencies, operations and configuration. For a node: its resources, attributes, failures and
-    events, and what its loss would do. For a constraint or another object: its statement with the related ones, and its
-    changes. Each part names the command that shows it alone.
+    For a resource, it shows the state, the reasons for its placement, failures with the agent's output, dependencies,
+    operations and configuration. For a node, it shows resources, attributes, failures, events, and the effect of losing
+    the node. For any other object, it shows the statement, related statements and changes. Enter in `mon` shows the
+    same.
 
-    It describes the cluster, and not a draft. If a node and a resource have the same name, put `node` or `resource`
-    before it.
+    The command describes the cluster, not the draft. If a node and a resource have the same name, put `node` or
+    `resource` before the name.
     """
     from hashell.run import run_line
     from hashell.status.description import NODE, RESOURCE, commands_for, described

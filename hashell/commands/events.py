@@ -29,10 +29,8 @@ def events(
 ) -> Outcome:
     """Show the latest events, newest last.
 
-    Events are commits, changes of nodes, failures, outages, moves, starts and stops.
-
-    It is the list of history events. With --follow, new events are printed as they happen, until Ctrl-C, including
-    quorum and actions. With --json, each line is then an object.
+    Events are commits, node changes, failures, outages, moves, starts and stops, as in `history events`. --follow also
+    reports quorum changes and actions; with --json, it prints one object per line.
     """
     if announce and not follow:
         raise Usage("--announce tells when --follow has begun: give both.")

@@ -30,7 +30,7 @@ Subject = Annotated[str, Kind(name="topic", help="a command, a level, a topic, o
 
 @command(EVERYWHERE, "up", aliases=("end", "back", ".."), examples=("up",))
 def up(session: Session) -> Outcome:
-    """Leave this level; at the top, stay."""
+    """Leave this level."""
     session.enter("")
     return Message(text="")
 
@@ -80,11 +80,12 @@ def leave(session: Session) -> Outcome:
 def show_help(session: Session, *words: Subject) -> Outcome:
     """Explain a command, a level or a topic, or search.
 
-    Without words, it lists the daily commands of this level. `help all` lists all commands, and `help LEVEL all` those
-    of one level. A command of another level is found by its name, too, and so is a property or a meta attribute.
+    Without arguments, it lists the everyday commands of this level. `help all` lists all commands, and `help LEVEL all`
+    those of one level. You can also name a command of another level, a property or a meta attribute.
 
-    `help topics` lists short guides to tasks. If a topic has the name of a command, you get both; `help topics NAME`
-    shows only the topic. Other words are searched for in topics, commands, recipes and properties.
+    `help topics` lists short guides. If a topic and a command have the same name, both are shown; `help topics NAME`
+    shows only the topic. Any other words are searched for in topics, commands, recipes and properties. The manual
+    starts at hashell(7).
     """
     if given := " ".join(words).split():
         from hashell.grammar.lookup import help_for

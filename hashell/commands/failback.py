@@ -40,20 +40,16 @@ def failback(
 ) -> Outcome:
     """Move resources back to their home nodes.
 
-    By default it moves all of them. It tells how long they were interrupted.
+    By default, all resources that are away from home move back. The command waits for the moves, reports how long each
+    service was interrupted, and leaves no constraint behind. The exit code is 1 if a home node cannot take its
+    resources, and 0 if nothing needs to move.
 
-    A resource's home is where its constraints would put it without stickiness. If they name no preference, it is where
-    the resource ran before a fail-over or a standby. The promoted role of a clone has a home, too. What must run with a
-    resource moves with it.
+    A resource's home is the node that its constraints prefer or, without a preference, the node where it ran before a
+    failover or standby. Promoted roles move back too. See hashell-concepts(7), and `resource failback` for automatic
+    failback.
 
-    The command shows what moves, always waits for the move, and leaves no constraint behind. If a home is offline, in
-    standby, banned or has reached a failure limit, it says what to do; the exit code is then 1. If nothing is away, it
-    is 0.
-
-    Without --wait, the command gives a busy cluster 30s to become idle first. With --wait it gives it 10min, or TIME,
-    which then also limits the move; and at the end it waits until the cluster is idle again.
-
-    To let the cluster fail back by itself, see `resource failback`.
+    The command first waits up to 30s for a busy cluster to become idle. --wait raises this to 10min or TIME, applies
+    the same limit to the move, and waits until the cluster is idle again.
     """
     return bring_home(session, resources, node)
 

@@ -143,7 +143,7 @@ def history_resource(
 ) -> Outcome:
     """Show what happened to resources.
 
-    It shows changes, operations, failures and outages, also of what is inside them.
+    The list includes changes, operations, failures and outages. For a group or clone, it also covers the members.
     """
     cib = session.applied().cib
     names = {name for given in (resource, *more) for name in (given, *members_of(cib, given))}
@@ -234,7 +234,7 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
 def history_transition(session: Session, version: VersionRef | None = None) -> Outcome:
     """Show the operations that followed a change.
 
-    Each has its outcome. The default is the newest change that any followed.
+    Each operation is shown with its result. The default is the last change that caused any operations.
     """
     entries, status = all_entries(session, version), session.status()
     at = _newest_with_operations(session, entries) if version is None else find(entries, version)
@@ -269,7 +269,7 @@ def history_latest(session: Session) -> Outcome:
 def history_info(session: Session) -> Outcome:
     """Show the source, extent and filters of the history.
 
-    It is read anew by every command.
+    Every command reloads the history, so there is no need to refresh it.
     """
     entries, status, window = all_entries(session), session.status(), session.window
     operations = sum(len(view.status.operations) for view in status.nodes)
@@ -294,7 +294,7 @@ def history_info(session: Session) -> Outcome:
 def history_limit(session: Session, since: Moment | None = None, until: Moment | None = None) -> Outcome:
     """Limit the history to a period, in this shell.
 
-    The period is since a time, or between two. Without times, all is shown again.
+    Give a start time and, optionally, an end time. Without arguments, the limit is removed.
     """
     now_ms = now_of(session)
     since_ms = 0 if since is None else moment_of(since, now_ms)
@@ -312,7 +312,7 @@ def history_limit(session: Session, since: Moment | None = None, until: Moment |
 def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome:
     """Hide entries that match a regular expression.
 
-    This holds in this shell. `clear` ends it; without an argument, it lists the filters.
+    The filter applies until this shell exits. `clear` removes all filters. Without an argument, the command lists them.
     """
     hidden = session.window.hidden
     if pattern == CLEAR:

@@ -34,9 +34,8 @@ Name = Annotated[str, Kind(name="name", help="a resource or a node, or a regular
 def history_failures(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
     """Show failed operations.
 
-    Each has the agent's own words, and what the cluster did about it.
-
-    They stay in the list when they are repaired or cleaned up, for up to 90 days. Every node shows the same list.
+    Each entry shows the agent's output and how the cluster reacted. Failures are listed for up to 90 days, even after
+    recovery or a cleanup. Every node shows the same list.
     """
     columns = ("when", "resource", "node", "failure", "times", "then")
     return _shown(session, names, limit, since, (FAILURE,), columns, _failure)
@@ -68,7 +67,7 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
 def history_fencings(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
     """Show which nodes were fenced, and why.
 
-    It also shows by which device, how long it took, and whether it worked.
+    Each entry includes the device, the duration and the result.
     """
     columns = ("when", "node", "operation", "result", "device", "by", "took", "why")
     return _shown(session, names, limit, since, (FENCING,), columns, _fencing)
@@ -78,10 +77,8 @@ def history_fencings(session: Session, *names: Name, limit: Limit = 50, since: M
 def history_splits(session: Session, *names: Name, limit: Limit = 50, since: Moment | None = None) -> Outcome:
     """Show lost nodes, and resources that ran twice.
 
-    These are resources that ran on several nodes at the same time. It also shows hosts with a wrong cluster key.
-
-    A resource can run on several nodes when the network between them fails and no device fences them. Then compare its
-    data on these nodes.
+    A resource can run on several nodes at once if the network between them fails and they are not fenced. If that has
+    happened, compare its data on those nodes. The command also lists hosts with a wrong cluster key.
     """
     columns = ("since", "lasted", "what", "event")
     return _shown(session, names, limit, since, (LOST, DOUBLE, WRONG_KEY), columns, _split)

@@ -39,9 +39,9 @@ Action = Annotated[
     "maintenance", "on", examples=("maintenance on", "maintenance on web", "maintenance on --dry-run"), in_web=True
 )
 def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
-    """Let the cluster leave all or some resources alone.
+    """Put the cluster or some resources into maintenance.
 
-    The whole cluster, or these resources, are then in maintenance: nothing is started, stopped or monitored.
+    The resources keep running, but the cluster does not start, stop or monitor them.
     """
     cib = session.applied().cib
     if resources:

@@ -45,8 +45,8 @@ _PATIENCE_MS: Final = 3_000
 def metrics(session: Session, *, listen: Address = "", rules: Rules = False, dashboard: Dashboard = False) -> Outcome:
     """Print metrics for Prometheus, or serve them over HTTP.
 
-    Names and labels are those of ha_cluster_exporter, so its dashboards and alert rules work unchanged. More metrics
-    begin with hashell_.
+    The names and labels match those of ha_cluster_exporter, so its dashboards and alert rules work unchanged. The names
+    of additional metrics begin with hashell_.
     """
     if rules and dashboard:
         raise Usage("--rules and --dashboard print different files: use one of them")

@@ -14,16 +14,15 @@ from hashell.settings import read
 
 @command("mon", examples=("mon",))
 def mon(session: Session) -> Outcome:
-    """Watch the cluster on a full screen, with keys to act.
+    """Watch and control the cluster in a full-screen view.
 
-    The arrow keys select a node or a resource, and Enter describes it: why it runs there, its failures with the last
-    words of its agent, its dependencies and its operations. / filters the list, : runs any command, and ? lists all
-    keys. The newest events stand below the list.
+    The arrow keys select a node or a resource, and Enter shows its details. `/` filters the list, `:` runs any command,
+    and `?` lists all keys. The latest events appear below the list.
 
-    s puts a node into standby (or ends it). u starts a resource, x stops it, r restarts it, m moves it, f moves it
-    back to its home, and c cleans it up. Each of these keys shows its command and what it would do, and asks.
+    `s` toggles standby for a node. `u` starts a resource, `x` stops it, `r` restarts it, `m` moves it, `f` moves it
+    back home, and `c` cleans it up. Each of these keys shows the command and its effect, and asks for confirmation.
 
-    On a dumb terminal the status is printed again whenever it changes.
+    On a dumb terminal, the status is printed again whenever it changes.
     """
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         raise Usage("mon needs a terminal; see status --watch and events --follow")

@@ -32,12 +32,10 @@ PcsWord = Annotated[str, Kind(name="line", help="a line of pcs, without pcs", of
     changes=True,
 )
 def pcs(session: Session, *line: PcsWord) -> Outcome:
-    """Carry out a command line of pcs.
+    """Run a pcs command.
 
-    It also says what hashell's own command is.
-
-    The spellings of pcs 0.9 to 0.12 are understood. `-f FILE` changes a CIB file in place of the cluster.
-    hashell-pcs(7) lists all commands with their counterparts.
+    The syntax of pcs 0.9 to 0.12 is accepted, and the equivalent hashell command is shown. `-f FILE` changes a CIB file
+    instead of the cluster. hashell-pcs(7) lists all commands.
     """
     from hashell.compat.pcs.run import run
 

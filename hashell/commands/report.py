@@ -40,13 +40,12 @@ Lines = Annotated[int, number("how many lines of each log and boot to include (d
 def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_000) -> Outcome:
     """Create an archive for support.
 
-    It has a timeline, the configuration, status and history, and the journals of all nodes.
+    The archive contains a timeline, the configuration, status and history, and the journals of hashelld and sbd. The
+    journals are collected over ssh from all reachable nodes, even if the local daemon is down. See
+    hashell-troubleshooting(7).
 
-    Its README begins with the timeline. The journals of hashelld and sbd, also of earlier boots, come by ssh from all
-    nodes that answer, even if the daemon of this node is down. hashell-troubleshooting(7) has more.
-
-    Secrets are masked. Commands and recipients of alerts in which none was found are listed, for you to check. Only you
-    can read the file (mode 0600). An existing file is replaced only with --force.
+    Secrets are masked. Command lines and alert recipients in which no secret was recognized are listed for you to
+    check. The file has mode 0600. An existing file is replaced only with --force.
     """
     if file == "-":
         raise Usage("report FILE: an archive is not printed")

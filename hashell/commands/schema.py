@@ -9,11 +9,9 @@ from hashell.session.session import Session
 
 @command("", "schema", examples=("schema", "schema > hashell.schema.json"))
 def schema(session: Session) -> Outcome:
-    """Print the JSON Schema of all that --json prints.
+    """Print the JSON Schema of the --json output.
 
-    It covers answers, events and errors, and needs no cluster.
-
-    hashell-automation(7) explains the fields.
+    The schema covers results, events and errors. The command needs no cluster. hashell-api(7) explains the fields.
     """
     import json
 

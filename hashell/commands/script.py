@@ -75,7 +75,7 @@ Value = Annotated[
 def script_list(session: Session) -> Outcome:
     """List the recipes for services, addresses and fencing.
 
-    These are the scripts of hashell, of this machine and your own.
+    The list includes the built-in recipes, those installed on this machine, and your own.
     """
     rows = tuple((name, summary_of(name, origin), origin) for name, origin in sorted(origins().items()))
     return Table(columns=("script", "what it creates", "from"), rows=rows)
@@ -85,7 +85,7 @@ def script_list(session: Session) -> Outcome:
 def script_show(session: Session, script: ScriptName) -> Outcome:
     """Show the parameters of a recipe, and what it creates.
 
-    It prints the script's preconditions and statements, too.
+    The output includes the recipe's preconditions and statements.
     """
     recipe = find_recipe(script)
     width = max((len(one.name) for one in recipe.parameters), default=0)
@@ -106,9 +106,8 @@ def script_show(session: Session, script: ScriptName) -> Outcome:
 def script_verify(session: Session, script: ScriptName, *values: Value) -> Outcome:
     """Check a recipe, and print what it would add.
 
-    It checks the preconditions of the script. Nothing is changed.
-
-    The other nodes are checked through ssh. What cannot be checked is named in a warning.
+    The recipe's preconditions are checked, over ssh on the other nodes. A warning lists any that cannot be checked.
+    Nothing is changed.
     """
     made = _made(session, script, values)
     met = [f"ok: {one.text}" for one in made.points if one.is_met]
@@ -120,9 +119,8 @@ def script_verify(session: Session, script: ScriptName, *values: Value) -> Outco
 def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait = False) -> Outcome:
     """Add a service, an address or fencing from a recipe.
 
-    The resources of the script are added to the configuration in one commit.
-
-    If a precondition does not hold, nothing is changed; with --force, it is only a warning. See hashell-recipes(5).
+    The recipe's resources are added in one commit. If a precondition is not met, nothing is changed; --force turns that
+    error into a warning. See hashell-services(7).
     """
     made = _made(session, script, values)
     # A script of the user may give a password any name, by which the log would not know it.

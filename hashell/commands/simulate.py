@@ -126,11 +126,11 @@ def simulate(
 ) -> Outcome:
     """Show what the cluster would do, now or after events.
 
-    You name the events. Nothing is changed.
+    The options specify the events. Nothing is changed.
 
-    Without files, this cluster is simulated, otherwise recorded CIBs with their status sections. Each is planned once,
-    and the plan is carried out in memory. With --json there is an object on a line for each file:
-    the placement afterwards, the actions, and which action waits for which.
+    Without files, the command simulates this cluster. Otherwise, it plans once for each saved CIB and runs the plan in
+    memory. With --json, it prints one line per file: an object with the resulting placement, the actions and their
+    dependencies.
     """
     from hashell.planning.assumptions import Assumptions
     from hashell.planning.simulation import run

@@ -35,14 +35,14 @@ View = Annotated[
 def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
     """Show problems, nodes and resources.
 
-    Each problem has a label, such as DOWN or EXPOSED; check, cluster health and the page show the same list. Of many
-    with the same label, only status full shows all.
+    Each problem has a label, such as DOWN or EXPOSED; see hashell-findings(7). `check`, `cluster health` and the web UI
+    show the same list. If many problems have the same label, only `status full` shows them all.
 
-    A resource is Started where a node reports that it runs, and Stopped when it runs on no node; in between it is
-    Starting or Stopping. Otherwise it is Unknown, for example while a lost node may still run it; the status then names
-    the nodes, and since when they are out of sight. Without a DC, a node knows only what runs on itself.
+    A resource is Started if a node reports it as running, and Stopped if it is not running anywhere; in between, it is
+    Starting or Stopping. Otherwise it is Unknown, for example while a lost node may still be running it. The status
+    then shows which nodes are unreachable, and since when. Without a DC, a node knows only about its own resources.
 
-    With --watch the status is updated until you press Ctrl-C.
+    With --watch, the status is updated until you press Ctrl-C.
     """
     if watch:
         from hashell.terminal import repeat

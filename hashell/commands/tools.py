@@ -36,12 +36,13 @@ _BY_NAME: Final = {one.name: one for one in PROGRAMS}
     changes=True,
 )
 def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
-    """Install programs named like other clusters' commands.
+    """Install compatibility commands, such as crm_mon.
 
-    It writes them into a folder; by default all that `tools list` shows.
+    By default, all programs that `tools list` shows are written to the directory. They act on this cluster and use the
+    output format of the originals. See hashell-tools(7).
 
-    They answer for this cluster, in the form of the original. On a Pacemaker cluster, Pacemaker's own commands are left
-    out. Files of others with these names are kept; then the exit code is 1.
+    On a Pacemaker cluster, Pacemaker's own commands are skipped. A file that hashell did not write is kept, and the
+    exit code is then 1.
     """
     wanted, where = _chosen(session, programs), _folder(folder)
     scripts = _scripts(session, wanted)
@@ -70,7 +71,7 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
 def tools_list(session: Session, folder: Folder | None = None) -> Outcome:
     """List the programs that can be installed.
 
-    With a folder, it shows whether they are there.
+    With a directory, it also shows whether they are installed there.
     """
     offered = _chosen(session, ())
     if folder is None:
@@ -84,9 +85,9 @@ def tools_list(session: Session, folder: Folder | None = None) -> Outcome:
 
 @command("tools", "remove", aliases=("uninstall",), destroys=True, examples=("tools remove /usr/local/sbin",))
 def tools_remove(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
-    """Remove the installed programs from a folder.
+    """Remove the installed programs from a directory.
 
-    It removes what `tools install` wrote. Files of others stay.
+    Only files written by `tools install` are removed.
     """
     del session
     wanted, where = programs or tuple(_BY_NAME), _folder(folder)

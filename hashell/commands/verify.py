@@ -36,7 +36,7 @@ def verify(session: Session, also: What | None = None) -> Outcome:
 def version(session: Session) -> Outcome:
     """Show the versions of the shell and of the cluster.
 
-    The cluster is the one that answers, if any: hashelld or Pacemaker.
+    The version of hashelld or Pacemaker is shown only if the cluster is reachable.
     """
     try:
         daemon = session.status().daemon_version

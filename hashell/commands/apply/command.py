@@ -56,16 +56,13 @@ def apply(
     show_secrets: ShowSecrets = False,
     dry_run: DryRun = False,
 ) -> Outcome:
-    """Make the configuration what files say.
+    """Apply configuration files in one commit.
 
-    This is one commit. What an administrator did by hand stays.
+    Manual stops, bans, standby and maintenance are kept, unless the files set them. If nothing differs, nothing is
+    committed. The output shows the differences, their effects, and whether they cause an outage.
 
-    Stops, bans, standby and maintenance stay as they are, unless the files name them. If nothing differs, nothing is
-    committed. The answer has the difference, what becomes of each object, what was kept, and whether it costs an
-    outage. With --dry-run it is the same, after the same checks.
-
-    Objects that the files do not define stay, unless --prune is given. Its selection follows all files.
-    hashell-automation(7) has the details, and a task for Ansible.
+    Objects that the files do not define are kept unless you give --prune, which must come after all file names. See
+    hashell-automation(7).
     """
     from hashell.commands.apply.run import apply_files
     from hashell.commands.apply.wanted import ApplyRequest

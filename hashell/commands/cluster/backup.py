@@ -32,13 +32,13 @@ LookAtNodes = Annotated[bool, flag("change nothing: show what the file holds, an
     changes=True,
 )
 def cluster_backup(session: Session, file: NewFile) -> Outcome:
-    """Write a backup of the cluster into one file.
+    """Back up the cluster to a file.
 
-    It has the configuration, the votes, and every node's hashelld.toml, keys and secrets.
+    The backup contains the configuration, the votes, and every node's hashelld.toml, keys and secrets. It is not
+    encrypted, and only its owner can read it. An existing file is replaced only with --force.
 
-    It needs root, and reads the other nodes by ssh. If a node cannot be read, the backup is made without its files, and
-    a warning says so. The file is not encrypted, and only its owner can read it. An existing file is replaced only with
-    --force. hashelld-operation(7) lists what a backup does not hold.
+    Run the command as root. It reads the other nodes over ssh, and skips unreachable nodes with a warning. See
+    hashell-backup(7).
     """
     from hashell.cluster.backup.contents import backup_text, read_backup
     from hashell.cluster.backup.take import take
@@ -87,15 +87,11 @@ def cluster_restore(
 ) -> Outcome:
     """Create a new cluster from a backup.
 
-    Use it after all nodes have lost their data or were stopped. The cluster begins in maintenance.
+    Use this command when all nodes have lost their data or have been stopped. Run it as root on one node. Every node
+    needs hashell, its original address and ssh access. The restored cluster starts in maintenance. After a failure, run
+    the command again.
 
-    Run it as root on one node. Every node needs hashell and the address that it had, and must answer ssh. Nothing is
-    changed if the file is damaged, a node cannot be checked, or a daemon of the old cluster runs. The stores and files
-    that the nodes have are kept in a folder before-restore-TIME of the state directory. After a failure, repeat the
-    command.
-
-    --check and --unpack touch no node, and work anywhere. With the unpacked files you can put back only the
-    configuration, or the secrets of one node: see hashelld-operation(7).
+    --check and --unpack do not touch any node, and work on any machine. See hashell-backup(7).
     """
     from hashell.cluster.backup.contents import read_backup
     from hashell.cluster.backup.layout import layout_of

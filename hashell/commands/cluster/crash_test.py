@@ -58,12 +58,11 @@ def cluster_crash_test(
 ) -> Outcome:
     """Break something on purpose, and check the recovery.
 
-    The exit code is 1 if the cluster does not recover as promised.
+    `kill`, `split` and `resource` affect the node that the shell is connected to; `fence` affects the node that you
+    name. The command describes the test, asks for confirmation unless you give --yes, and times each step. The exit
+    code is 1 if the cluster does not recover as expected.
 
-    kill, split and resource affect this node (the one whose daemon answers), fence affects the node that you name. You
-    see what will happen and what is expected, and are asked before it starts (--yes agrees). Each step is shown with
-    its time. The test is refused if the cluster is not healthy, unless you give --force. A split ends by itself, even
-    if this shell is gone.
+    An unhealthy cluster is tested only with --force. A split ends automatically, even if the shell is killed.
     """
     from hashell.cluster.crash_test.run import crash_test
     from hashell.cluster.crash_test.watch import LOOK_S

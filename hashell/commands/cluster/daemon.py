@@ -80,16 +80,16 @@ def cluster_restart(session: Session, *nodes: Machine, all_: AllMachines = False
 
     Their resources move away or stop first.
 
-    Of several nodes, each must have joined again (within 2min, or the time of --wait), and the cluster be idle, before
-    the next one is restarted. The first failure ends the command. With --force it neither waits nor stops. To patch or
-    reboot the nodes, see `cluster rolling`.
+    Nodes restart one at a time. Each must rejoin within 2min (or the time given with --wait), and the cluster must be
+    idle, before the next restarts. The command stops at the first failure. With --force, it neither waits nor stops. To
+    patch or reboot nodes, use `cluster rolling`.
     """
     return _unit(session, "restart", nodes, is_all=all_)
 
 
 @command("cluster", "enable", changes=True, examples=("cluster enable", "cluster enable --all"))
 def cluster_enable(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Start the daemon at every boot of nodes.
+    """Start the daemon when nodes boot.
 
     The default is this node. The service is created if it is missing.
     """

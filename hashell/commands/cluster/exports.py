@@ -60,15 +60,13 @@ def cluster_export(
     dir_: Folder | None = None,
     dry_run: PrintOnly = False,
 ) -> Outcome:
-    """Write this cluster's files for other cluster software.
+    """Export the cluster for other cluster software.
 
-    With them, that software runs the same cluster.
+    The files are generated from hashelld.toml and the committed configuration, and any setting without an equivalent is
+    reported. The cluster is not changed. Existing files are replaced only with --force.
 
-    They are made of hashelld.toml and the applied configuration. What has no counterpart there is named, with its line
-    in hashelld.toml or its object. Nothing changes in the cluster. Existing files are replaced only with --force.
-
-    `cluster export pacemaker` without a folder moves the running cluster to Pacemaker while its resources run on
-    (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
+    Without a directory, `cluster export pacemaker` migrates the live cluster to Pacemaker while its resources keep
+    running. After a failure, run it again. See hashell-migration(7).
     """
     if not folder:
         from hashell.migration.live.run import move_cluster

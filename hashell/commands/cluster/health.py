@@ -22,14 +22,13 @@ Local = Annotated[bool, flag("with --fencing: ask only from this node, without s
 def cluster_health(session: Session, *, fencing: Fencing = False, local: Local = False) -> Outcome:
     """Check the cluster for risks, and give advice.
 
-    It finds problems and risks such as lost nodes, missing fencing and possible ties.
+    The command finds problems such as lost nodes, missing fencing and possible ties. Critical findings and warnings are
+    the same as in `check`; notes cover future risks and resolved problems. Unlike `check`, it also examines sbd and its
+    disks on all nodes.
 
-    What is critical or a warning here is the same in check. Notes tell what may hurt later, or is over. With SBD,
-    it also looks at sbd and its disks on all nodes, as cluster sbd does; check leaves that out.
-
-    With --fencing, every node that is online asks each fencing device for the state of the other nodes, and the answer
-    says when each node was last really fenced. The exit code is then 1 if a device fails, says that a running node is
-    off, or could not be asked, or if nothing can fence a node. See hashell-fencing(7).
+    With --fencing, every online node queries each fencing device for the state of the other nodes, and the output shows
+    when each node was last fenced. The exit code is then 1 if a device fails, cannot be queried or reports a running
+    node as off, or if a node cannot be fenced. See hashell-fencing(7).
     """
     if fencing:
         from hashell.cluster.fence_check.run import check_fencing

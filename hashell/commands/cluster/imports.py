@@ -91,19 +91,15 @@ def cluster_import(
 ) -> Outcome:
     """Convert a cluster that runs other software.
 
-    It converts Heartbeat, corosync, cman with rgmanager, or keepalived, or moves a running Pacemaker.
+    The files of Heartbeat, corosync, cman with rgmanager, or keepalived are converted to hashelld.toml and a
+    configuration file, which you load once the daemons are running. A new cluster key is generated. Settings that
+    cannot be converted are reported. If a service, a check or fencing would be lost, the import fails unless you give
+    --partial.
 
-    Its files become hashelld.toml and statements of the configure language. Every statement is carried over, listed as
-    without effect here, or named in a notice with its file and line. If a service, a check or fencing would be lost,
-    the import ends with an error; --partial writes the rest.
+    --dry-run works on any machine, and returns the exit code of a real import as far as that can be determined there.
 
-    With --dry-run everything is printed and nothing is written; this works on any machine. The exit code is that of the
-    real run, as far as this machine can tell. Passwords are masked unless you add --show-secrets. Otherwise the
-    configuration is written beside hashelld.toml, to be loaded once the daemons run. The old cluster's key is not taken
-    over: a new one is made.
-
-    `cluster import pacemaker` needs no file: it moves the running cluster of this node to hashelld while its resources
-    run on (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
+    `cluster import pacemaker` needs no file: it migrates the live cluster to hashelld while its resources keep running.
+    After a failure, run it again. See hashell-migration(7).
     """
     if source == PACEMAKER:
         from hashell.migration.live.run import move_cluster

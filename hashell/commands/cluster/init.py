@@ -87,21 +87,16 @@ def cluster_init(
 ) -> Outcome:
     """Create a cluster.
 
-    It sets up all nodes at once by ssh, or this node alone with a token for the others.
+    Without nodes, the command prompts for the settings. In that case, or with --ssh, it installs and starts the cluster
+    on all nodes over ssh. You can run it again to complete missing steps. A node that ssh cannot reach joins with a
+    token, but --sbd-device needs ssh access to all nodes. To rebuild a node of an existing cluster, use `cluster
+    replace`.
 
-    Without nodes, it asks on the terminal for what it needs. Then, or with --ssh, it checks the machines, installs
-    hashell on the others, writes the files, starts the service everywhere, and waits until the cluster runs. You can
-    run it again: it does only what is missing. A node that ssh cannot reach joins with the token. With --sbd-device
-    it sets fencing up, too, as cluster sbd setup does; then ssh has to reach all nodes. It is refused if another node
-    has the cluster already and this one does not: see cluster replace.
+    With nodes but without --ssh, it writes hashelld.toml and a new cluster key on this machine, and prints the token
+    for `cluster join`. The token contains the key: keep it secret. Files with different content are replaced only with
+    --force. With --dir, the daemon also keeps its state and socket in that directory.
 
-    With nodes and without --ssh, it writes hashelld.toml and a new cluster key here, and prints the token. Name every
-    node with its address. This node is the one with the name of this machine (uname -n), or the one given with --own.
-    Other files are replaced only with --force. The token contains the key: keep it secret. The node given with
-    --arbiter votes but runs no resources; with it as third host, two nodes cannot tie. With --ssh, that host may
-    serve other clusters, too. With --dir, the daemon also has its state and its socket in that folder.
-
-    Nodes given with --remote run resources, but have no vote and are never DC: two full nodes stay a pair.
+    See hashell-nodes(7).
     """
     if not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
@@ -153,7 +148,7 @@ def _start(folder: FilePath, verb: str) -> str:
 
 @command("cluster", "token", examples=("cluster token",))
 def cluster_token(session: Session, *, dir_: Folder | None = None) -> Outcome:
-    """Print the token with which other nodes join.
+    """Print the token that other nodes need to join.
 
     It contains the cluster key: keep it secret.
     """
@@ -190,14 +185,12 @@ def cluster_join(
 ) -> Outcome:
     """Join a cluster with a token.
 
-    It writes hashelld.toml and the cluster key from the token that `cluster init` printed.
+    The command writes hashelld.toml and the cluster key from the token. Files replaced with --force are saved in
+    /var/backups/hashell. The token does not contain the secrets of resources: the command lists the missing ones and
+    explains how to copy them.
 
-    This node is the one with the name of this machine (uname -n), or the one given with --own. An arbiter on a machine
-    that serves another cluster becomes an instance of its own, by default named after the cluster. It never replaces
-    the files of another cluster, also not with --force.
-
-    The token holds no secrets of resources: the command names those that this machine lacks, and how to copy them.
-    Files that --force replaces are kept in /var/backups/hashell.
+    On a machine that already serves another cluster, an arbiter becomes a separate instance, named after its cluster by
+    default. It never replaces the other cluster's files, even with --force.
     """
     if instance is not None and dir_ is not None:
         raise Usage(f"An instance has its files in {config_files.DEFAULT_DIR}: leave out --dir.")

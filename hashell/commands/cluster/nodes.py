@@ -86,17 +86,13 @@ def cluster_add(
 ) -> Outcome:
     """Add a node to the cluster.
 
-    It adds the node to this machine's hashelld.toml, and prints the steps that a running cluster still needs.
+    For a full node, run the command on every existing node. It adds the node to the local hashelld.toml, which the
+    daemon reads at startup, and prints the remaining steps. Adding a third node removes two_node from the file; a
+    running cluster leaves that mode once the new node votes. See hashell-nodes(7).
 
-    Run it on every node of the cluster; the daemons read the file when they start. With a third node, two_node is
-    removed from the file: a running cluster leaves this mode by itself when the third node votes.
-
-    With --arbiter, run it once: it does all steps by ssh, as `cluster quorum set arbiter` does. Only with --dir, or
-    where that is not possible, it changes this machine's file and prints the steps.
-
-    With --remote, the nodes run resources but have no vote and are never DC, and two_node stays. Run it once, as root
-    on a node: it sets the machines up by ssh, restarts all daemons while their resources run on, and waits until the
-    new nodes have joined. You can run it again after a failure. With --dir, it only changes that file.
+    With --arbiter or --remote, run it once, as root on a node. It sets up the machines over ssh and restarts the
+    daemons while the resources keep running. After a failure, run it again. With --dir, or if an arbiter cannot be set
+    up over ssh, it changes only the local file. See hashell-quorum(7) and hashell-remote-nodes(7).
     """
     if remote and (arbiter or port is not None):
         raise Usage("A remote node has no vote, and uses the port of the cluster: leave out --arbiter and --port.")
@@ -153,16 +149,14 @@ def _add_arbiter(session: Session, node: str, port: int | None, folder: str | No
 
 @command("cluster", "replace", destroys=True, examples=("cluster replace node2", "cluster replace node2 --dry-run"))
 def cluster_replace(session: Session, node: MemberRef) -> Outcome:
-    """Set up a fresh machine in the place of a dead node.
+    """Replace a dead node with a new machine.
 
-    It reaches the machine by ssh.
+    Run the command as root on a surviving node. It sets up the new machine over ssh and waits until it has joined. The
+    machine must have the old node's address; any store on it is set aside. The command is safe to repeat.
 
-    Run it as root on a living node. The machine needs the address of the dead one. It gets hashell, the cluster key,
-    this node's hashelld.toml and secrets, and SBD. The command starts it, waits until it has joined and votes, and says
-    what it still lacks for the services. A store that the machine has is set aside. You can run it again.
-
-    The old node must have left or be powered off: fenced, or confirmed with node fence NODE --confirm. Resources may
-    move to the new one at once; node standby NODE prevents that. For an arbiter, use cluster add --arbiter NODE.
+    The old node must be stopped, fenced, or confirmed as off (`node fence NODE --confirm`). Resources may move to the
+    new machine immediately, unless you first run `node standby NODE`. For an arbiter, use `cluster add --arbiter NODE`.
+    See hashell-nodes(7).
     """
     from hashell.cluster.replace.run import replace_node
 
@@ -172,14 +166,13 @@ def cluster_replace(session: Session, node: MemberRef) -> Outcome:
 
 @command("cluster", "remove", aliases=("delete",), destroys=True, examples=("cluster remove node3",))
 def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = False) -> Outcome:
-    """Remove a node from the cluster for good.
+    """Remove a node from the cluster permanently.
 
-    The node is removed from the configuration and from the voters.
+    The node is removed from the configuration and loses its vote. Even with --force, it must first be stopped (`cluster
+    stop NODE`), fenced, or confirmed as off (`node fence NODE --confirm`). If other objects refer to the node, you need
+    --cascade. The command is safe to repeat.
 
-    The node must have left (cluster stop NODE) or be powered off: fenced, or confirmed with node fence NODE --confirm;
-    --force does not change that. The command is refused while other objects refer to the node; with --cascade they
-    are changed or deleted, too. For an arbiter, running or dead, this is `cluster quorum set arbiter off`. You can run
-    it again.
+    For an arbiter, running or dead, this is the same as `cluster quorum set arbiter off`.
     """
     if node in (session.status().quorum.arbiter, former_arbiter(session.status())):
         from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest

@@ -69,11 +69,9 @@ def cluster_qdisk(
 ) -> Outcome:
     """Create or show a quorum disk.
 
-    That is a block device or file that all nodes can access, with a vote of its own.
-
-    Its vote decides when the votes of the nodes are tied. For a new cluster, create it on one node, and name it in
-    hashelld.toml of every node. For a running one, `cluster quorum set disk PATH` does all that. If the device is not
-    empty, you are asked before it is overwritten.
+    A quorum disk is a shared block device or file whose vote breaks a tie between the nodes. For a new cluster, create
+    it on one node and add it to hashelld.toml on every node. For a running cluster, use `cluster quorum set disk PATH`.
+    The command asks before it overwrites a device that is not empty.
     """
     if action == DUMP:
         return _dump(FilePath(path))

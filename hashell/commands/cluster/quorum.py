@@ -212,23 +212,18 @@ def cluster_quorum(
 ) -> Outcome:
     """Show the quorum, or change votes and modes.
 
-    The votes are those of the nodes that this node hears, and its own. If they are enough, the nodes elect a DC: from
-    then on there is a quorum.
+    Without arguments, the command shows the votes of this node and of the nodes that it can reach. The cluster has
+    quorum once enough voters have elected a DC.
 
-    `votes` changes the votes of nodes, `set` an option of the table [quorum] in hashelld.toml. That table counts only
-    when a cluster is created: afterwards, change votes and modes here. auto_tie_breaker is off, lowest, highest, or a
-    list of nodes, of which the first that has a vote decides. A change needs a quorum of the old votes and of the new
-    ones.
+    `votes` changes the votes of nodes, and `set` changes an option of [quorum]; that table of hashelld.toml applies
+    only when the cluster is created. A change needs quorum under both the old and the new votes. auto_tie_breaker is
+    off, lowest, highest, or a list of nodes, in which the first voting node decides.
 
-    `set arbiter NODE[=ADDRESS]` and `set disk PATH` add an arbiter or a quorum disk, in place of the one that there is;
-    `off` removes it, also if it is dead, and `two_node on` may follow that. Run as root on a node, they do all by ssh:
-    they set up the arbiter or format the disk, change hashelld.toml on all nodes, and restart one daemon after the
-    other while the resources run on. After a failure, run the command again. Without ssh, they change the votes if you
-    have prepared the files, and otherwise print the steps. See hashell-quorum(7).
+    `set arbiter NODE[=ADDRESS]` and `set disk PATH` add or replace the arbiter or the quorum disk, and `off` removes
+    it. Run them as root on a node. They update all nodes over ssh while the resources keep running.
 
-    `force-start` is for a cluster that has lost its quorum for good. Before you use it, power off every node that is
-    not connected. From then on, the connected nodes vote alone. Changes that only the other nodes had stored are lost;
-    when these nodes come back, they take over the configuration and report "history lost".
+    `force-start` is for a cluster that has permanently lost quorum. First power off every node that is not connected.
+    Changes that only those nodes had stored are lost. See hashell-quorum(7).
     """
     match action:
         case None:

@@ -40,20 +40,14 @@ Deep = Annotated[bool, flag("also validate the resources on all nodes and compar
 
 @command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1", "cluster readiness --deep"))
 def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> Outcome:
-    """Say which losses the services would survive.
+    """Show which failures the services would survive.
 
-    It considers the loss of each node, link, fencing device, disk and arbiter.
+    The command simulates the loss of each node, link, fencing device, disk and arbiter, one at a time. It shows which
+    services would recover, where and how soon. With names, it examines only those parts and lists every service.
+    Nothing is changed.
 
-    For one loss at a time, it plans as the cluster would: with its votes, fencing devices, constraints and failure
-    counts. It shows which services would come back where and about how soon, which would not and why, and what to do.
-    With names, it examines only these, and lists every service. Nothing is changed.
-
-    With --deep, each node that may get a resource runs the validation of its agent, and the resource's configuration
-    files, programs, unit and secrets are compared. The answer names what differs, and the commands that fix it. The
-    cluster is then ready only if all these nodes were checked, and nothing differs.
-
-    The exit code is 0 if the cluster is ready, and 1 if a loss would leave a service down or a node unfenced. The loss
-    of a cluster's only link is shown, but does not count. See hashelld-operation(7).
+    The exit code is 1 if a loss would leave a service down or a node unfenced; the loss of the cluster's only link does
+    not count. With --deep, it is also 1 if files differ or a node cannot be checked. See hashell-readiness(7).
     """
     from hashell.cluster.deep_check.verdict import lacks_in, with_deep_check
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd

@@ -44,16 +44,14 @@ def cluster_reconfigure(
 ) -> Outcome:
     """Change timers, addresses or links on all nodes.
 
-    It changes their hashelld.toml while their resources run on.
+    Run the command as root on a node. It updates hashelld.toml on all nodes over ssh and restarts the daemons while the
+    resources keep running. Node-specific settings are kept. Without a file, --timers edits each node's current file.
 
-    Run it as root on a node; it reaches the others by ssh. It checks the file with the hashelld of every node, puts the
-    cluster into maintenance, restarts all daemons with the new file, and ends the maintenance when they have found
-    every resource. If the cluster does not form, or you press Ctrl-C, all nodes get their old file back, and the exit
-    code is 1. If the command is killed, run it again on any node, or use --back.
+    If the cluster does not form, or you press Ctrl-C, the old files are restored and the exit code is 1. If the command
+    is killed, run it again on any node, or use --back.
 
-    Each node keeps its name, and the settings that differ from node to node. Without a file, --timers edits the present
-    one of each node. Nodes, votes, the cluster's name and its key are not changed this way; for the arbiter and the
-    quorum disk, use `cluster quorum set`. See hashelld-operation(7).
+    It cannot change the nodes, the votes, or the cluster's name or key. For the arbiter and the quorum disk, use
+    `cluster quorum set`. See hashell-maintenance(7).
     """
     from hashell.cluster.reconfigure.plan import ReconfigureRequest
     from hashell.cluster.reconfigure.run import reconfigure

@@ -54,18 +54,14 @@ def cluster_rolling(
 ) -> Outcome:
     """Patch or reboot the nodes one by one.
 
-    For each node (by default all): standby, a command by ssh, a reboot if asked, and online again.
+    Each node (by default, all nodes) is put into standby, runs your command over ssh, reboots if requested, and is
+    brought back online. --dry-run shows the order and the resources that would move.
 
-    A node has its turn only if the cluster is healthy and idle, keeps its quorum, and has a place for every service
-    without it. The next turn begins when all instances are back. Nodes with a promoted instance come late, and this
-    node last. At the end you see how long each service was interrupted. --dry-run shows the order, and what moves.
+    The first failure stops the run and leaves that node in standby. To resume, repeat the command on any node,
+    corrected if necessary. --force accepts existing failures, offline nodes, and services that cannot move.
 
-    The first failure stops the run, and leaves that node in standby. Give the command again, on any node, to go on from
-    there; you may correct it. --force accepts failures and offline nodes that are there already, and services that
-    cannot move.
-
-    Before this node reboots, the shell ends with exit code 0. The run goes on after the boot, and --continue shows how
-    it has ended. See hashelld-operation(7). In the demo you can practise it: the command is only pretended there.
+    Before the local node reboots, the shell exits with code 0. The run resumes after the boot, and --continue shows the
+    result. In the demo, your command is only simulated. See hashell-maintenance(7).
     """
     from hashell.client.demo_client import DemoClient
     from hashell.cluster.rolling.hosts import SshHosts

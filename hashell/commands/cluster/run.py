@@ -33,9 +33,7 @@ _DIFF: Final = Script.beside(__file__, "diff.sh")
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     """Run a command on nodes, by default on all.
 
-    It uses ssh. The exit code is 1 if the command fails on one of them.
-
-    It runs as the user who logs in, without sudo.
+    The command runs over ssh as the login user, without sudo. The exit code is 1 if it fails on any node.
     """
     machines = _logged_in(session, "cluster run")
     names = nodes or machines.all_nodes()
@@ -53,10 +51,8 @@ def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
 def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
     """Copy a file to other nodes, by default to all.
 
-    The file of this machine goes to the same place there, by ssh.
-
-    It gets the same mode and time, and keeps the owner that it has there. The file that it replaces is kept in
-    /var/backups/hashell, unless that is larger than 16 MiB.
+    The local file is copied over ssh to the same path, with its mode and modification time. An existing file keeps its
+    owner, and its old content is saved in /var/backups/hashell unless it is larger than 16 MiB.
     """
     machines = _logged_in(session, "cluster copy")
     found = _plain_file(path)

@@ -53,16 +53,13 @@ def cluster_sbd(
 ) -> Outcome:
     """Show or set up SBD: fencing by shared disks.
 
-    SBD fences a node by a poison pill on the disks. The resources run on while it is set up.
+    Run the command as root on a node; it reaches the others over ssh. Without arguments, it shows the state of sbd and
+    its disks, and exits with 1 if SBD would not fence safely.
 
-    Run it as root on a node; it reaches the others by ssh. Without words, it shows sbd on each node, the disks with
-    their timeouts and slots, and what is wrong. The exit code is then 1 if SBD would not fence safely.
-
-    `setup` checks all nodes, writes a header to each blank disk, gives each node a slot, writes sbd's file, has sbd
-    start before hashelld, restarts the daemons in maintenance, and configures the fencing device. A header that is
-    there stays. A disk that holds anything else, or has slots of another cluster, is used only with --force. Without
-    disks, it takes those of the fencing device or of sbd's file. You can run it again: it does only what is missing.
-    See hashell-fencing(7).
+    `setup` configures the disks, sbd and the fencing device while the resources keep running. Existing SBD headers are
+    kept. A disk that contains other data, or slots of another cluster, is used only with --force. By default, it uses
+    the disks of the fencing device or of sbd's configuration file. You can run it again to complete missing steps. See
+    hashell-sbd(7).
     """
     if action is None:
         if watchdog is not None or watchdog_timeout is not None:

@@ -39,10 +39,10 @@ Ticket = Annotated[str, Kind(name="ticket", help="a ticket's name", offer=ticket
 def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticket | None = None) -> Outcome:
     """Show tickets, or grant or revoke one by hand.
 
-    A ticket says that this site may run certain resources. Before you grant it, make sure that no other site has it:
-    otherwise both sites run them. A grant by hand lasts until it is revoked, or all nodes are off at once.
+    A ticket allows this site to run certain resources. Before you grant it, make sure that no other site holds it, or
+    both sites will run them. A manual grant lasts until it is revoked or all nodes are down at the same time.
 
-    Grant and revoke a ticket that booth manages with booth's own commands: see hashell-sites(7).
+    If booth manages the ticket, use booth's commands instead; see hashell-sites(7).
     """
     known = {one.ticket: one for one in ticket_lines(session.applied_view())}
     if action is None:

@@ -68,9 +68,8 @@ def configure_validate_all(session: Session, primitive: PrimitiveRef, *more: Pri
 def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: PrimitiveRef) -> Outcome:
     """Try primitives on this machine, outside the cluster.
 
-    It runs monitor, start, monitor, stop and monitor.
-
-    Primitives that are running, here or in the cluster, are not tested. Of a fencing device only the monitor is run.
+    The test runs monitor, start, monitor, stop and monitor; for a fencing device, it runs only monitor. Primitives that
+    are already running, here or in the cluster, are not tested.
     """
     names = (primitive, *more)
     cib = session.cib()

@@ -59,12 +59,10 @@ def configure_preview(session: Session) -> Outcome:
     changes=True,
 )
 def configure_commit(session: Session) -> Outcome:
-    """Make the draft the cluster's configuration.
+    """Commit the draft to the cluster.
 
-    The draft is checked first. With --force, objections of agents are ignored, but errors never are. Changes that
-    others committed in the meantime are kept; if they changed the same objects, the commit is refused: see `configure
-    merge`.
-    With --dry-run nothing is changed, and the differences and their effect are shown.
+    The draft is checked first. --force overrides objections from agents, but never errors. Changes that others have
+    committed in the meantime are kept. If they changed the same objects, the commit is refused; see `configure merge`.
     """
     draft = session.draft
     if not draft.is_dirty:

@@ -31,7 +31,8 @@ from hashelld.cib.lang.parse import parse_text
 def configure_edit(session: Session, *selection: Selector) -> Outcome:
     """Edit the configuration in your editor.
 
-    $EDITOR gets all of it or a selection, as text or as `xml`. Errors are shown in the editor.
+    The configuration, or the selection, opens in $EDITOR as text or, with `xml`, as XML. Errors are shown in the
+    editor.
     """
     from hashell.terminal.editor import edit_text
 
@@ -83,7 +84,8 @@ Program = Annotated[str, program("a command that reads the text and writes the c
 def configure_filter(session: Session, program: Program, *selection: Selector) -> Outcome:
     """Filter the configuration through a program.
 
-    The program gets all of it or a selection, as text or as `xml`. Its output goes into the draft.
+    The program reads the configuration, or the selection, as text or, with `xml`, as XML. Its output replaces that part
+    of the configuration.
     """
     try:
         words = shlex.split(program)

@@ -54,14 +54,12 @@ def configure_apply(
 ) -> Outcome:
     """Apply files to the configuration.
 
-    It reports for each object whether it was changed.
+    The command reports whether each object changed. If nothing differs, nothing is committed. Objects that are not in
+    the files are kept, unless you give --prune. Values written by agents, such as promotion scores, are kept.
 
-    The command can be repeated: if nothing differs, nothing is committed. Objects that are not in the files are kept,
-    unless --prune is given. What agents have written, such as promotion scores, stays as it is.
-
-    Without --keep, each object becomes what the file says: a resource that was stopped by hand starts again. With
-    --keep, this is the command `apply`. Its longer answer also comes with several files, a folder, a selection,
-    --exit-code or --if-version.
+    Without --keep, the files override manual changes: a resource that you stopped starts again. With --keep, this is
+    the same as `apply`. Several files, a directory, a selection, --exit-code or --if-version also switch to the
+    detailed report of `apply`.
     """
     from hashell.commands.apply.run import apply_files, apply_to_draft
     from hashell.commands.apply.sources import is_folder
@@ -123,13 +121,11 @@ def _word(is_changed: bool) -> str:  # noqa: FBT001 - the one thing that it says
 def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
     """Read a file into the configuration.
 
-    The file is in the configure language or CIB XML; - is standard input.
+    The file can be in the configure language or CIB XML. If it contains an error, nothing is loaded. `update` replaces
+    objects that have the same id, and merges properties and defaults with the existing ones.
 
-    replace: the file is the whole configuration. update: objects of the file are added, or replace those with the same
-    id; properties and defaults are added to the existing ones. push: like update, and objects that are not in the file
-    are deleted. Nodes that the file does not mention always stay as they are, with their attributes. So does what
-    agents have written, such as promotion scores. If the file has an error, nothing is loaded. With --dry-run nothing
-    is changed, and the differences and their effect are shown.
+    Nodes that the file does not mention are always kept, with their attributes. So are values written by agents, such
+    as promotion scores.
     """
     before = session.draft.cib
     loaded = read_text(session, path, mode)
@@ -152,10 +148,8 @@ _NOT_IN_XML = "XML has spaces in place of control characters; a file in the conf
 def configure_save(session: Session, path: OutputPath, *selection: Selector) -> Outcome:
     """Save the configuration, or a selection, to a file.
 
-    The file - is standard output.
-
-    It is saved as CIB XML if the file name ends in .xml or `xml` is given. Passwords are saved in clear text
-    (obscure:PATTERN masks values with such a name); a new file is readable only by its owner.
+    The format is CIB XML if the file name ends in .xml or you add `xml`. Passwords are saved in clear text;
+    obscure:PATTERN masks the values whose names match. A new file is readable only by its owner.
     """
     from hashelld.cib.xml.tree import writable
 

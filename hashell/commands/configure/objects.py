@@ -123,9 +123,8 @@ def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascad
 def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade: Cascade = False) -> Outcome:
     """Delete resources, constraints and other objects.
 
-    The cluster stops running resources first.
-
-    Refused while other objects refer to them; with --cascade (or --force) these are changed or deleted, too.
+    The cluster stops running resources first. The command is refused if other objects refer to them; --cascade or
+    --force changes or deletes those objects too.
     """
     cascade = cascade or session.options.force
     edits = attempt(lambda: change.delete(session.draft.cib, (id_, *more), cascade=cascade))

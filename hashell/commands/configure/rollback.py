@@ -28,10 +28,8 @@ from hashelld.wire.client import HistoryEntry
 def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     """Go back to an earlier version of the configuration.
 
-    `history log` lists the versions, and -2 is the one before the current one.
-
-    The nodes of the cluster stay. So does what agents have written, such as promotion scores: it tells which copy of
-    the data is the newest. With --dry-run nothing is changed, and the differences and their effect are shown.
+    `history log` lists the versions; -2 is the previous one. The cluster's nodes are kept. So are values written by
+    agents, such as promotion scores, because they record which copy of the data is the newest.
     """
     entries = all_entries(session, version)
     at = find(entries, version)
@@ -62,14 +60,13 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     in_web=True,
 )
 def configure_revert(session: Session, version: VersionRef) -> Outcome:
-    """Take back one change from the history.
+    """Revert one change from the history.
 
-    `history log` lists the commits, and -1 is the newest. Later changes of other objects stay.
+    `history log` lists the commits; -1 is the newest. All commits of the same command are reverted together, and later
+    changes to other objects are kept. Unlike `undo`, this does not move resources back.
 
-    The other commits of the same command are taken back with it. Unlike `undo`, it moves no resource back.
-
-    This is refused if the same objects were changed again since. For nodes and properties, only a change of the same
-    value counts. With --dry-run nothing is changed, and the differences and their effect are shown.
+    The command is refused if the same objects have changed since. For nodes and properties, only a change to the same
+    value is a conflict.
     """
     log = read_log(session)
     step = log.named(version)

@@ -46,13 +46,14 @@ def configure_show(
 ) -> Outcome:
     """Print the configuration, or a selection of it.
 
-    It is printed in the configure language, or with `xml` as CIB XML.
+    The output is in the configure language or, with `xml`, CIB XML. With --json, the field `objects` contains the same
+    objects as data.
 
-    Select objects by id, by a pattern such as web*, with type:TYPE, tag:TAG (the objects of a tag), related:ID (the
-    object with everything that it refers to or that refers to it), or changed. `and` between two selections keeps what
-    is in both. On a terminal, passwords are masked; obscure:PATTERN also masks all values with such a name. Ids of sets
-    and rules are printed only if something refers to them; --ids prints all, as saved files have them. With --json,
-    `objects` has the same objects as data.
+    In a selection, tag:TAG selects the members of a tag, and related:ID selects an object with everything that it
+    refers to or that refers to it. `and` between two selections gives their intersection.
+
+    On a terminal, passwords are masked; obscure:PATTERN also masks the values whose names match. The ids of sets and
+    rules are printed only if something refers to them; --ids prints them all, as in saved files.
     """
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)

@@ -197,9 +197,9 @@ def configure_order(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_bundle(session: Session, statement: Rest) -> Outcome:
-    """Run a primitive in containers.
+    """Run a primitive in containers (Pacemaker only).
 
-    Their image, network and storage are part of the bundle.
+    The bundle defines their image, network and storage. hashelld does not run bundles; see hashell-agents(7).
     """
     return _add(session, "bundle", statement)
 
@@ -268,7 +268,7 @@ def configure_alert(session: Session, statement: Rest) -> Outcome:
 def configure_role(session: Session, statement: Rest) -> Outcome:
     """Define what the holders of a role may read and write.
 
-    The rights are about parts of the configuration.
+    Each permission applies to a part of the configuration. See hashell-security(7).
     """
     return _add(session, "role", statement)
 
@@ -280,7 +280,7 @@ def configure_role(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_acl_target(session: Session, statement: Rest) -> Outcome:
-    """Give a user roles."""
+    """Assign roles to a user."""
     return _add(session, "acl_target", statement)
 
 
@@ -291,7 +291,7 @@ def configure_acl_target(session: Session, statement: Rest) -> Outcome:
     in_web=True,
 )
 def configure_acl_group(session: Session, statement: Rest) -> Outcome:
-    """Give a group of users roles."""
+    """Assign roles to a group of users."""
     return _add(session, "acl_group", statement)
 
 

@@ -31,7 +31,7 @@ def node_server(session: Session, *nodes: NodeRef) -> Outcome:
 
 @command("node", "delete", destroys=True, examples=("node delete node3",))
 def node_delete(session: Session, node: NodeRef, *, cascade: Cascade = False) -> Outcome:
-    """Remove a node from the cluster for good.
+    """Remove a node from the cluster permanently.
 
     The node must have left or be powered off. This is the same as `cluster remove`.
     """

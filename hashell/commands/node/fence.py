@@ -33,11 +33,11 @@ def node_fence(
 ) -> Outcome:
     """Power a node off, or restart it, by force.
 
-    The node is fenced even if it runs resources.
+    The node is fenced even if it is running resources. With --wait, the command returns when the node is off, or fails
+    with the device's error; the cluster then keeps trying.
 
-    With --confirm no device is called: you confirm that the node is powered off. If it is not, its resources will run
-    on two nodes at once. With --wait, the command ends when the node is off, or fails with the reason of the device.
-    The cluster then tries again.
+    With --confirm, no device is called: you confirm that the node is powered off. If it is not, its resources will run
+    on two nodes at once.
     """
     if confirm + off + reboot > 1:
         raise Usage("Give only one of --confirm, --off and --reboot.")
@@ -76,11 +76,10 @@ def _check_choice(session: Session, node: str, operation: str) -> None:
 def node_fence_history(session: Session, *nodes: NodeRef) -> Outcome:
     """Show the latest fencing operations.
 
-    Each has its target, the node that ran the device, the device, the result and the duration.
+    Each row shows the target, the node that ran the device, the device, the result and the duration, newest last. The
+    `level` column shows whether the node was powered off (node) or only cut off from shared storage (resource).
 
-    The newest comes last. The column `level` says whether the node itself was powered off (node) or only its access to
-    shared storage was cut (resource). The list begins with the current DC; `history` shows older confirmations that a
-    node is off.
+    The list starts at the election of the current DC. For older entries, use `history fencings`.
     """
     found = [one for one in session.status().fenced if not nodes or one.target in nodes]
     rows = tuple(

@@ -44,10 +44,11 @@ DeviceRef = Annotated[str, Kind(name="device", help="a fencing device", offer=_d
 def node_power(session: Session, node: NodeRef, action: Action, *devices: DeviceRef) -> Outcome:
     """Call the fencing devices of a node by hand.
 
-    It calls them from this machine: one device, or all that are for this node.
+    The command calls the given devices, or all devices that can fence the node, from this machine. The exit code is 1
+    if a device fails.
 
-    This is for tests and repairs: the cluster does not count the node as off because of it. To have a node fenced, use
-    `node fence`. The exit code is 1 if a device fails.
+    Use it for tests and repairs: the cluster does not consider the node fenced afterwards. To fence a node, use `node
+    fence`.
     """
     cib = session.applied().cib
     known = fencing_devices(cib)

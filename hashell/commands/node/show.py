@@ -17,7 +17,7 @@ from hashelld.model.secrecy.texts import masked_value
 def node_show(session: Session, *nodes: NodeRef) -> Outcome:
     """Show nodes with their state and attributes.
 
-    Without names, all nodes.
+    By default, all nodes are shown.
     """
     cib = session.cib()
     rows = []

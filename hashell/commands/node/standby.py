@@ -58,11 +58,10 @@ _WANTS: Final = {
 def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """Move all resources off nodes, and keep them off.
 
-    The nodes are then in standby. Resources that cannot move to another node stop.
+    Resources that cannot move to another node are stopped. The default is the node that the shell is connected to.
 
-    Without names, the node whose daemon answers. `node online` (or off) ends the standby; with `for 30min` it ends by
-    itself, with `for reboot` when the node's daemon stops. With --dry-run nothing is changed, and you see what the
-    cluster would do.
+    End the standby with `node online` or `off`. With `for 30min`, it ends after that time, and with `for reboot`, when
+    the node's daemon stops.
     """
     asked = _read_request(session, nodes, is_all=all_)
     told = "online again" if asked.is_on is False else "in standby"
@@ -75,12 +74,10 @@ def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wai
 def node_online(
     session: Session, *nodes: NodeRef, all_: AllNodes = False, failback: Failback = False, wait: Wait = False
 ) -> Outcome:
-    """End the standby of nodes.
+    """Bring nodes back from standby.
 
-    They can run resources again.
-
-    Without names, the node whose daemon answers. Resources with stickiness stay where they are, unless you add
-    --failback: then those that are at home on these nodes move back, as with `failback --node`.
+    The default is the node that the shell is connected to. Resources with stickiness stay where they are, unless you
+    add --failback.
     """
     asked = replace(_read_request(session, nodes, is_all=all_), is_on=False)
     if failback:
@@ -145,9 +142,8 @@ def _online_with_failback(session: Session, asked: LifetimeRequest) -> Outcome:
 def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """Put nodes into maintenance.
 
-    Nothing is started, stopped or monitored there.
-
-    Without names, the node whose daemon answers. `node ready` (or off) ends it; with `for 30min` it ends by itself.
+    The cluster does not start, stop or monitor anything on these nodes. The default is the node that the shell is
+    connected to. End the maintenance with `node ready` or `off`, or limit it with `for 30min`.
     """
     asked = _read_request(session, nodes, is_all=all_)
     told = "managed again" if asked.is_on is False else "in maintenance"
@@ -158,7 +154,7 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
 def node_ready(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """End the maintenance of nodes.
 
-    Without names, the node whose daemon answers.
+    The default is the node that the shell is connected to.
     """
     asked = replace(_read_request(session, nodes, is_all=all_), is_on=False)
     return _switch(session, asked, "maintenance", "true", "managed again", wait=wait)

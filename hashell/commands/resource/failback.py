@@ -64,15 +64,14 @@ def resource_failback(
 ) -> Outcome:
     """Move resources home, or set their failback policy.
 
-    It moves them back to their home nodes as `failback` does, or sets whether the cluster does that by itself.
+    With only resource names, this is the same as `failback`.
 
-    With auto after a resource, the cluster moves it back as soon as its home is ready: its stickiness becomes 0. With
-    manual, it gets a stickiness that outweighs its preferences. Both also hold for what must run with it.
+    With `auto` after a resource, the cluster moves the resource back as soon as its home node is ready: the stickiness
+    is set to 0. With `manual`, the stickiness is set high enough to outweigh the location preferences. Both also apply
+    to resources that must run with it.
 
-    With auto --between 02:00 04:00, a rule sets the stickiness to 0 only in these hours of each day, by the clock of
-    this machine; they may go over midnight. With manual --between, it stays in these hours and goes back in all others.
-
-    A resource that is named auto or manual is moved if it is named first, or by `failback`.
+    `auto --between 02:00 04:00` allows automatic failback only during these hours of each day, and `manual --between`
+    only outside them. Give the times in this machine's local time; the period may span midnight.
     """
     times = resources[-2:] if between else ()
     names = resources[: len(resources) - len(times)]

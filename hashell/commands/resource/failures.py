@@ -122,10 +122,8 @@ def resource_cleanup(
 ) -> Outcome:
     """Clear the failures of resources.
 
-    The cluster then probes where they run.
-
-    Without names, clear all failures on all nodes, and probe the resources that had some. With only a node, do
-    that on this node.
+    The cluster then probes the resources to find out where they are running. By default, the command applies to all
+    resources that have failed, on all nodes. You can also give just a node.
     """
     meant, node = _meant(session, resource, node)
     names = (meant,) if meant else _failed(session, node)
@@ -151,9 +149,9 @@ def resource_refresh(
 ) -> Outcome:
     """Probe where resources run, and clear their failures.
 
-    Without a resource, probe all, whether they have failed or not: this finds what was started by hand. With only a
-    node, probe all on that node. What runs as it should is not interrupted. With a node that is shut down, this ends
-    the `shutdown-lock` of the resources that wait for it.
+    Without a resource, all resources are probed, which finds any that were started manually. You can also give just a
+    node. Healthy resources are not interrupted. For a node that is shut down, the command releases the `shutdown-lock`
+    of its resources.
     """
     meant, node = _meant(session, resource, node)
     released = refresh(session.ask, lambda: session.applied().cib, meant, node)

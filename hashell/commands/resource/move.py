@@ -72,14 +72,14 @@ def resource_move(
 ) -> Outcome:
     """Move a resource to another node.
 
-    Without a node, the resource moves away from where it runs.
+    Without a node, the resource moves away from its current node. If a promotable clone is already running on the
+    target node, its promoted role moves there (a switchover).
 
-    The command waits until the resource runs there, and then deletes the constraint that moved it, unless the resource
-    would go back. With --keep or without a node, the constraint stays until `resource clear`; with `for 2h`, until the
-    time is over. In a CIB file or a shadow it always stays. With --dry-run nothing is changed, and you see what the
-    cluster would do. The command fails if the resource does not arrive, unless you have stopped it.
+    The command waits for the move and then deletes the constraint that caused it, unless the resource would move back.
+    It fails if the resource does not arrive, except for a resource that you have stopped.
 
-    Of a promotable clone that already runs on the node, the promoted role moves: that is a switchover.
+    With --keep or without a node, the constraint remains until `resource clear`; with `for 2h`, it expires after that
+    time. In a CIB file or a shadow, it always remains.
     """
     cib = session.applied().cib
     resource_of(cib, resource)

@@ -40,14 +40,12 @@ _BAN_MARGIN_MS: Final = 60_000
 def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
     """Stop a resource, and start it again.
 
-    The start waits until the resource is stopped.
+    The target-role is restored afterwards, even after a failure. An unmanaged resource cannot be restarted. The exit
+    code is 1 if the node is fenced during the restart, for example after a failed stop.
 
-    The target-role is restored afterwards, even if something fails. A resource that is not managed is refused. If its
-    node is fenced meanwhile, as after a failed stop, the command says so, and the exit code is 1.
-
-    With a node, only the instance of a clone on that node restarts. A ban stops it, so its promoted role can move to
-    another node. If the shell is killed, the ban ends by itself after the time limit of the wait, or with
-    `resource clear`.
+    With a node, only the clone instance on that node restarts. It is stopped by a temporary ban, so its promoted role
+    may move to another node. If the shell is killed, the ban expires after the time limit of the wait; `resource clear`
+    removes it sooner.
     """
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")

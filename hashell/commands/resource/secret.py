@@ -51,11 +51,9 @@ def resource_secret(
 ) -> Outcome:
     """Keep a password in a file, not in the configuration.
 
-    This works for any secret. In the configuration it becomes secret:RESOURCE-NAME.
-
-    stash writes the file on this machine, copies it to the other nodes by ssh, and then changes the parameter. The
-    resource restarts, and its agent gets the same value as before. The secret of a fencing device also goes to the
-    arbiter.
+    `stash` writes the value of any parameter to a file, copies the file to the other nodes over ssh, and sets the
+    parameter to secret:RESOURCE-NAME. The resource restarts, and its agent receives the same value as before. The
+    secret of a fencing device is also copied to the arbiter.
     """
     if action == "check":
         return _checked(session, primitive, name)

@@ -32,7 +32,7 @@ OnlyNodes = Annotated[bool, flag("print only the names of the nodes")]
 def resource_status(session: Session, *resources: ResourceRef) -> Outcome:
     """Show the role, nodes and failures of resources.
 
-    Without names, all resources.
+    By default, all resources are shown.
     """
     wanted = {name for given in resources for name in (given, *members_of(session.cib(), given))}
     rows = tuple(
@@ -51,8 +51,8 @@ def _remarks(one: Instance) -> str:
 def resource_locate(session: Session, *resources: ResourceRef, nodes: OnlyNodes = False) -> Outcome:
     """Print where resources run.
 
-    With --nodes, it prints only the names of the nodes, one on each line, for scripts. If there is none, or if a lost
-    node may still run one of the resources, it prints nothing and fails.
+    For scripts, --nodes prints one node name per line. It prints nothing and fails if the resources are not running, or
+    if a lost node may still be running one of them.
     """
     wanted = {name for given in resources for name in (given, *members_of(session.cib(), given))}
     if nodes:

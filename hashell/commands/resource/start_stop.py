@@ -28,7 +28,7 @@ TARGET_ROLE = "target-role"
 def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
     """Start resources.
 
-    This sets their target-role. Members that were stopped one by one start, too.
+    This sets their target-role. Members that were stopped individually also start.
     """
     cib = session.applied().cib
     session.touched |= {resource, *more}
@@ -102,7 +102,7 @@ def resource_unmanage(session: Session, resource: ResourceRef, *more: ResourceRe
 def resource_maintenance(session: Session, resource: ResourceRef, state: OnOff | None = None) -> Outcome:
     """Begin or end the maintenance of a resource.
 
-    In maintenance it is not started, stopped or monitored. `off` ends that.
+    The cluster does not start, stop or monitor a resource that is in maintenance.
     """
     is_on = state is not False
     told = "is in maintenance" if is_on else "is out of maintenance"

@@ -25,8 +25,8 @@ NAMED_MAX = 4
 def resource_tree(session: Session, resource: ResourceRef | None = None) -> Outcome:
     """Show what a resource needs and what needs it.
 
-    The tree follows colocations, orders, tickets and the members of groups, and says where each resource runs. Without
-    a name, it shows all resources: below each stands what needs it.
+    The tree follows colocations, orders, tickets and group membership, and shows where each resource is running.
+    Without a name, it shows all resources, each with its dependents below it.
     """
     cib = session.cib()
     known: dict[str, list[Instance]] = {}

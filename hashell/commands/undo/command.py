@@ -10,26 +10,25 @@ from hashell.session.session import Session
 
 @command("undo", stops=True, examples=("undo", "undo --dry-run", "undo --yes --wait", "undo 3.node1:17"), in_web=True)
 def undo(session: Session, version: VersionRef | None = None) -> Outcome:
-    """Take back your last command, after a preview.
+    """Undo your last command, after a preview.
 
-    All its commits are reversed, and what it has moved goes back, without a lasting constraint. The next `undo` takes
-    back the command before. With a version from `history log`, it takes back that command, whoever has run it. A script
-    needs --yes.
+    All commits of the command are reversed, and the resources that it moved go back without a permanent constraint.
+    Repeat `undo` to go further back. With a version from `history log`, it undoes that command, no matter who ran it.
+    Scripts need --yes.
 
-    Your commands are those of your user on any node and in the browser; with sudo, of the user who has called it.
-    Commands that changed nothing, or only files, a draft or a shadow, do not count. What agents have written stays.
+    Your commands are those that your user ran on any node or in the web UI; under sudo, the invoking user counts.
+    Commands that changed nothing, or only files, a draft or a shadow, are skipped. Values written by agents are kept.
+    Commands run while the cluster had no DC are not in the log.
 
-    If somebody has changed or moved the same objects since, `undo` refuses and says who. It also refuses if your last
-    command cannot be taken back: a fencing, a cleanup, a restart, a transient attribute, a ticket, or work on machines
-    such as `cluster rolling`. It then names the version of the command before. What you did while the cluster had no DC
-    is not in the log.
+    `undo` refuses if someone has since changed or moved the same objects. It cannot reverse fencing, a cleanup, a
+    restart, a change to a transient attribute or ticket, or work on machines such as `cluster rolling`. It then prints
+    the version of your previous command.
 
-    If a resource cannot go back, the command says why, and the exit code is 1. Each daemon remembers the placement
-    before the last 20 commands until it restarts; beyond that, only the configuration is restored, with a warning. If
-    an `undo` is interrupted, the next one continues it.
+    If a resource cannot move back, the exit code is 1. Each daemon remembers the placement before the last 20 commands
+    until it restarts; beyond that, only the configuration is restored, with a warning. If `undo` is interrupted, run it
+    again to continue.
 
-    On Pacemaker, and while a node runs an older hashelld, the version has to be named. At the level `configure`, `undo`
-    concerns only the draft.
+    On Pacemaker, you must specify the version. Inside the `configure` level, `undo` affects only the draft.
     """
     from hashell.commands.undo.run import take_back
 
