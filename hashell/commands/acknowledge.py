@@ -68,7 +68,7 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
         summary = summary_of(counts_of(over, status, cib))
         lines = [f"This would acknowledge {summary}:", *_told(over)] if dry_run else [f"Acknowledged {summary}."]
     if lasting:
-        lines += ["This is not over, and stays in the status:", *_told(lasting)]
+        lines += ["This is not resolved, and remains in the status:", *_told(lasting)]
     data: dict[str, object] = {
         "changed": bool(over) and not dry_run,
         "dry_run": dry_run,
@@ -81,8 +81,8 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
 def _why_not(session: Session) -> str:
     if session.client.software != "hashelld":
         return (
-            f"{session.client.software} keeps no record of what is over, so there is nothing to acknowledge. To forget "
-            "failures: resource cleanup"
+            f"{session.client.software} keeps no record of past problems, so there is nothing to acknowledge. "
+            "To forget failures: resource cleanup"
         )
     return f"hashelld on {session.status().node} is too old for acknowledge: run it on a node that has been updated"
 
@@ -97,7 +97,7 @@ def _meant(session: Session, incidents: Sequence[Incident], what: tuple[str, ...
     for word in what:
         if word not in names and word.lower() not in kinds:
             hint = suggest(word, [*WORDS, *sorted(known)]) or f"the kinds are {', '.join(WORDS)}"
-            raise NoSuch(f"'{word}' is no resource, node or kind of incident; {hint}")
+            raise NoSuch(f"'{word}' is not a resource, node or kind of incident; {hint}")
     return [one for one in incidents if (not kinds or one.kind in kinds) and (not names or names & _names(one, cib))]
 
 

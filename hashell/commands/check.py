@@ -35,7 +35,7 @@ def _threshold(text: str) -> tuple[str, Range]:
 
 
 def _threshold_kind(state: str) -> Kind:
-    about = f"{state} if a figure is outside a range; nodes=3: means fewer than 3 nodes"
+    about = f"{state} if a value is outside a range; nodes=3: means fewer than 3 nodes"
     ranges = (Hint("RANGE", "3: is at least 3, 5 is at most 5, 2:4 is between them"),)
     figures = (pair(name, name.replace("_", " "), ranges) for name in _FIGURES)
     return Kind(name="figure=range", help=about, parse=_threshold, offer=always(*figures), is_repeatable=True)
@@ -58,7 +58,7 @@ OneNode = Annotated[str, Kind(name="node", help="check only this node", offer=no
 StateName = Annotated[
     str, choice(*(state.value for state in CheckState), help="the state if no cluster answers (default: unknown)")
 ]
-Timeout = Annotated[int, span("answer after this time, whatever happens (default: 8s)")]
+Timeout = Annotated[int, span("the time limit for the whole check (default: 8s)")]
 
 
 @command(

@@ -85,12 +85,12 @@ def demo(
     and all fencing devices use the simulated switch.
     """
     if sum((bool(action), script is not None, as_ is not None)) > 1:
-        raise Usage(f"{f'demo {action}, ' if action else ''}--script and --as are different scenes: choose one")
+        raise Usage(f"{f'demo {action}, ' if action else ''}--script and --as are different scenarios: choose one")
     if action or (script is None and as_ is None and _is_at_its_prompt(session)):
         return _act(session, action, node)
     from hashell.demo.run import run_demo
 
-    session.intend("start a demo in a temporary folder")
+    session.intend("start a demo in a temporary directory")
     return run_demo(script, as_, session.progress)
 
 

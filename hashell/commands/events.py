@@ -33,7 +33,7 @@ def events(
     reports quorum changes and actions; with --json, it prints one object per line.
     """
     if announce and not follow:
-        raise Usage("--announce tells when --follow has begun: give both.")
+        raise Usage("--announce reports when --follow has begun: give both.")
     if not follow:
         return latest_events(session, limit, since, wants_routine=all_)
     if since is not None:

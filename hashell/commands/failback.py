@@ -13,7 +13,7 @@ from hashelld.model.ids import NodeId
 
 
 Home = Annotated[
-    NodeId, Kind(name="node", help="only what is at home on this node", offer=node_candidates, is_known_only=True)
+    NodeId, Kind(name="node", help="only resources whose home is this node", offer=node_candidates, is_known_only=True)
 ]
 WaitLonger = Annotated[
     bool,

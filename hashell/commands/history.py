@@ -81,7 +81,7 @@ Pattern = Annotated[
     str, word(f"a regular expression; {CLEAR} shows everything again", offer=always(Candidate(CLEAR, "hide nothing")))
 ]
 Moment = Annotated[str, word("2h (ago), 12:30, 2026-07-01, or '2026-07-01 12:30'", "time", _moments)]
-All = Annotated[bool, flag("also show probes and monitors that went well")]
+All = Annotated[bool, flag("also show probes and monitors that succeeded")]
 Agents = Annotated[bool, flag("also show the commits of agents, such as promotion scores")]
 
 
@@ -213,7 +213,7 @@ def history_diff(
 def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | None = None) -> Outcome:
     """List the changes that led to operations.
 
-    Each has the number of its operations; `history transition` shows them.
+    Each row counts the operations; `history transition` shows them.
 
     Only the newest result of each operation on a node is known: older ones are not counted.
     """
@@ -304,7 +304,7 @@ def history_limit(session: Session, since: Moment | None = None, until: Moment |
     session.window = replace(session.window, since_ms=since_ms, until_ms=until_ms)
     bounds = [f"since {local_time(since_ms)}"] if since_ms else []
     bounds += [f"until {local_time(until_ms)}"] if until_ms else []
-    text = f"Shown is what happened {' '.join(bounds) or 'at any time'}."
+    text = f"Showing what happened {' '.join(bounds) or 'at any time'}."
     return Message(text=text, data={"since_ms": since_ms, "until_ms": until_ms})
 
 

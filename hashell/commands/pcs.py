@@ -18,7 +18,7 @@ def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return candidates(scope, before)
 
 
-PcsWord = Annotated[str, Kind(name="line", help="a line of pcs, without pcs", offer=_offered, is_raw=True)]
+PcsWord = Annotated[str, Kind(name="line", help="the arguments for pcs", offer=_offered, is_raw=True)]
 
 
 @command(

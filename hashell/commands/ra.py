@@ -89,7 +89,7 @@ def ra_providers(session: Session, type_: AgentType) -> Outcome:
 def ra_info(session: Session, agent: AgentName) -> Outcome:
     """Describe an agent and its parameters.
 
-    * marks the required parameters. It also shows the timeouts that the agent advises.
+    * marks the required parameters. It also shows the timeouts that the agent recommends.
     """
     found = session.agents.resolve(agent)
     metadata = None if found is None else session.agents.metadata(found)

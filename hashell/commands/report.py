@@ -32,7 +32,7 @@ ENTRIES_ASKED: Final = 1_000
 _BLOCK: Final = 512
 
 
-Archive = Annotated[str, path("the archive to write (default: a new one in this folder)", Use.WRITE)]
+Archive = Annotated[str, path("the archive to write (default: a new one in this directory)", Use.WRITE)]
 Lines = Annotated[int, number("how many lines of each log and boot to include (default: 1000)", 100, 1000, 10_000)]
 
 
@@ -80,7 +80,7 @@ def _gather(session: Session, lines: int) -> tuple[Gathered, tuple[str, ...]]:
         why = " ".join(str(silence).split())
         warnings.append(
             "The daemon has not answered, so configuration, status and history are missing, and secrets in the "
-            f"journals are masked only where their form shows them. {why}"
+            f"journals are masked only where they are recognizable. {why}"
         )
     else:
         answers, sources = told, sources_of(session, told.status)
@@ -120,7 +120,7 @@ def _log_of(session: Session, lines: int) -> tuple[tuple[str, ...], str]:
         return (), str(error)
     if isinstance(answer, LogIs):
         return answer.lines, ""
-    return (), getattr(answer, "text", "") or "the daemon does not tell its log"
+    return (), getattr(answer, "text", "") or "the daemon does not provide its log"
 
 
 def _stashed(session: Session, cib: Cib) -> tuple[str, ...]:

@@ -65,9 +65,9 @@ def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return unused(found, before[1:])
 
 
-ScriptName = Annotated[str, Kind(name="script", help="a script's name: script list", offer=_scripts)]
+ScriptName = Annotated[str, Kind(name="script", help="a recipe's name: script list", offer=_scripts)]
 Value = Annotated[
-    str, Kind(name="name=value", help="a parameter of the script with its value", offer=_values, is_value=True)
+    str, Kind(name="name=value", help="a parameter of the recipe with its value", offer=_values, is_value=True)
 ]
 
 

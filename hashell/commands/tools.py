@@ -20,9 +20,9 @@ from hashelld.agents.shims.scripts import Installed
 from hashelld.model.wording import counted
 
 
-Folder = Annotated[str, path("a folder", Use.NODE)]
+Directory = Annotated[str, path("a directory", Use.NODE)]
 Name = Annotated[str, choice(*(f"{one.name}:{one.summary}" for one in PROGRAMS))]
-OnlyTell = Annotated[bool, flag("write nothing, only tell")]
+OnlyTell = Annotated[bool, flag("only show what would change")]
 _BY_NAME: Final = {one.name: one for one in PROGRAMS}
 
 
@@ -35,7 +35,7 @@ _BY_NAME: Final = {one.name: one for one in PROGRAMS}
     ),
     changes=True,
 )
-def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
+def tools_install(session: Session, directory: Directory, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
     """Install compatibility commands, such as crm_mon.
 
     By default, all programs that `tools list` shows are written to the directory. They act on this cluster and use the
@@ -44,7 +44,7 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
     On a Pacemaker cluster, Pacemaker's own commands are skipped. A file that hashell did not write is kept, and the
     exit code is then 1.
     """
-    wanted, where = _chosen(session, programs), _folder(folder)
+    wanted, where = _chosen(session, programs), _folder(directory)
     scripts = _scripts(session, wanted)
     places = {name: place_of(where / name, script) for name, script in scripts.items()}
     kept = tuple(name for name, place in places.items() if place is Place.FOREIGN)
@@ -68,29 +68,29 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
 
 
 @command("tools", "list", aliases=("show",), examples=("tools list", "tools list /usr/local/sbin"))
-def tools_list(session: Session, folder: Folder | None = None) -> Outcome:
+def tools_list(session: Session, directory: Directory | None = None) -> Outcome:
     """List the programs that can be installed.
 
     With a directory, it also shows whether they are installed there.
     """
     offered = _chosen(session, ())
-    if folder is None:
+    if directory is None:
         rows = tuple((one.name, one.origin, one.summary) for one in offered)
         return Table(columns=("program", "of", "summary"), rows=rows)
-    scripts, where = _scripts(session, offered), _folder(folder)
+    scripts, where = _scripts(session, offered), _folder(directory)
     states = {name: place_of(where / name, script).value for name, script in scripts.items()}
     found = tuple((one.name, one.origin, states[one.name], one.summary) for one in offered)
     return Table(title=str(where), columns=("program", "of", "state", "summary"), rows=found)
 
 
 @command("tools", "remove", aliases=("uninstall",), destroys=True, examples=("tools remove /usr/local/sbin",))
-def tools_remove(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
+def tools_remove(session: Session, directory: Directory, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
     """Remove the installed programs from a directory.
 
     Only files written by `tools install` are removed.
     """
     del session
-    wanted, where = programs or tuple(_BY_NAME), _folder(folder)
+    wanted, where = programs or tuple(_BY_NAME), _folder(directory)
     ours = tuple(name for name in wanted if place_of(where / name, "") is Place.OLD)
     if not dry_run:
         remove(where, ours)

@@ -63,14 +63,14 @@ _NO_IMPORT: Final = "The import is refused."
 
 TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Nodes": (
-        Limit("hashelld.config.limits.NODES_MAX", "Nodes of a cluster", "hashelld.toml is refused."),
+        Limit("hashelld.config.limits.NODES_MAX", "Nodes in a cluster", "hashelld.toml is refused."),
         Limit("hashelld.config.limits.NODE_NAME_LENGTH_MAX", "A node's name",
               "hashelld.toml is refused.", Unit.CHARACTERS),
-        Limit("hashelld.config.limits.LINKS_MAX", "Links of a node", "hashelld.toml is refused."),
-        Limit("hashelld.takeover.electorate.VOTES_MAX", "Votes of a node", "The file or the command is refused."),
+        Limit("hashelld.config.limits.LINKS_MAX", "Links per node", "hashelld.toml is refused."),
+        Limit("hashelld.takeover.electorate.VOTES_MAX", "Votes per node", "The file or the command is refused."),
         Limit("hashelld.config.arbiters.TARGETS_MAX", "Ping nodes", "hashelld.toml is refused."),
         Limit("hashelld.wire.sector.PLACES_MAX", "Nodes on a quorum disk", "The disk is not created."),
-        Limit("hashell.cluster.sbd.checks.DISKS_MAX", "Disks of SBD", "The set-up is refused."),
+        Limit("hashell.cluster.sbd.checks.DISKS_MAX", "SBD disks", "The setup is refused."),
         Limit("hashelld.config.limits.KEYS_MAX", "Cluster keys in use at once", "The key files are refused."),
         Limit("hashelld.config.limits.SOCKET_PATH_LENGTH_MAX", "The path of the socket",
               "hashelld.toml is refused.", Unit.BYTES),
@@ -82,7 +82,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "The commit is refused, unless it adds less than 1 KiB and stays below the next whole MiB.", Unit.BYTES),
         Limit("hashelld.wire.client.ASK_BYTES_MAX", "One commit", "The commit is refused.", Unit.BYTES),
         Limit("hashelld.core.requests.sizes.COMMIT_BYTES_PER_S_MAX", "One commit, for each second of `deadtime`",
-              "The commit is refused, if it has more than 1 MiB.", Unit.BYTES),
+              "The commit is refused if it is larger than 1 MiB.", Unit.BYTES),
         Limit("hashelld.cib.verify.sizes.INSTANCES_MAX", "Resources, with all instances of clones",
               "The commit is refused."),
         Limit("hashelld.cib.resources.COPIES_MAX", "`clone-max` and `replicas`", "The number is reduced to the limit."),
@@ -116,11 +116,11 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "The commit is refused.", Unit.BYTES),
         Limit("hashelld.cib.verify.environments.DEVICE_BYTES_MAX", "Parameters of a fence agent, without `pcmk_…`",
               "The commit is refused.", Unit.BYTES),
-        Limit("hashelld.model.secret.SECRET_BYTES_MAX", "The file of a secret", "The operation fails.", Unit.BYTES),
-        Limit("hashelld.config.limits.AGENTS_MAX", "Agents that run at once on a node", "The next waits; see below."),
+        Limit("hashelld.model.secret.SECRET_BYTES_MAX", "A secret file", "The operation fails.", Unit.BYTES),
+        Limit("hashelld.config.limits.AGENTS_MAX", "Agents that run at once on a node", "The next is queued."),
         Limit("hashelld.config.limits.OUTPUT_BYTES_MAX", "Output of an agent", "Only the end is kept.", Unit.BYTES),
         Limit("hashelld.io.agents.signs.PROCESSES_MAX", "Watched processes of a resource",
-              "Only the monitor notices the end of the others."),
+              "Only the monitor notices when the others exit."),
         Limit("hashelld.io.agents.main_processes.PID_FILE_BYTES_MAX", "A pid file", "The watch does not use it.",
               Unit.BYTES),
         Limit("hashelld.core.alerts.alerts.WAITING_MAX", "Alerts that wait on a node",
@@ -146,12 +146,12 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.core.clients.connections.USER_REQUESTS_MAX", "Waiting requests of a user other than root",
               "The next is refused."),
         Limit("hashell.status.monitoring.exporter.CONNECTIONS_MAX", "Connections to `metrics --listen`",
-              "The address with the most loses its oldest."),
-        Limit("hashelld.wire.codec.TELL_BYTES_MAX", "An answer of hashelld", "The command fails.", Unit.BYTES),
+              "The oldest connection of the busiest address is closed."),
+        Limit("hashelld.wire.codec.TELL_BYTES_MAX", "A reply from hashelld", "The command fails.", Unit.BYTES),
     ),
     "Web service": (
         Limit("hashell.web.server.connections.CONNECTIONS_MAX", "Connections",
-              "The address with the most loses its oldest."),
+              "The oldest connection of the busiest address is closed."),
         Limit("hashell.web.server.context.USER_STREAMS_MAX", "Open pages and streams of one user", "Status 503."),
         Limit("hashell.web.server.context.USER_COMMANDS_MAX", "Running commands of one user", "The next is refused."),
         Limit("hashell.web.server.serve.BODY_BYTES_MAX", "The body of a request",
@@ -161,10 +161,11 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashell.web.server.api.LINES_MAX", "Commands in a request of the API", "Status 400."),
         Limit("hashell.web.server.api.KEY_LENGTH_MAX", "An `Idempotency-Key`", "Status 400.", Unit.CHARACTERS),
         Limit("hashell.web.server.api.KEYS_MAX", "Answers that are kept for their `Idempotency-Key`",
-              "The oldest is forgotten."),
+              "The oldest is dropped."),
         Limit("hashell.web.server.browser.COMMAND_LENGTH_MAX", "The commands of a form",
               "Status 400.", Unit.CHARACTERS),
-        Limit("hashell.web.server.sessions.SESSIONS_MAX", "Sessions", "The user with the most loses the oldest."),
+        Limit("hashell.web.server.sessions.SESSIONS_MAX", "Sessions",
+              "The oldest session of the user with the most sessions ends."),
         Limit("hashell.web.access.values.BYTES_MAX", "Name and password of a sign-in, as JSON",
               "The sign-in is refused.", Unit.BYTES),
         Limit("hashelld.core.clients.access_tokens.TOKENS_MAX", "Access tokens on a node", "The next is refused."),
@@ -172,7 +173,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "The next is refused; a sign-in replaces the oldest one."),
         Limit("hashelld.core.clients.access_tokens.PURPOSE_LENGTH_MAX", "The purpose of a token",
               "The token is refused.", Unit.CHARACTERS),
-        Limit("hashelld.wire.access_tokens.VALID_MS_MAX", "How long a token is valid",
+        Limit("hashelld.wire.access_tokens.VALID_MS_MAX", "How long an access token is valid",
               "The token is refused.", Unit.MILLISECONDS),
     ),
     "Files": (
@@ -181,7 +182,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.config.reading.BYTES_MAX", "Any other file, or standard input", "It is refused.", Unit.BYTES),
         Limit(
             "hashell.client.output.BYTES_MAX", "Output of a program that `hashell` runs, such as ssh",
-            "The program is ended, and counts as failed.", Unit.BYTES,
+            "The program is killed, and counts as failed.", Unit.BYTES,
         ),
         Limit(
             "hashelld.model.metadata.METADATA_LENGTH_MAX", "Meta-data of an agent",
@@ -202,20 +203,20 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     ),
     "History": (
         Limit("hashelld.core.log.KEPT_ENTRIES", "Entries that `history log` and `rollback` can rely on",
-              "Older ones are forgotten, 200 at a time."),
+              "Older ones are dropped, 200 at a time."),
         Limit("hashelld.core.earlier.BYTES_MAX", "Entries that are kept when agents' commits push them out",
-              "Older ones are forgotten.", Unit.BYTES),
+              "Older ones are dropped.", Unit.BYTES),
         Limit("hashelld.core.clients.history.HISTORY_BYTES_MAX", "Entries that a command gets, with their changes",
               "Older ones are left out.", Unit.BYTES),
         Limit("hashelld.core.clients.earlier_nodes.COMMANDS_MAX", "Commands whose placement `undo` can restore",
               "It restores only the configuration."),
         Limit("hashelld.wire.log.COMMAND_LENGTH_MAX", "The command line of an entry", "It is cut.", Unit.CHARACTERS),
         Limit("hashelld.core.log.COMMIT_IDS_MAX", "Commits whose outcome a shell can ask for",
-              "The oldest is forgotten."),
+              "The oldest is dropped."),
         Limit("hashelld.config.limits.ASIDE_ROWS_MAX", "Entries that a store keeps aside", "The oldest are deleted."),
-        Limit("hashelld.core.incidents.OF_A_KIND_MAX", "Incidents of one kind", "The oldest is forgotten."),
+        Limit("hashelld.core.incidents.OF_A_KIND_MAX", "Incidents of one kind", "The oldest is dropped."),
         Limit("hashelld.core.incidents.AGE_MAX_MS", "Age of an incident, counted from the tenth newest",
-              "It is forgotten.", Unit.MILLISECONDS),
+              "It is dropped.", Unit.MILLISECONDS),
         Limit("hashelld.core.fencing.history.HISTORY_MAX", "Fencings in `status`",
               "The oldest is left out; it stays an incident."),
         Limit("hashelld.config.limits.LINES_KEPT", "Lines of the daemon's log in `report`", "The oldest are left out."),
@@ -224,39 +225,49 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Imports": (
         Limit("hashell.migration.account.DEPTH_MAX", "Levels in keepalived.conf or corosync.conf", _NO_IMPORT),
         Limit(f"{_KEEPALIVED}.lines.DEPTH_MAX", "Levels of keepalived's includes, loops and definitions", _NO_IMPORT),
-        Limit(f"{_KEEPALIVED}.lines.LINES_MAX", "Lines that these make of keepalived.conf", _NO_IMPORT),
+        Limit(f"{_KEEPALIVED}.lines.LINES_MAX", "Lines of keepalived.conf after expansion", _NO_IMPORT),
         Limit(f"{_KEEPALIVED}.lines.LENGTH_MAX", "Length of all these lines", _NO_IMPORT, Unit.CHARACTERS),
         Limit(f"{_KEEPALIVED}.files.ALTERNATIVES_MAX", "Alternatives in the braces of one `include`", _NO_IMPORT),
     ),
 }  # fmt: skip
 """The rows, in the order of the page."""
+_EVERYDAY: Final = (
+    "hashelld.config.limits.NODES_MAX",
+    "hashelld.config.limits.NODE_NAME_LENGTH_MAX",
+    "hashelld.config.limits.LINKS_MAX",
+    "hashell.cluster.sbd.checks.DISKS_MAX",
+    "hashelld.cib.verify.sizes.CONFIGURATION_BYTES_MAX",
+    "hashelld.model.secret.SECRET_BYTES_MAX",
+    "hashelld.wire.access_tokens.VALID_MS_MAX",
+    "hashelld.core.log.KEPT_ENTRIES",
+    "hashelld.core.clients.earlier_nodes.COMMANDS_MAX",
+    "hashelld.core.incidents.AGE_MAX_MS",
+)
+"""The limits that users are most likely to reach. They have their own table, before the others."""
 
 _DESCRIPTION: Final = """\
-These limits are fixed. A refusal names the limit and the place, and changes nothing. Only what a change brings in is
-refused: a configuration that is already past a limit can be read, changed and made smaller. A duration of more than
-1000 years counts as 1000 years."""
+These limits are fixed. A change that would exceed one is refused, with a message that names the limit. A configuration
+that already exceeds a limit can still be read, changed and reduced. A duration of more than 1000 years is treated as
+1000 years."""
 _NOTES: Final = f"""\
 ## PLANNING
 
-A plan may take {PLAN_CPU_MS // 1000} s of processor time and {PLAN_BYTES >> 20} MiB of memory. Past that,
-planning fails: resources stay as they are, `status` says `NO PLAN`, and commits are still taken.
+A plan may use {PLAN_CPU_MS // 1000} s of CPU time and {PLAN_BYTES >> 20} MiB of memory. Beyond that,
+planning fails: resources stay as they are, `status` shows `NO PLAN`, and commits are still accepted.
 
 ## LARGE CONFIGURATIONS
 
-A resource with four parameters, six operations and a location takes about 800 bytes. Plans and checks run beside the
-daemon's loop, but the loop reads a commit, or the whole configuration for a node that joins, in one piece. Give
-`deadtime` at least 400 ms for each MiB of configuration, or a node may count as lost.
-
-A daemon of an earlier release takes commits of 1 MiB. While such a daemon is the DC, it does not check the sizes above.
+A resource with four parameters, six operations and a location takes about 800 bytes. Plans and checks run in the
+background, but the daemon pauses while it reads a commit, or the whole configuration when a node joins. Set `deadtime`
+to at least 400 ms per MiB of configuration, or a node may be declared lost.
 
 ## OPEN FILES
 
-hashelld raises its soft limit of open files when it starts, and agents get the limit that it was started with. If the
-hard limit is below about 5500, fewer agents run at once, and the log says how many (`io.few-files`).
+hashelld raises its soft limit on open files at startup; agents inherit the original limit. If the hard limit is below
+about 5500, fewer agents can run at once, and the log shows how many (`io.few-files`).
 
-Monitors wait when five eighths of the room for agents are taken. Starts and other operations wait at six eighths, stops
-at seven, and the last eighth is for fencing. The timeout of a monitor begins when it starts; for all others, the wait
-counts."""
+Monitors are queued when 5/8 of the agent slots are in use, starts and other operations at 6/8, and stops at 7/8. The
+rest is reserved for fencing. Time in the queue counts towards the timeout of every operation except a monitor."""
 _SEE_ALSO: Final = "[hashell(1)](hashell.1.md), [hashelld.toml(5)](hashelld.toml.5.md)"
 
 
@@ -267,11 +278,22 @@ def limits() -> Iterator[Limit]:
 
 def limits_page() -> str:
     """hashell-limits(7)."""
-    rows = (
-        ("" if index else topic, limit.what, limit.amount_text, limit.past)
+    cells = {one.constant: (one.what, one.amount_text, one.past) for one in limits()}
+    others = (
+        ("" if index else topic, *cells[limit.constant])
         for topic, of_topic in TOPICS.items()
-        for index, limit in enumerate(of_topic)
+        for index, limit in enumerate(one for one in of_topic if one.constant not in _EVERYDAY)
     )
-    heads = ("Topic", "What", "At most", "Past the limit")
-    parts = ("## DESCRIPTION", _DESCRIPTION, table(heads, rows), _NOTES, "## SEE ALSO", _SEE_ALSO)
-    return page("hashell-limits", 7, "how much a cluster and its programs take, and what happens past that", parts)
+    heads = ("What", "Maximum", "If exceeded")
+    parts = (
+        "## DESCRIPTION",
+        _DESCRIPTION,
+        "## EVERYDAY LIMITS",
+        table(heads, (cells[constant] for constant in _EVERYDAY)),
+        _NOTES,
+        "## OTHER LIMITS",
+        table(("Topic", *heads), others),
+        "## SEE ALSO",
+        _SEE_ALSO,
+    )
+    return page("hashell-limits", 7, "size limits, and what happens when they are exceeded", parts)

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
 
+from hashell.generate import language
 from hashell.generate.limits import limits_page
 from hashell.generate.markdown import code, example, page, sentence, table, text
 from hashell.generate.pcs import pcs_page
@@ -13,10 +14,11 @@ from hashell.generate.tables import levels
 from hashell.grammar.bind import COMMON
 from hashell.grammar.daily import ways_text
 from hashell.grammar.helptext import continued, is_statement
+from hashell.grammar.kinds import DRY_RUN
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands_of
 from hashell.grammar.shells import GLOBAL_OPTIONS
 from hashell.grammar.statements import STATEMENTS
-from hashell.grammar.syntax import syntax_of, words_of
+from hashell.grammar.syntax import WORDS, syntax_of, words_of
 from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES
@@ -26,6 +28,7 @@ _SHORT: Final = {"--shadow": "-c", "--file": "-f", "--force": "-F", "--yes": "-y
 _VALUES: Final = {
     "--host": " NAME[,NAME...]",
     "--socket": " PATH",
+    "--cluster": " KIND",
     "--cib": " FILE",
     "--shadow": " NAME",
     "--file": " PATH",
@@ -37,93 +40,102 @@ _LINE_WIDTH: Final = 72
 """If a command is longer, its options are shown only in the list below it."""
 
 _SHELL: Final = """
-hashell manages a high-availability cluster of hashelld daemons.
+hashell manages a high-availability cluster. This page is the command reference. If you are new to hashell, or want to
+know how to do a task, start with [hashell(7)](hashell.7.md) (`man 7 hashell`).
 
-- Without a command it is a prompt with completion.
-- With a command it runs that command and ends.
-- With `--file`, or when standard input is not a terminal, it runs one command a line and stops at the first that fails.
-- With `--host` it does any of these on a node, by ssh: see OTHER HOSTS in
-  [hashell-automation(7)](hashell-automation.7.md).
+- Without a command, hashell opens an interactive prompt.
+- With a command, it runs that command and exits.
+- With `--file`, or if standard input is not a terminal, it runs one command per line and stops at the first failure.
+- With `--host`, it does any of these on a node, over ssh; see [hashell-automation(7)](hashell-automation.7.md).
 
-A command of the level `configure` that is typed at the prompt changes a draft: the cluster takes the whole draft at
-`commit`. A single `configure` command behind `hashell` on the command line is committed at once, and so is a file of
-statements: `hashell configure <FILE`.
+`help` lists the everyday commands, and `help all` lists every command. `help LEVEL COMMAND` explains a command,
+`help topics` lists short guides, and `help WORD` searches.
 
-Tab offers what fits in any place, the likely words first, each with its state or purpose. Where you choose the text,
-the bottom line says what is expected, and `?` explains more. bash, zsh and fish give the same answers. Where a command
-takes several resources, a pattern stands for all that match: `resource stop 'web*'`.
+## THE PROMPT
 
-| At the prompt | Effect |
+A prompt such as `hashell(web/node1!)configure*#` shows the cluster, the node that the shell is connected to, and the
+current level. It can contain these marks:
+
+| Mark | Meaning |
 |---|---|
-| `status; node show` | Runs one command after the other, up to the first that fails. Also in scripts. |
-| `status > FILE` | Writes the output to a file; `>>` adds to it. Also in scripts; not after a statement. |
-| `!ls` | Runs a line of sh. |
-| `clear` | Clears the screen. In the level `resource`, `clear web` is still `resource clear web`. |
-| `resource b`, Up | Finds the last line that begins so. |
+| `!` | The cluster has a warning or a critical problem. Run `status` to see it. |
+| `?` | The shell cannot get the status of the cluster. |
+| `*` | Your draft has uncommitted changes. |
 
-`configure show | grep vip` gives the output of a command to another program. Passwords that are masked on the screen
-are masked there and in a file, too: use `configure save` for a backup. In a value, such as
-`pcmk_host_map=node1:1;node2:2`, `;` only ends the command if a blank and the full name of a command follow, and `>`
-only with blanks on both sides. In quotes, neither does.
+Tab completes commands, names and values, and shows the state or purpose of each. Everyday commands are listed first.
+Where you have to enter your own text, the bottom line shows what is expected, and `?` explains more. Completion also
+works in bash, zsh and fish. A command that takes several resources accepts a pattern: `resource stop 'web*'`.
 
-You can paste several lines, also a session from a guide with its prompts. If a line is wrong, it is at the prompt
-again, with the lines after it.
+| Input | Effect |
+|---|---|
+| `status; node show` | Runs the commands in order until one fails. This also works in scripts. |
+| `status > FILE` | Writes the output to a file; `>>` appends. This also works in scripts, but not after a statement. |
+| `!ls` | Runs a command in sh. |
+| `clear` | Clears the screen. At the `resource` level, `clear web` still means `resource clear web`. |
+| `resource b`, Up | Recalls the last line that starts with this text. |
 
-[hashell-tour(7)](hashell-tour.7.md) shows the shell at work. `help` lists the daily commands, and `help all` every
-command. `help LEVEL COMMAND` explains one, `help topics` lists short guides, and `help WORD` searches.
+`configure show | grep vip` pipes the output to another program. At the prompt, passwords remain masked in pipes and
+redirections, so use `configure save` for a backup. Within a value such as `pcmk_host_map=node1:1;node2:2`, `;` ends the
+command only if a space and a full command name follow, and `>` redirects only if it has spaces on both sides. Neither
+is special inside quotes.
+
+You can paste several lines, even with the prompts of an example session. If a line has an error, it reappears at the
+prompt for editing, together with the remaining lines.
 """
 _CHANGES: Final = """
-Every command that changes something takes `--dry-run`. It then sends no change, writes no file and starts no program
-that changes anything. It shows what it would do, the difference in the configuration, and the plan of the cluster. It
-is refused where the command would be, as far as the configuration and the status tell. At the level `configure` it
-leaves the draft as it is, and shows the plan for the whole draft with this statement. Passwords are masked, also in a
-pipe, unless `--show-secrets` is given.
+**Changes take effect immediately, unless you have entered the `configure` level.**
 
-After a change, the command says what the cluster now does; after `--wait`, what it did. Without a terminal this
-sentence goes to standard error. With `--json` it is the field `effect`, and `data` has the lists `actions` and
-`nowhere`.
+| Where you give a `configure` command | What happens |
+|---|---|
+| On the command line, after `hashell` | The change is committed immediately. |
+| At the top level of the prompt | The change is committed immediately. |
+| Inside the level, after typing `configure` by itself | The change goes into a draft until you type `commit`. |
+| In a file of statements: `hashell configure <FILE` | The statements are committed at the end of the file. |
 
-```text
-hashell# node standby node1 node2 node3
-apps and web would run nowhere. Do it anyway? [y/N] y
-node1, node2 and node3 are in standby.
-The cluster now does: stop web on node1; stop apps on node2. Then apps and web
-run nowhere.
-```
+Every command that changes something accepts `--dry-run`. A dry run shows what the command would do, how the
+configuration would change, and how the cluster would react. It does not change the cluster, a file or the draft. It is
+refused if the configuration or status shows that the real command would be. Inside the `configure` level, it shows the
+plan for the whole draft plus the new statement. Passwords are masked, even in a pipe, unless you give `--show-secrets`.
 
-At a terminal you are asked before a running service would run nowhere, or lose its last promoted instance. `--yes`
-agrees. `resource stop web` does not ask about web, but about what would stop with it. Scripts, pipes, `--file`, the
-HTTP API and the commands of other clusters, such as `crm` and `pcs`, are never asked this.
+After a change, the command reports what the cluster is about to do or, with `--wait`, what it did. Without a terminal,
+this report goes to standard error. With `--json`, it is in the field `effect`, and `data` contains the lists `actions`
+and `nowhere`.
 
-A word that begins with `--` is an option, also in the middle of a statement, and never becomes a name. A value can
-begin so: `params options=--quiet`. A file that has such a name is loaded only with `--force`.
+On a terminal, hashell asks for confirmation if a change would leave a running service with nowhere to run, or without a
+promoted instance. `--yes` skips the question. `resource stop web` asks only if other services would stop with web. This
+question is never asked in scripts, pipes, `--file`, the HTTP API, or compatibility commands such as `crm` and `pcs`.
 
-The file of `--cib` has to exist, except for a command that changes the configuration: that creates it. Only you
-can read a new file (mode 0600), because it may get passwords.
+A word that begins with `--` is always an option and never a name, even in the middle of a statement. A file that uses
+`--` at the start of a name is loaded only with `--force`. Values are not affected: `params options=--quiet`.
+
+A command that changes the configuration creates the `--cib` file if necessary; for other commands, the file must exist.
+A new file has mode 0600, because it may contain passwords.
 """
 _SECRETS: Final = """
-Secrets are shown as `******`: on the screen, in pipes, with `--json`, in errors, reports, logs and alerts.
-`--show-secrets` shows them in the output of any command but `report`. A secret is:
+Secrets are masked as `******` on the screen, in pipes and JSON, and in errors, reports, logs and alerts.
+`--show-secrets` reveals them in the output of any command except `report`. hashell treats these as secrets:
 
-- The value of a parameter or an attribute whose name contains `passw`, `passphrase` or `secret`, or ends in `_key`,
-  `_pass`, `token`, `community`, `credentials`, `cookie` or `_kg`. Names that end in `_file` or `_script` are none.
-- The password in a URL, and such a `NAME=VALUE` inside another value.
+- The value of a parameter or attribute whose name contains `passw`, `passphrase` or `secret`, or ends in `_key`,
+  `_pass`, `token`, `community`, `credentials`, `cookie` or `_kg`. Names that end in `_file` or `_script` are exempt.
+- A `NAME=VALUE` pair with one of these names inside another value.
+- The password in a URL or in `username=USER%PASSWORD` of a CIFS mount, and the path of a webhook.
 - A password in the command line of a well-known program, such as `mysql -pPASSWORD`, `redis-cli -a PASSWORD` or
-  `curl -u USER:PASSWORD`; the one in `username=USER%PASSWORD` of a CIFS mount; and the path of a web hook.
+  `curl -u USER:PASSWORD`.
 
-These commands print secrets without being asked, because programs read them; but not in a dry run:
+Because programs read their output, the following commands print secrets in clear text, except in a dry run:
 """
 _SECRETS_MORE: Final = """
-`pcs config` stands for all commands of pcs that print a part of the configuration. `crm` prints secrets where hashell's
-command of the same name does, except for `crm configure show` without a selection. Stars in the place of a secret are
-never stored: a change that has them is refused.
+`pcs config` stands for all pcs commands that print part of the configuration. `crm` prints secrets whenever the hashell
+command of the same name does, except for `crm configure show` without a selection. A change that contains the mask in
+place of a secret is refused.
 
-What an agent prints is searched for the values of its secrets. A value stays if it has fewer than three characters, or
-is the name of a node or a resource. To keep a secret out of the configuration itself, use `resource secret`.
+A resource's secrets are also masked in the output of its agent, unless they are shorter than three characters or equal
+to the name of a node or resource. To keep a secret out of the configuration itself, see
+[hashell-security(7)](hashell-security.7.md).
 
-Control characters and marks that turn the direction of text are left out of all output. JSON and the configure
-language write them as escapes, and so does XML where it can; else it has a space. Only `crm_attribute`, `attrd_updater`
-and `crm_resource --get-parameter` give a value to a pipe exactly as it is.
+Control characters and bidirectional text marks are removed from all output. JSON and the configure language escape
+them; XML escapes them where possible and otherwise uses a space. Only `crm_attribute`, `attrd_updater` and
+`crm_resource --get-parameter` write a value to a pipe unchanged.
 """
 _EXIT: Final = (
     ("0", "Done."),
@@ -134,41 +146,41 @@ _EXIT: Final = (
     ("5", "With `--exit-code`: `apply` has changed something, or would."),
 )
 _ERRORS: Final = """
-Errors are told on standard error. With `--json` they are one JSON object there, with the fields `type` (`error`),
-`kind` (`refused`, `failed`, `usage`, `unreachable`, `timed-out` or `internal`), `exit_code`, `text` and `problems`.
-[hashell-automation(7)](hashell-automation.7.md) describes them.
+`check` has its own exit codes, which are listed with the command. Errors go to standard error. With `--json`, an error
+is one JSON object with the fields `type` (`error`), `kind` (`refused`, `failed`, `usage`, `unreachable`, `timed-out` or
+`internal`), `exit_code`, `text` and `problems`; see [hashell-api(7)](hashell-api.7.md).
 
-With `--wait` the exit code is 0 when the change is carried out, 1 when the cluster failed to do so, with the agent's
-reason, or when something hinders it, and 4 when the time is over.
+With `--wait`, the exit code is 0 if the change has taken effect, 1 if it failed or is blocked, and 4 on a timeout.
 
-A command that cannot have its effect names each obstacle with the command that ends it: maintenance, `is-managed`, a
-ban or another constraint, standby, an offline node, stickiness, failures, a ticket or a missing quorum. The obstacle
-may be at a resource that this one has to wait for. The change stays in the configuration, and takes effect when the
-obstacles are gone. Without `--wait` the exit code is 0. With it, the command fails as soon as the cluster is idle.
+A change can be blocked by maintenance, `is-managed`, a ban or another constraint, standby, an offline node, stickiness,
+failures, a ticket or a loss of quorum. It can also be blocked at a resource that it depends on. The command lists each
+obstacle and how to remove it. The change remains in the configuration and takes effect once the obstacles are gone.
+Without `--wait`, the exit code is 0. With `--wait`, the command fails as soon as the cluster is idle:
 
-    $ hashell resource stop web --wait
-    error: The change was made, but:
-    web keeps running on node1.
-      web is not managed: resource manage web
+```console
+$ hashell resource stop web --wait
+error: The change was made, but:
+web keeps running on node1.
+  web is not managed: resource manage web
+```
 
-This holds for a commit, `apply` and `script run`, too: a new resource is to run, a deleted one to stop, one with other
-parameters to restart, and one with a new highest preference to move. What the same commit adds is no obstacle, nor is
-a missing ticket.
+The same applies to a commit, `apply` and `script run`. They expect a new resource to start, a deleted one to stop, one
+with changed parameters to restart, and one with a new preferred node to move. Settings added by the same commit and
+missing tickets do not count as obstacles.
 
-On a terminal, a wait of more than half a second shows a spinner on standard error, with what the command waits for
-and the elapsed time. The line is erased when the wait ends. There is no spinner with `--json`, with `TERM=dumb`, when
-the output goes to a pipe or a file, or for a job in the background.
+On a terminal, a wait of more than half a second shows a spinner on standard error, with the reason and the elapsed
+time. There is no spinner with `--json`, with `TERM=dumb`, with redirected output, or in a background job.
 """
 _ENVIRONMENT: Final = (
     ("HASHELL_HOST", "Hosts to run commands on, like `--host`; not with `--socket` or `--cib`."),
     ("HASHELL_SOCKET", "Socket of the daemon to talk to."),
     ("HASHELL_CLUSTER", "Kind of cluster: `hashelld`, `pacemaker`, or `auto` (default: what runs on this machine)."),
     ("CIB_shadow", "Shadow to work on, like `--shadow`; not with `--cib`."),
-    ("CIB_shadow_dir", "Folder of the shadows that `crm` and `crm_shadow` make: see hashell-tools(7)."),
-    ("CIB_file", "CIB file to work on, like `--cib`, unless an option or CIB_shadow says what to work on."),
+    ("CIB_shadow_dir", "Directory for the shadows of `crm` and `crm_shadow`; see hashell-tools(7)."),
+    ("CIB_file", "CIB file to work on, like `--cib`, unless an option or CIB_shadow selects something else."),
     ("HASHELL_EDITING", "Key bindings of the prompt: `emacs` (default) or `vi`."),
     ("HASHELL_THEME", "Colours: `default` or `colourblind`."),
-    ("HASHELL_PAGER", "Program for output over one screen (`status`: two); `PAGER` if it is not set. Empty: no pager."),
+    ("HASHELL_PAGER", "Pager for more than one screen (two for `status`), or empty for none. Default: `PAGER`."),
     ("HASHELL_SORT", "`on`: `configure show` sorts by kind and id."),
     ("HASHELL_SSH_USER", "User for ssh to other nodes (`cluster run`, `cluster copy`, `cluster diff`)."),
     ("HASHELL_WAIT", "`on`: every change waits until the cluster has finished acting on it, as with `--wait`."),
@@ -183,68 +195,15 @@ _FILES: Final = (
     ("~/.local/state/hashell/drafts", "Drafts of the configuration that were not committed."),
     ("~/.local/state/hashell/shadows", "Shadow configurations (level `cib`)."),
     ("~/.local/state/hashell/history", "Lines typed at the prompt, without those that look like secrets; mode 0600."),
-    ("~/.cache/hashell", "What `status` and `check` have worked out for the newest state. You may delete it."),
+    ("~/.cache/hashell", "Cached results of `status` and `check`. It is safe to delete."),
 )
 _WRITING: Final = """
-A command replaces a file as a whole: if it fails, the old file stays. If you name a symbolic link, its target is
-written. The file keeps its mode and, as far as you may set it, its owner. `/dev/stdout`, a FIFO or a device is written
-to. In a folder such as `/tmp`, a link or FIFO of another user is refused.
+Files are replaced atomically: if a command fails, the old file remains. A file keeps its mode and, if your permissions
+allow, its owner. For a symbolic link, the target is written. `/dev/stdout`, FIFOs and devices are written directly. In
+a shared directory such as `/tmp`, a link or FIFO that belongs to another user is refused.
 
-Keys, secrets, reports, drafts, shadows and installed programs always get a fixed mode, and a link in their place is
-not followed.
-"""
-_LANGUAGE: Final = """
-The configuration of a cluster is a list of statements, in the language of crmsh. You use the same statements at the
-prompt, in `configure show` and `configure edit`, and in files for `configure load` and `configure save`.
-
-- One statement a line. A backslash at the end of a line continues the statement on the next line.
-- Blanks separate words. In single quotes every character stands for itself. In double quotes, a backslash comes before
-  a double quote or a backslash.
-- A line that begins with `#` is a comment.
-- Files may be UTF-8 or UTF-16. Typographic quotes and dashes, as web pages have them, are read as plain ones outside of
-  quotes. What is not clear is refused with its line and column.
-- A value may contain tabs and line ends, written as `$'a\\tb\\n'`. The cluster refuses every other control character.
-  A value that an earlier release stored with one stays until you change it.
-"""
-
-
-_PROPERTIES: Final = """
-Some properties have several names. Setting one changes the others that are written in the same set, and removing one
-removes all. If the names have different values, the name in the first column wins. A value that is not valid counts as
-the default.
-
-Of several sets, `cib-bootstrap-options` wins, then the set with the highest score, then the last one. Rules in a set
-are evaluated only when the DC plans. Everything else, such as a node that has lost its peer or quorum, takes a value
-from the sets without rules; if only a set with rules has it, that value counts at all times. So do not put
-`maintenance-mode`, `no-quorum-policy`, `transition-delay` or the properties for fencing into a set with rules.
-
-Some options of Pacemaker are accepted and kept, but hashelld does not carry them out. The tables on this page say
-which. On a cluster of hashelld, `configure verify` and the commit warn when one of them is not at its default. They do
-not warn for a CIB file, which may be meant for Pacemaker.
-"""
-_PATTERNS: Final = r"""
-`location ID /PATTERN/ …` is for all resources whose id matches, and `/!PATTERN/` for all others; in its rules, `%1` to
-`%9` stand for what the groups have matched. `fencing_topology pattern:PATTERN …` is for all nodes whose name matches.
-
-A pattern is an extended regular expression of POSIX, as in Pacemaker; see regex(7). It matches anywhere in the name
-unless it is anchored with `^` and `$`. `\<`, `\>`, `\b`, `\w` and `\s` work as they do in `grep -E`.
-
-```text
-configure location webs /^web[[:digit:]]+$/ -inf: node3
-```
-
-hashelld also understands a pattern that relies on Python's syntax, such as `\d` or `(?!…)`. Pacemaker does not, so
-`configure verify` names it. A pattern that has a part of each, such as `[[:alpha:]]\d`, is read as POSIX's.
-
-Matching takes bounded time; see [hashell-limits(7)](hashell-limits.7.md).
-"""
-_OLD: Final = """
-What current versions of Pacemaker refuse is changed when you load or type it, and you are told: properties such as
-`expected-quorum-votes` are left out, and `default-resource-stickiness` becomes `rsc_defaults resource-stickiness`.
-Other old spellings (`ms`, `Master`) still work; `configure upgrade` replaces them.
-
-A CIB file keeps its schema (`validate-with`) as long as that allows what the file contains. Otherwise hashell names the
-first schema that does.
+Keys, secrets, reports, drafts, shadows and installed programs always get a fixed mode, and are never written through a
+symbolic link.
 """
 
 
@@ -279,7 +238,9 @@ def shell_page() -> str:
         "Commands are grouped in levels. At the prompt, the name of a level takes you there, and `up` leaves it.",
         table(("Level", "What it is for"), ((code(name), sentence(help_)) for name, help_ in levels().items())),
         "## COMMANDS",
-        "Options that every command takes, such as `--json`, are explained above.",
+        "Common options, such as `--json` and `--dry-run`, are explained above. You can abbreviate command names, "
+        "except for these, which interrupt or delete something: "
+        f"{', '.join(code(one.path) for one in all_commands() if one.is_exact)}.",
         *_commands(),
         "## ENVIRONMENT",
         table(("Variable", "Meaning"), _coded(_ENVIRONMENT)),
@@ -290,8 +251,8 @@ def shell_page() -> str:
         table(("Code", "Meaning"), _coded(_EXIT)),
         _ERRORS.strip(),
         "## SEE ALSO",
-        "[hashell-tour(7)](hashell-tour.7.md), [hashell-configure(7)](hashell-configure.7.md), "
-        "[hashell-pacemaker(7)](hashell-pacemaker.7.md), [hashell-automation(7)](hashell-automation.7.md), "
+        "[hashell(7)](hashell.7.md), [hashell-tour(7)](hashell-tour.7.md), "
+        "[hashell-configure(7)](hashell-configure.7.md), [hashell-automation(7)](hashell-automation.7.md), "
         "[hashelld(8)](hashelld.8.md), [hashelld.toml(5)](hashelld.toml.5.md)",
     )
     return page("hashell", 1, "shell of a high-availability cluster", parts)
@@ -334,14 +295,16 @@ def _explained(command: Command) -> Iterator[str]:
     yield text(ways_text(command.path))
     if command.aliases:
         yield f"Other names: {', '.join(map(code, command.aliases))}."
-    if command.is_exact:
-        yield "The name cannot be abbreviated."
     if is_statement(command):
-        yield table(("Word", "Meaning"), ((code(word), sentence(meaning)) for word, meaning in words_of(command.name)))
+        yield _placeholders(row for row in words_of(command.name) if row not in WORDS.items())
     else:
         yield table(("Argument", "Meaning"), _options(command))
     if command.examples != (command.path,):
         yield example(line for one in command.examples for line in continued(one, _LINE_WIDTH))
+
+
+def _placeholders(rows: Iterable[tuple[str, str]]) -> str:
+    return table(("Placeholder", "Meaning"), ((code(word), sentence(meaning)) for word, meaning in rows))
 
 
 def _synopsis(command: Command) -> str:
@@ -354,7 +317,8 @@ def _options(command: Command) -> Iterator[tuple[str, str]]:
     """The arguments that need an explanation, without those whose names say enough, such as NODE."""
     explained = set(_PLAIN)
     for one in command.parameters:
-        if f"--{one.name}" not in COMMON and (one.is_option or one.kind.name not in explained):
+        is_common = f"--{one.name}" in COMMON or one.kind is DRY_RUN
+        if not is_common and (one.is_option or one.kind.name not in explained):
             explained |= {one.kind.name} - {"word"}
             yield from ((code(word), sentence(meaning)) for word, meaning in one.explained() if meaning)
 
@@ -368,39 +332,66 @@ def configure_page() -> str:
     )
     parts = (
         "## DESCRIPTION",
-        _LANGUAGE.strip(),
+        language.DESCRIPTION.strip(),
         "## STATEMENTS",
+        "In a file, or inside the `configure` level, omit the word `configure`. The syntax uses these placeholders:",
+        _placeholders(sorted(WORDS.items())),
         *(part for one in statements for part in _explained(one)),
+        "## RULES",
+        language.RULES.strip(),
+        "## RESOURCE SETS",
+        language.SETS.strip(),
         "## PATTERNS",
-        _PATTERNS.strip(),
+        language.PATTERNS.strip(),
         "## OLD CONFIGURATIONS",
-        _OLD.strip(),
+        language.OLD.strip(),
         "## CLUSTER PROPERTIES",
         "Set them with `configure property NAME=VALUE`, and remove them with `configure property -NAME`.",
-        _PROPERTIES.strip(),
+        language.PROPERTIES.strip(),
         _attributes(CLUSTER_PROPERTIES),
         "## META ATTRIBUTES",
-        "They tell the cluster how to treat a resource. Write them behind `meta` in its statement, or set a default "
+        "They control how the cluster treats a resource. Write them after `meta` in its statement, or set a default "
         "for all resources with `configure rsc_defaults NAME=VALUE`.",
         _attributes(META_ATTRIBUTES),
         "## OPERATION ATTRIBUTES",
-        "Write them behind `op OPERATION` in the statement of a resource, or set a default for all operations with "
+        "Write them after `op OPERATION` in the statement of a resource, or set a default for all operations with "
         "`configure op_defaults NAME=VALUE`.",
         _attributes(OPERATION_ATTRIBUTES),
         "## NODE ATTRIBUTES",
         "`node standby` and `node maintenance` set them.",
         _attributes(NODE_ATTRIBUTES),
+        "## IGNORED OPTIONS",
+        language.IGNORED.strip(),
+        _ignored((*CLUSTER_PROPERTIES, *META_ATTRIBUTES, *OPERATION_ATTRIBUTES, *NODE_ATTRIBUTES)),
         "## SEE ALSO",
-        "[hashell(1)](hashell.1.md), [hashelld(8)](hashelld.8.md)",
+        "[hashell(7)](hashell.7.md), [hashell(1)](hashell.1.md), [hashell-concepts(7)](hashell-concepts.7.md)",
     )
     return page("hashell-configure", 7, "language of a cluster's configuration", parts)
 
 
 def _attributes(options: tuple[Option, ...]) -> str:
     rows = (
-        (code(one.name), _meaning(one), _values(one), code(one.default or "")) for one in options if not one.deprecated
+        (code(one.name), _meaning(one), _values(one), code(one.default or ""))
+        for one in options
+        if not one.deprecated and not _why_ignored(one)
     )
     return table(("Name", "Meaning", "Value", "Default"), rows)
+
+
+def _ignored(options: Iterable[Option]) -> str:
+    """A list of the options without any effect; those with the same reason share an item."""
+    names: dict[str, list[str]] = {}
+    for one in options:
+        if not one.deprecated and (reason := _why_ignored(one)):
+            names.setdefault(reason, []).append(code(one.name))
+    return "\n".join(f"- {', '.join(found)}: {text(reason)}." for reason, found in names.items())
+
+
+def _why_ignored(option: Option) -> str:
+    """The reason and the alternative; empty if at least some values of the option have an effect."""
+    if option.ignored is None or option.ignored.values:
+        return ""
+    return "; ".join(filter(None, (option.ignored.why, option.ignored.instead)))
 
 
 def _meaning(option: Option) -> str:

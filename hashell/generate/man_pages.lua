@@ -115,7 +115,7 @@ local function entry(heads, row, longest)
     if column ~= longest and #row[column] > 0 then
       notes:extend{pandoc.Space(), pandoc.Str(stringify(heads[column]) .. ':'), pandoc.Space()}
       notes:extend(pandoc.utils.blocks_to_inlines(row[column]))
-      notes:insert(pandoc.Str('.'))
+      if not stringify(row[column]):match('[.!?]$') then notes:insert(pandoc.Str('.')) end
     end
   end
   local told = pandoc.utils.blocks_to_inlines(row[longest])

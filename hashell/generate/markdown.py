@@ -9,6 +9,7 @@ from typing import Final
 
 _CODE: Final = re.compile(r"(`[^`]*`)")
 _OPTION: Final = re.compile(r"(?<![\w-])--[a-z][a-z-]*[a-z]")
+_LITERAL: Final = re.compile(r"\w+[.:_=]\w")
 _MARKUP: Final = re.compile(r"([\\*<]|(?<!\w)_|_(?!\w))")
 
 
@@ -29,8 +30,9 @@ def _piece(piece: str) -> str:
 
 
 def sentence(words: str) -> str:
-    """A short help text, such as that of an option, as a sentence."""
-    return text(f"{words[:1].upper()}{words[1:]}{'' if words.endswith('.') else '.'}") if words else ""
+    """A short help text, such as that of an option, as a sentence. A file name or keyword keeps its case."""
+    first = words[:1] if _LITERAL.match(words) else words[:1].upper()
+    return text(f"{first}{words[1:]}{'' if words.endswith('.') else '.'}") if words else ""
 
 
 def code(words: str) -> str:
@@ -48,7 +50,7 @@ def _row(cells: tuple[str, ...]) -> str:
     return f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in cells)} |"
 
 
-def example(lines: Iterable[str]) -> str:
+def example(lines: Iterable[str], tag: str = "text") -> str:
     """A block of code; empty if there are no lines."""
     typed = "\n".join(lines)
-    return f"```text\n{typed}\n```" if typed else ""
+    return f"```{tag}\n{typed}\n```" if typed else ""

@@ -18,25 +18,24 @@ _TITLES: Final = {
 }
 _REST: Final = "EVERYTHING ELSE"
 _ABOUT: Final = """
-`hashell pcs` takes the command lines that you know from pcs and from guides, in the spellings of pcs 0.9 to 0.12. It
-changes the configuration as pcs does, with the same ids and the same messages, and then says what hashell's own command
-is. It works with hashelld, with Pacemaker, and with a CIB file (`-f FILE`).
+`hashell pcs` accepts the commands of pcs 0.9 to 0.12. It changes the configuration as pcs does, with the same ids and
+messages, and then shows the equivalent hashell command. It works with hashelld, Pacemaker, or a CIB file (`-f FILE`).
 """
 _OUTPUT: Final = """
-Lists and states have the forms of pcs 0.11.5, and `pcs --version` prints this number. `--version --full` adds a line
-with capabilities. [hashell-tools(7)](hashell-tools.7.md) says which clients work.
+The output follows the format of pcs 0.11.5, and `pcs --version` prints that version. `--version --full` adds a line
+with capabilities. [hashell-tools(7)](hashell-tools.7.md) lists the clients that work.
 """
 _OUTPUT_OPTIONS: Final = (
     ("`--output-format=json`", "The fields of pcs 0.11, also for the commands to which later versions have added it."),
     (
         "`--output-format=cmd`",
-        "The lines that create the same again. If pcs has no words for a part, such as a template or parameters with "
+        "Commands that recreate the objects. If pcs cannot express a part, such as a template or parameters with "
         "a rule, the objects are named and the exit code is 1.",
     ),
     ("`--all`", "Also lists locations and defaults whose rules have expired."),
     (
         "`-f FILE`",
-        "Creates the file if it is missing. `cluster cib-push` takes such a file only with `--config`, a `scope` or "
+        "Creates the file if it is missing. `cluster cib-push` accepts a new file only with `--config`, a `scope` or "
         "`diff-against`, unless the cluster has no resources.",
     ),
 )
@@ -49,8 +48,8 @@ _QUESTIONS: Final = (
         "`failure_ignored`, `locked_to [NODE]`, `maintenance`, `managed`, `monitoring`, `orphaned`, `pending`, "
         "`unmanaged`. WHICH is `all`, `any` or `none`. Default: all members of a group, any instance of a clone.",
     ),
-    ("`is-in-group [ID]`, `is-in-clone [ID]`, `is-in-bundle [ID]`", "True or False, and below it what it is in."),
-    ("`get-type`, `get-members`, `get-nodes`, `get-index-in-group`", "The values, one in a line."),
+    ("`is-in-group [ID]`, `is-in-clone [ID]`, `is-in-bundle [ID]`", "True or False, followed by the id of the parent."),
+    ("`get-type`, `get-members`, `get-nodes`, `get-index-in-group`", "The values, one per line."),
 )
 _DIFFERENCES: Final = (
     ("`cluster status`", "There is no line `Last updated`, so two calls differ only if the cluster has changed."),
@@ -59,14 +58,14 @@ _DIFFERENCES: Final = (
     ("`resource status`, `status`", "The state has the form of `crm_mon`. There are no lines about pcsd and corosync."),
     ("`resource move`", "If the resource would go back, it moves and the constraint stays. `--strict` refuses that."),
     ("`resource disable --simulate`", "Prints hashell's preview of the stop."),
-    ("`resource restart ID`", "Of a resource in a clone, only that one restarts, not the whole clone."),
+    ("`resource restart ID`", "For a resource in a clone, only that resource restarts, not the whole clone."),
     ("`resource delete`", "A resource that is not managed is deleted without a stop."),
-    ("`cluster node add-remote`", "On hashelld it sets the machine up by ssh, and takes no options of a connection."),
+    ("`cluster node add-remote`", "On hashelld it sets the machine up by ssh, and takes no connection options."),
     ("`cluster node remove-remote`", "On hashelld it stops and disables the node's daemon, and removes the node."),
     ("The same on Pacemaker; `add-guest`", "Only the configuration is changed. Set up pacemaker_remote yourself."),
     ("`--wait`", "Without a number, it waits for at most 10 minutes. With `-f` there is nothing to wait for."),
     ("`resource create … master`, `resource master`", "Creates a promotable clone, as the old master/slave resources."),
-    ("`--force`", "Lets pass what pcs and agents object to. What no cluster could carry out is still refused."),
+    ("`--force`", "Overrides the objections of pcs and agents. An invalid configuration is still refused."),
     ("Two fencing levels of one node with the same number", "Refused: name all devices of a level in one line."),
 )
 
@@ -74,10 +73,10 @@ _DIFFERENCES: Final = (
 def _where(option: str) -> str:
     """The commands that ignore an option."""
     if option in EVERYWHERE:
-        return "Each command that does not show it"
+        return "Any command that does not list it"
     is_usual = option in WHEN_PRINTING
     named = [code(row.path) for row in rows() if option in row.ignored and not (is_usual and only_prints(row))]
-    return ", ".join(("Lists and states that do not show it", *named) if is_usual else named)
+    return ", ".join(("Read-only commands that do not list it", *named) if is_usual else named)
 
 
 def pcs_page() -> str:
@@ -96,18 +95,19 @@ def pcs_page() -> str:
             (
                 "$ hashell pcs constraint location web prefers node1=50",
                 "hashell's own command: configure location location-web-node1-50 web 50: node1",
-            )
+            ),
+            "console",
         ),
         "`hashell pcs resource help` prints the commands for resources, and so on. A command without a counterpart is\n"
-        "refused, and you are told what to do instead.",
+        "refused, with a suggestion of what to do instead.",
         "## OPTIONS",
-        "A command carries out the options that are shown with it below. It refuses other options and surplus words\n"
+        "A command supports the options that are shown with it below. It refuses other options and extra arguments\n"
         "before anything changes. Only these are ignored:",
         table(("Option", "Where", "Why"), [(code(name), _where(name), why) for name, why in HARMLESS.items()]),
         "## OUTPUT",
         _OUTPUT.strip(),
         table(("Option", "Effect"), _OUTPUT_OPTIONS),
-        "`pcs status query resource ID QUESTION` prints `True` with exit code 0, or `False` with 2. An error has 1.",
+        "`pcs status query resource ID QUESTION` prints `True` with exit code 0, or `False` with 2. Errors return 1.",
         table(("Question", "Answer"), _QUESTIONS),
         "## DIFFERENCES",
         table(("In pcs", "In hashell"), _DIFFERENCES),
@@ -116,4 +116,4 @@ def pcs_page() -> str:
         "[hashell(1)](hashell.1.md), [hashell-migration(7)](hashell-migration.7.md), "
         "[hashell-configure(7)](hashell-configure.7.md)",
     )
-    return page("hashell-pcs", 7, "command lines of pcs in hashell", parts)
+    return page("hashell-pcs", 7, "pcs commands in hashell", parts)

@@ -30,7 +30,7 @@ _EVENTS: Final = words(
 )
 _ALERT_META: Final = (
     pair("timeout", "time limit of the program", values.DURATIONS),
-    pair("timestamp-format", "how the program is told the time", (Hint("FORMAT", "as for date, such as %H:%M:%S"),)),
+    pair("timestamp-format", "the format of the timestamp", (Hint("FORMAT", "as for date, such as %H:%M:%S"),)),
     pair("enabled", "whether the program is called", values.BOOLEANS),
 )
 _RIGHTS: Final = words("read:: may see it", "write:: may see and change it", "deny:: may not see it")
@@ -77,7 +77,7 @@ def alert(scope: Scope, typed: tuple[str, ...]) -> Offers:
         case "meta":
             return unused((*_ALERT_META, *following), since)
         case "to" if since in ((), ("{",)):
-            return (Hint("RECIPIENT", "what the program is told to notify, such as an address or a file"),)
+            return (Hint("RECIPIENT", "the recipient, such as an address or a file"),)
         case "to":
             return following
         case _ if since[:1] == ("{",):

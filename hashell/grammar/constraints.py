@@ -24,7 +24,9 @@ KINDS: Final = words(
 DISCOVERY: Final = pair(
     "resource-discovery",
     "on which nodes it is probed",
-    words("always:: on every node", "never:: not on this node", "exclusive:: only on the nodes that are named so"),
+    words(
+        "always:: on every node", "never:: not on this node", "exclusive:: only on the nodes that are marked exclusive"
+    ),
 )
 _BRACKETS: Final = {"(": ")", "[": "]"}
 _OPENING: Final = words("(:: resources that do not depend on each other", "[:: resources of which one is enough")
@@ -70,7 +72,7 @@ def colocation_options(scope: Scope) -> tuple[Stem, ...]:
     return (
         Stem(
             "node-attribute=",
-            "together means: on nodes with the same value of this",
+            "treat nodes with the same value of this attribute as one place",
             rest=lambda: values.names_of(values.node_attributes(scope)),
         ),
         pair("influence", "the other may move so that this one can run", values.BOOLEANS),

@@ -52,14 +52,12 @@ WAYS: Final[dict[str, tuple[str, ...]]] = {
         *("resource param", "configure set", "configure update", "configure edit", "configure filter"),
         "pcs resource update",
     ),
-    "have resources left alone": ("maintenance on", "resource maintenance", "resource unmanage", "node maintenance"),
-    "take back your last command": (
+    "suspend resource management": ("maintenance on", "resource maintenance", "resource unmanage", "node maintenance"),
+    "undo your last command": (
         *("undo", "configure undo", "configure refresh", "configure revert", "configure rollback", "cib reset"),
     ),
-    "see whether all is well": (
-        *("status", "cluster status", "check", "cluster health", "cluster readiness", "verify"),
-    ),
-    "bring a file into the cluster": ("apply", "configure apply", "configure load", "cib import"),
+    "check the cluster": (*("status", "cluster status", "check", "cluster health", "cluster readiness", "verify"),),
+    "load a configuration file": ("apply", "configure apply", "configure load", "cib import"),
     "fail back": ("failback", "resource failback", "node online --failback"),
 }
 """Job -> the ways to do it. The first is the usual one."""

@@ -28,7 +28,7 @@ def command_help(command: Command, width: int = WIDTH) -> Help:
     parts.extend(HelpPart(text=paragraph) for paragraph in command.details.split("\n\n"))
     parts.append(HelpPart(text=ways_text(command.path)))
     words = [row for one in command.positionals for row in _explained(one)]
-    parts.append(HelpPart(title="Words", rows=tuple(words_of(command.name) if is_statement(command) else words)))
+    parts.append(HelpPart(title="Arguments", rows=tuple(words_of(command.name) if is_statement(command) else words)))
     parts.append(HelpPart(title="Options", rows=tuple(row for one in command.options for row in _explained(one))))
     if command.aliases:
         parts.append(HelpPart(text=f"Also: {', '.join(command.aliases)}"))
@@ -67,8 +67,8 @@ def level_help(level: str, width: int = WIDTH) -> Help:
         rows += [("Others", "", ", ".join(rest))] if rest else []
         rows.append(("More", "", f"help {level} COMMAND{f', help {level} all' if rest else ''}; up leaves a level"))
     else:
-        rows.append(("More", "", "help COMMAND, help LEVEL (as in: help node), help all, help topics"))
-        rows.append(("", "", "help WORD searches. Tab completes, and quit leaves."))
+        rows.insert(0, ("Manual", "", "Start with hashell(7): man 7 hashell. Tab completes any command."))
+        rows.append(("More", "", "help COMMAND, help LEVEL, help all, help topics, help WORD; quit leaves."))
     title = HelpPart(text=f"{level}: {LEVELS[level].help}" if level else "")
     return help_of((title, HelpPart(lines=tuple(_by_task(rows, width)))), width)
 
@@ -125,11 +125,13 @@ def usage_help() -> Help:
         ("2", "wrong command line"),
         ("3", "no cluster answers"),
         ("4", "timed out, or the result is unknown"),
+        ("5", "apply --exit-code found differences"),
     ]
     return help_of(
         (
             HelpPart(text="usage: hashell [OPTION …] [LEVEL COMMAND …]", is_typed=True),
             HelpPart(text="Without a command, hashell starts its prompt. To try it: hashell demo"),
+            HelpPart(text="The manual starts at hashell(7): man 7 hashell"),
             HelpPart(title="Daily commands", rows=tuple((task, ", ".join(paths)) for task, paths in TASKS[""].items())),
             HelpPart(title="Options", rows=tuple(options)),
             HelpPart(title="Levels", rows=_levels()),

@@ -7,15 +7,15 @@ from typing import Final
 
 ROWS: Final = r"""
 - acknowledge hashell.commands.acknowledge
-  Take note of problems that are over.
+  Dismiss resolved problems.
 - apply hashell.commands.apply.command
-  Make the configuration what files say.
+  Apply configuration files in one commit.
 - check hashell.commands.check
   Check the cluster for a monitoring system.
 - demo hashell.commands.demo
   Try a cluster of three nodes on this machine.
 - describe hashell.commands.describe
-  Show all about one resource or node.
+  Show the details of a resource or node.
 - events hashell.commands.events
   Show the latest events, newest last.
 - failback hashell.commands.failback
@@ -23,19 +23,19 @@ ROWS: Final = r"""
 - metrics hashell.commands.metrics
   Print metrics for Prometheus, or serve them over HTTP.
 - mon hashell.commands.mon
-  Watch the cluster on a full screen, with keys to act.
+  Watch and control the cluster in a full-screen view.
 - pcs hashell.commands.pcs
-  Carry out a command line of pcs.
+  Run a pcs command.
 - report hashell.commands.report
   Create an archive for support.
 - schema hashell.commands.schema
-  Print the JSON Schema of all that --json prints.
+  Print the JSON Schema of the --json output.
 - simulate hashell.commands.simulate
   Show what the cluster would do, now or after events.
 - status hashell.commands.status
   Show problems, nodes and resources.
 - undo hashell.commands.undo.command
-  Take back your last command, after a preview.
+  Undo your last command, after a preview.
 - verify hashell.commands.verify
   Check the configuration for mistakes.
 - version hashell.commands.verify
@@ -103,7 +103,7 @@ node attribute hashell.commands.node.attributes
 node clearstate hashell.commands.node.fence
   Confirm that a lost node is powered off.
 node delete hashell.commands.node.delete
-  Remove a node from the cluster for good.
+  Remove a node from the cluster permanently.
 node fence hashell.commands.node.fence
   Power a node off, or restart it, by force.
 node fence-history hashell.commands.node.fence
@@ -111,7 +111,7 @@ node fence-history hashell.commands.node.fence
 node maintenance hashell.commands.node.standby
   Put nodes into maintenance.
 node online hashell.commands.node.standby
-  End the standby of nodes.
+  Bring nodes back from standby.
 node power hashell.commands.node.power
   Call the fencing devices of a node by hand.
 node ready hashell.commands.node.standby
@@ -127,23 +127,23 @@ node status-attr hashell.commands.node.attributes
 node utilization hashell.commands.node.attributes
   Set, delete or show a capacity of a node.
 configure acl_group hashell.commands.configure.statements
-  Give a group of users roles.
+  Assign roles to a group of users.
 configure acl_target hashell.commands.configure.statements
-  Give a user roles.
+  Assign roles to a user.
 configure alert hashell.commands.configure.statements
   Call a program when something happens in the cluster.
 configure apply hashell.commands.configure.files
   Apply files to the configuration.
 configure bundle hashell.commands.configure.statements
-  Run a primitive in containers.
+  Run a primitive in containers (Pacemaker only).
 configure clone hashell.commands.configure.statements
   Run copies of a primitive or group on several nodes.
 configure colocation hashell.commands.configure.statements
   Keep resources on the same node, or apart.
 configure commit hashell.commands.configure.commit
-  Make the draft the cluster's configuration.
+  Commit the draft to the cluster.
 configure default-timeouts hashell.commands.configure.agents
-  Set the timeouts that the agents advise.
+  Set the timeouts that the agents recommend.
 configure delete hashell.commands.configure.objects
   Delete resources, constraints and other objects.
 configure diff hashell.commands.configure.commit
@@ -197,7 +197,7 @@ configure rename hashell.commands.configure.objects
 configure resume hashell.commands.configure.draft
   Resume the draft that you left without a commit.
 configure revert hashell.commands.configure.rollback
-  Take back one change from the history.
+  Revert one change from the history.
 configure role hashell.commands.configure.statements
   Define what the holders of a role may read and write.
 configure rollback hashell.commands.configure.rollback
@@ -237,7 +237,7 @@ configure xml hashell.commands.configure.statements
 cluster add hashell.commands.cluster.nodes
   Add a node to the cluster.
 cluster backup hashell.commands.cluster.backup
-  Write a backup of the cluster into one file.
+  Back up the cluster to a file.
 cluster copy hashell.commands.cluster.run
   Copy a file to other nodes, by default to all.
 cluster crash-test hashell.commands.cluster.crash_test
@@ -247,9 +247,9 @@ cluster diff hashell.commands.cluster.run
 cluster disable hashell.commands.cluster.daemon
   Do not start the daemon when nodes boot.
 cluster enable hashell.commands.cluster.daemon
-  Start the daemon at every boot of nodes.
+  Start the daemon when nodes boot.
 cluster export hashell.commands.cluster.exports
-  Write this cluster's files for other cluster software.
+  Export the cluster for other cluster software.
 cluster health hashell.commands.cluster.health
   Check the cluster for risks, and give advice.
 cluster import hashell.commands.cluster.imports
@@ -265,13 +265,13 @@ cluster qdisk hashell.commands.cluster.qdisk
 cluster quorum hashell.commands.cluster.quorum
   Show the quorum, or change votes and modes.
 cluster readiness hashell.commands.cluster.readiness
-  Say which losses the services would survive.
+  Show which failures the services would survive.
 cluster reconfigure hashell.commands.cluster.reconfigure
   Change timers, addresses or links on all nodes.
 cluster remove hashell.commands.cluster.nodes
-  Remove a node from the cluster for good.
+  Remove a node from the cluster permanently.
 cluster replace hashell.commands.cluster.nodes
-  Set up a fresh machine in the place of a dead node.
+  Replace a dead node with a new machine.
 cluster restart hashell.commands.cluster.daemon
   Restart the daemon on nodes, by default on this one.
 cluster restore hashell.commands.cluster.backup
@@ -291,11 +291,11 @@ cluster stop hashell.commands.cluster.daemon
 cluster ticket hashell.commands.cluster.ticket
   Show tickets, or grant or revoke one by hand.
 cluster token hashell.commands.cluster.init
-  Print the token with which other nodes join.
+  Print the token that other nodes need to join.
 cluster wait_for_startup hashell.commands.cluster.daemon
   Wait until the cluster has quorum and a DC.
 cib commit hashell.commands.cib
-  Make a shadow the cluster's configuration.
+  Commit a shadow to the cluster.
 cib delete hashell.commands.cib
   Delete a shadow.
 cib diff hashell.commands.cib
@@ -319,7 +319,7 @@ maintenance action hashell.commands.maintenance
 maintenance off hashell.commands.maintenance
   End the maintenance of the cluster or of resources.
 maintenance on hashell.commands.maintenance
-  Let the cluster leave all or some resources alone.
+  Put the cluster or some resources into maintenance.
 history diff hashell.commands.history
   Show one change in full, or compare two versions.
 history events hashell.commands.history
@@ -371,11 +371,11 @@ script show hashell.commands.script
 script verify hashell.commands.script
   Check a recipe, and print what it would add.
 tools install hashell.commands.tools
-  Install programs named like other clusters' commands.
+  Install compatibility commands, such as crm_mon.
 tools list hashell.commands.tools
   List the programs that can be installed.
 tools remove hashell.commands.tools
-  Remove the installed programs from a folder.
+  Remove the installed programs from a directory.
 options editor hashell.commands.options
   Choose the editor for the configuration.
 options output hashell.commands.options
@@ -405,5 +405,5 @@ options wait hashell.commands.options
 * quit hashell.commands.everywhere
   Leave the shell.
 * up hashell.commands.everywhere
-  Leave this level; at the top, stay.
+  Leave this level.
 """

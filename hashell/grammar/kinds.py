@@ -35,13 +35,13 @@ class Use(Enum):
     """What a command does with a path. With --host, this decides on which machine the path is."""
 
     READ = "read"
-    """It reads a file of the user, or the configurations in a folder."""
+    """It reads a file of the user, or the configurations in a directory."""
     WRITE = "write"
     """It writes a file for the user."""
     NODE = "node"
     """The path belongs to the machine where the command runs, such as /etc/hashell or a disk."""
     OTHER = "other"
-    """Anything else, such as a folder to fill. It is refused with --host."""
+    """Anything else, such as a directory to fill. It is refused with --host."""
 
 
 class Kind(msgspec.Struct, frozen=True, kw_only=True):
@@ -141,7 +141,7 @@ def span(meaning: str) -> Kind:
 
 
 def path(meaning: str, use: Use = Use.OTHER) -> Kind:
-    """A file or a folder."""
+    """A file or a directory."""
     return Kind(name="path", help=meaning, is_path=True, use=use)
 
 
@@ -317,7 +317,7 @@ DryRun = Annotated[bool, DRY_RUN]
 ShowSecrets = Annotated[bool, flag("show passwords on a terminal, too")]
 SetVerb = Annotated[str, choice("set:set NAME to VALUE", "delete:delete NAME", "show:print NAME, or all")]
 Cascade = Annotated[bool, flag("also change or delete objects that refer to it")]
-Limit = Annotated[int, number("show only so many, the newest", 10, 50, 500)]
+Limit = Annotated[int, number("show only this many of the newest entries", 10, 50, 500)]
 Wait = Annotated[
     bool,
     Kind(name="flag", help="wait until the cluster is idle (default: at most 10min)", is_flag=True, may_take="TIME"),

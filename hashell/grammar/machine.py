@@ -21,7 +21,7 @@ class Entry(Candidate, frozen=True):
 
 
 def entries(begun: str) -> list[Entry]:
-    """The paths that begin with this text; a folder ends in a slash. Hidden ones only if a dot was typed."""
+    """The paths that begin with this text; a directory ends in a slash. Hidden ones only if a dot was typed."""
     folder, slash, name = begun.rpartition("/")
     found = [
         Entry(f"{folder}{slash}{one.name}{'/' if _is_folder(one) else ''}")
@@ -32,7 +32,7 @@ def entries(begun: str) -> list[Entry]:
 
 
 def programs() -> list[Candidate]:
-    """The programs in the folders of PATH."""
+    """The programs in the directories of PATH."""
     found = {one.name: folder for folder in reversed(os.get_exec_path()) for one in _listed(folder)}
     return [Candidate(name, found[name]) for name in sorted(found) if name[0].isalpha()]
 

@@ -22,7 +22,7 @@ class Hint(Candidate, frozen=True):
 
 
 class Files(Candidate, frozen=True):
-    """The names of files and folders. `text` is the folder that is listed before anything is typed."""
+    """The names of files and directories. `text` is the directory that is listed before anything is typed."""
 
 
 class Stem(Candidate, frozen=True, kw_only=True):

@@ -101,7 +101,7 @@ LEVELS: Final[dict[str, Level]] = {
         aliases=("cf", "cfg"),
     ),
     "cluster": Level(
-        help="set it up, check it, patch it, start its daemons",
+        help="setup, daemons, quorum, patching and backup",
         modules=(
             "hashell.commands.cluster.status",
             "hashell.commands.cluster.health",
@@ -123,13 +123,13 @@ LEVELS: Final[dict[str, Level]] = {
         ),
     ),
     "cib": Level(help="shadow configurations, to try changes", modules=("hashell.commands.cib",)),
-    "maintenance": Level(help="let the cluster leave resources alone", modules=("hashell.commands.maintenance",)),
+    "maintenance": Level(help="suspend the management of resources", modules=("hashell.commands.maintenance",)),
     "history": Level(
         help="changes and their effects", modules=("hashell.commands.history", "hashell.commands.incidents")
     ),
     "ra": Level(help="resource agents and their parameters", modules=("hashell.commands.ra",)),
     "script": Level(help="recipes for services, addresses and fencing", modules=("hashell.commands.script",)),
-    "tools": Level(help="programs named like other clusters' commands", modules=("hashell.commands.tools",)),
+    "tools": Level(help="compatibility commands, such as crm_mon", modules=("hashell.commands.tools",)),
     "options": Level(help="preferences of this user", modules=("hashell.commands.options",)),
     EVERYWHERE: Level(help="in every level", modules=("hashell.commands.everywhere",)),
 }

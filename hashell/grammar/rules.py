@@ -25,7 +25,9 @@ ROLE: Final = pair("role", "only in this role", ROLES)
 _NAME: Final = Candidate("#uname", "the name of the node")
 _OTHER_BUILT_IN: Final = words("#id:: the number of the node", "#kind:: cluster, remote or container")
 _TESTS: Final = words(
-    "defined:: the node has an attribute", "not_defined:: the node lacks an attribute", "date:: the date and time"
+    "defined:: the node has an attribute",
+    "not_defined:: the node does not have an attribute",
+    "date:: the date and time",
 )
 _OF_DEFAULTS: Final = words("resource:: the resource has this agent", "op:: it is this operation")
 _COMPARISONS: Final = words(
@@ -151,7 +153,7 @@ def _fields(place: str) -> list[Stem]:
     match place:
         case "in":
             bounds = (pair("start", "from this time", moments()), pair("end", "until this time", moments()))
-            return [*bounds, *(pair(name, f"so many {name} after start", (values.NUMBER,)) for name in _LENGTHS)]
+            return [*bounds, *(pair(name, f"this many {name} after start", (values.NUMBER,)) for name in _LENGTHS)]
         case "spec":
             wanted = Hint("RANGE", "a number, or FIRST-LAST")
             return [pair(name, f"in these {name}", (*usual, wanted)) for name, usual in _RANGES.items()]

@@ -18,7 +18,7 @@ from hashelld.model.number import is_number
 
 
 GLOBAL_OPTIONS: Final = {
-    "--host": "run the command on another machine by ssh; of several, on the first where the cluster answers",
+    "--host": "run the command over ssh, on the first of these hosts where the cluster answers",
     "--socket": "socket of the hashelld to talk to",
     "--cluster": "kind of the cluster: hashelld or pacemaker (by default what runs on this machine)",
     "--cib": "work on a CIB file instead of a cluster",

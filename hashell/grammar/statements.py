@@ -109,9 +109,9 @@ def _container(scope: Scope, typed: tuple[str, ...], *, is_clone: bool) -> Offer
 
 _CONTAINERS: Final = words("podman:: run it with Podman", "docker:: run it with Docker")
 _OF_BUNDLES: Final = words(
-    "network:: addresses and ports", "storage:: folders of the node", "primitive:: a resource inside the container"
+    "network:: addresses and ports", "storage:: directories of the node", "primitive:: a resource inside the container"
 )
-_PORTS, _FOLDERS = words("port-mapping:: a port of the container", "storage-mapping:: a folder in the container")
+_PORTS, _FOLDERS = words("port-mapping:: a port of the container", "storage-mapping:: a directory in the container")
 
 
 def _text(name: str, placeholder: str, about: str) -> Stem:
@@ -145,9 +145,9 @@ _BUNDLE_OPTIONS: Final = {
         _PORTS,
     ),
     _FOLDERS.text: (
-        pair("source-dir", "the folder on the node", (ABSOLUTE_FILES,)),
-        pair("source-dir-root", "it has a folder for each container", (ABSOLUTE_FILES,)),
-        pair("target-dir", "the folder in the container", (ABSOLUTE_FILES,)),
+        pair("source-dir", "the directory on the node", (ABSOLUTE_FILES,)),
+        pair("source-dir-root", "it has a directory for each container", (ABSOLUTE_FILES,)),
+        pair("target-dir", "the directory in the container", (ABSOLUTE_FILES,)),
         pair("options", "how it is mounted", words("rw", "ro")),
         _FOLDERS,
     ),

@@ -47,7 +47,7 @@ SYNTAX: Final = {
 }
 """What follows the name of each statement. A line that begins with `configure` is another form of the statement."""
 
-_WORDS: Final = {
+WORDS: Final = {
     "AGENT": "an agent, such as ocf:heartbeat:IPaddr2 or systemd:nginx (`ra list` lists them), or @TEMPLATE",
     "OPERATION": "an operation, such as monitor, start or stop",
     "RULE": "a condition: rule [SCORE:] EXPRESSION, for example rule #uname eq node1, or rule date gt 2030-01-01",
@@ -55,10 +55,10 @@ _WORDS: Final = {
     "KIND": "Mandatory (default), Optional or Serialize",
     "SET": "three or more resources; those in ( ) or [ ] do not depend on each other",
     "ROLE": "Started, Promoted or Unpromoted",
-    "ACTION": "start, stop, promote or demote",
-    "SELECTOR": "xpath:PATH, ref:ID, type:ELEMENT, status or cib",
+    "ACTION": "one of start, stop, promote or demote",
+    "SELECTOR": "one of xpath:PATH, ref:ID, type:ELEMENT, status or cib",
     "TIME": "a time, such as 10s or 2min",
-    "DEVICE": "a stonith: primitive; devices joined by commas must all succeed",
+    "DEVICE": "a fencing device; devices joined by commas must all succeed",
 }
 """Words of the syntax that need an explanation."""
 
@@ -101,4 +101,4 @@ def words_of(name: str) -> list[tuple[str, str]]:
     if name in ("acl_target", "acl_group"):
         return [("ROLE", "a role that `configure role` defines")]
     used = set(re.findall(r"[A-Z]+", SYNTAX.get(name, "")))
-    return [(word, meaning) for word, meaning in _WORDS.items() if word in used]
+    return [(word, meaning) for word, meaning in WORDS.items() if word in used]

@@ -42,7 +42,7 @@ _MEANINGS: Final = {
     "target-role=Promoted": "it runs, and may be promoted",
     "target-role=Unpromoted": "it runs, and is never promoted",
     "on-fail=restart": "stop it and start it again, perhaps elsewhere",
-    "on-fail=ignore": "do as if it had not failed",
+    "on-fail=ignore": "ignore the failure",
     "on-fail=block": "do nothing more with it",
     "on-fail=stop": "stop it, and do not start it elsewhere",
     "on-fail=demote": "demote it, without a restart",
@@ -177,7 +177,7 @@ def _of_devices(scope: Scope) -> list[Stem]:
     checks = words(
         "static-list:: the nodes of pcmk_host_list or pcmk_host_map",
         "dynamic-list:: the nodes that the device lists",
-        "status:: the nodes whose power the device can tell",
+        "status:: the nodes whose power state the device reports",
         "none:: every node",
     )
     actions = ("reboot", "off", "on", "monitor", "status", "list")
@@ -255,7 +255,7 @@ def _advice(action: AdvisedAction | None) -> str:
 
 
 def operation_options(scope: Scope, metadata: Metadata | None, operation: str) -> list[Candidate]:
-    """The options of an operation. The times that the agent advises are their first values."""
+    """The options of an operation. The times that the agent recommends are their first values."""
     actions = [one for one in (() if metadata is None else metadata.actions) if one.name == operation]
     advised = {"interval=": [one.interval for one in actions], "timeout=": [one.timeout for one in actions]}
     return [

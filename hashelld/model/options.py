@@ -126,7 +126,7 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         "node-pending-timeout",
         "0",
         "Fence a node that is online but has not joined within this time; 0 means never. hashelld waits at least"
-        " initdead, and fences only if the other nodes can go on without it.",
+        " initdead, and fences only if the other nodes can continue without it.",
     ),
     _boolean("start-failure-is-fatal", "true", "Ban a resource from a node as soon as it fails to start there once."),
     _ignored(
@@ -136,7 +136,7 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     ),
     _ignored(
         _duration("cluster-delay", "60s", "Maximum time for a message to another node and its answer."),
-        "an order stays open until its node answers or is lost",
+        "an action stays pending until its node answers or is lost",
         "set deadtime in hashelld.toml",
     ),
     _integer("batch-limit", "0", "How many actions may run at the same time in the cluster; 0 means 30."),
@@ -145,7 +145,7 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     ),
     _integer("node-action-limit", "0", "How many actions may run at the same time on a node; 0 means no limit."),
     _ignored(
-        _text("load-threshold", "80%", "Order fewer actions on a node whose load is higher than this."),
+        _text("load-threshold", "80%", "Schedule fewer actions on a node whose load is higher than this."),
         "it does not measure the load",
         "use batch-limit or node-action-limit",
     ),
@@ -189,7 +189,7 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     _duration("shutdown-lock-limit", "0", "Release shutdown locks after this time; 0 means never."),
     _ignored(
         _duration("shutdown-escalation", "20min", "How long to wait for a clean shutdown before giving up."),
-        "a daemon ends only when its resources have stopped",
+        "a daemon exits only when its resources have stopped",
         "set TimeoutStopSec of hashelld.service",
     ),
     _ignored(
@@ -315,10 +315,10 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
     _text(
         COMPARE_FILES,
         None,
-        "More files and folders that `cluster readiness --deep` compares between the nodes: absolute paths, separated "
+        "More files and directories that `cluster readiness --deep` compares between the nodes: absolute paths, separated "
         "by spaces. They may have wildcards.",
     ),
-    _text(COMPARE_FILES_EXCEPT, None, "Files and folders that differ on purpose, written as in compare-files."),
+    _text(COMPARE_FILES_EXCEPT, None, "Files and directories that differ on purpose, written as in compare-files."),
     _text("resource-type", None, "Any word. Access rules can refer to it."),
     _integer("clone-max", None, "How many copies may run in the cluster (default: one per node)."),
     _integer("clone-node-max", "1", "How many copies may run on one node."),

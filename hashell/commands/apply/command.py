@@ -16,19 +16,19 @@ def _newest(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
     return [Candidate(str(entry.version), "the newest version") for entry in scope.recent_entries()[-1:]]
 
 
-Source = Annotated[str, path("a file, a folder with files *.crm, or - for standard input", Use.READ)]
+Source = Annotated[str, path("a file, a directory of *.crm files, or - for standard input", Use.READ)]
 Prune = Annotated[
     tuple[str, ...],
     Kind(
         name="selection",
-        help="delete what the files do not define: all, or among ids, patterns (web*), type:TYPE, tag:TAG, related:ID",
+        help="delete objects not in the files; limit it with ids, patterns (web*), type:TYPE, tag:TAG, related:ID",
         offer=selection_offers,
         is_flag=True,
         may_take="SELECTION",
         takes_words=True,
     ),
 ]
-ExitCode = Annotated[bool, flag("end with the exit code 5 if something was changed, or would be")]
+ExitCode = Annotated[bool, flag("exit with code 5 if something was changed, or would be")]
 ShowSecrets = Annotated[bool, flag("do not mask passwords in the difference")]
 IfVersion = Annotated[
     str, word("change nothing if the same objects were changed after this version", "version", _newest)

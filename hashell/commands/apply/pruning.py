@@ -30,7 +30,7 @@ def check_selection(words: Sequence[str]) -> None:
             raise Usage("'changed' selects among the changes of a draft, and cannot say what to delete.")
         if word == "-" or "/" in word or word.endswith((SUFFIX, ".xml")):
             raise Usage(
-                f"'{word}' stands after --prune, but looks like a file. Name all files before --prune, and put a "
+                f"'{word}' follows --prune, but looks like a file. Name all files before --prune, and put a "
                 "pattern in quotes: --prune 'web*'"
             )
 
@@ -55,7 +55,7 @@ def prunable(
     both = (before, apply(before, tuple(map(Put, given))))
     unknown = [word for word in words if not any(_is_known(cib, word) for cib in both)]
     if folder := next(filter(is_folder, unknown), ""):
-        raise Usage(f"'{folder}' stands after --prune, but is a folder. Name all files and folders before --prune.")
+        raise Usage(f"'{folder}' follows --prune, but is a directory. Name all files and directories before --prune.")
     chosen: set[str] = set()
     for cib in both:
         chosen |= selected(session, tuple(word if _is_known(cib, word) else _NOTHING for word in words), cib) or set()

@@ -42,7 +42,7 @@ def apply_files(session: Session, paths: Sequence[str], request: ApplyRequest) -
     """
     check_selection(request.prune or ())
     if request.if_version is not None and read_version(request.if_version) is None:
-        raise Usage(f"'{request.if_version}' is not a version, such as 3.node1:17. apply --dry-run tells it.")
+        raise Usage(f"'{request.if_version}' is not a version, such as 3.node1:17. apply --dry-run shows it.")
     sources = read_sources(paths)
     for _attempt in range(COMMIT_ATTEMPTS_MAX):
         try:

@@ -41,7 +41,7 @@ class Sources(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def read_sources(paths: Sequence[str]) -> Sources:
-    """Read files, folders and (-) standard input. A file that is named twice counts once."""
+    """Read files, directories and (-) standard input. A file that is named twice counts once."""
     if paths.count("-") > 1:
         raise Usage("Standard input (-) can be read only once.")
     files = {path: _files_of(path) for path in paths}
@@ -73,18 +73,18 @@ def read_sources(paths: Sequence[str]) -> Sources:
 
 
 def is_folder(path: str) -> bool:
-    """Does the path name a folder?"""
+    """Does the path name a directory?"""
     return path != "-" and names_in_folder(path) is not None
 
 
 def _files_of(path: str) -> tuple[str, ...]:
-    """The path itself, or the files of a folder. Hidden ones are left out: editors keep their locks in such."""
+    """The path itself, or the files of a directory. Hidden ones are left out: editors keep their locks in such."""
     names = None if path == "-" else names_in_folder(path)
     if names is None:
         return (path,)
     meant = sorted(name for name in names if name.endswith(SUFFIX) and not name.startswith("."))
     if not meant:
-        raise Refused(f"The folder {path} has no file *{SUFFIX}. Nothing was changed.", code="not-read", file=path)
+        raise Refused(f"The directory {path} has no file *{SUFFIX}. Nothing was changed.", code="not-read", file=path)
     return tuple(f"{path.rstrip('/')}/{name}" for name in meant)
 
 

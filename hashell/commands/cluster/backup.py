@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 
 NewFile = Annotated[str, path("the file to write, or - for standard output", Use.WRITE)]
-BackupFile = Annotated[str, path("a file of cluster backup, or - for standard input", Use.READ)]
-Unpacked = Annotated[str, path("only write the configuration and the files of the nodes into this folder")]
+BackupFile = Annotated[str, path("a backup file, or - for standard input", Use.READ)]
+Unpacked = Annotated[str, path("only write the configuration and the files of the nodes into this directory")]
 OnlyCheck = Annotated[bool, flag("only check the file, and show what it holds")]
 EndsMaintenance = Annotated[bool, flag("then end the maintenance, and wait until the resources run")]
 LookAtNodes = Annotated[bool, flag("change nothing: show what the file holds, and check it and the nodes")]
@@ -115,13 +115,13 @@ def _unpacked(backup: Backup, folder: str, *, is_dry: bool) -> Message:
     from hashelld.cib.lang.format import format_cib
 
     if not folder:
-        raise Usage("--unpack needs the name of a folder.")
+        raise Usage("--unpack needs the name of a directory.")
     files = {f"{folder}/configuration.crm": format_cib(backup.configuration).encode()}
     for node, saved in backup.nodes.items():
         files |= {f"{folder}/nodes/{node}/{name}": one.content for name, one in saved.files.items()}
     for target, content in files.items():
         make_folder(target.rpartition("/")[0], 0o700)
         if not create_file(target, content):
-            raise Refused(f"{target} already exists. Name a new folder.")
+            raise Refused(f"{target} already exists. Name a new directory.")
     text = "\n".join(("It would write:" if is_dry else "Wrote:", *(f"  {target}" for target in files)))
     return Message(text=text, data={"files": list(files)}, warnings=backup.missing)

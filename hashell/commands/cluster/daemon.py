@@ -201,7 +201,7 @@ def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ..
             continue
         done = [f"It succeeded on {', '.join(names[:at])}."] * bool(at)
         rest = names[at + 1 :]
-        left = [f"{stated(rest, 'was not restarted')}. To go on in any case: cluster restart {' '.join(rest)} --force"]
+        left = [f"{stated(rest, 'was not restarted')}. To continue anyway: cluster restart {' '.join(rest)} --force"]
         raise Failed("\n".join((trouble, *done, *left * bool(rest))))
     return answers
 

@@ -32,10 +32,10 @@ Target = Annotated[
         "corosync:corosync.conf, its key, and the configuration for Pacemaker",
         "keepalived:a keepalived.conf for each node",
         "heartbeat:ha.cf, authkeys and haresources",
-        "pacemaker:the same files as corosync; without DIR, move the running cluster to Pacemaker",
+        "pacemaker:the same files as corosync; without a directory, move the running cluster to Pacemaker",
     ),
 ]
-Out = Annotated[str, path("the folder for the files; it is created if it is missing")]
+Out = Annotated[str, path("the directory for the files; it is created if it is missing")]
 _SHARED: Final = ("_daemons", "_process", "_watching")
 """Files that some of hashell's agents need beside them."""
 
@@ -54,7 +54,7 @@ _SHARED: Final = ("_daemons", "_process", "_watching")
 def cluster_export(
     session: Session,
     kind: Target,
-    folder: Out = "",
+    directory: Out = "",
     *,
     own: OwnName | None = None,
     dir_: Folder | None = None,
@@ -68,11 +68,11 @@ def cluster_export(
     Without a directory, `cluster export pacemaker` migrates the live cluster to Pacemaker while its resources keep
     running. After a failure, run it again. See hashell-migration(7).
     """
-    if not folder:
+    if not directory:
         from hashell.migration.live.run import move_cluster
 
         if kind != PACEMAKER:
-            raise Usage(f"cluster export {kind} needs a folder for the files: cluster export {kind} DIR")
+            raise Usage(f"cluster export {kind} needs a directory for the files: cluster export {kind} DIR")
         return move_cluster(session, PACEMAKER, own=own, is_trial=dry_run)
     messages = Messages()
     origin = _origin(session, str(machines_of(session).folder(dir_)))
@@ -81,7 +81,7 @@ def cluster_export(
         raise Refused("\n".join((*dict.fromkeys(messages.errors), *messages.notices)))
     if kind != "keepalived":
         files = (*files, *_agents(origin))
-    out = FilePath(folder).absolute()
+    out = FilePath(directory).absolute()
     data: dict[str, object] = {"folder": str(out), "written": not dry_run, "notices": list(messages.notices)}
     contents = {out / file.path: (_content(file), file.mode) for file in files}
     replaced = config_files.write_all(contents, replaces=session.options.force)  # A dry run only tells if it could not.

@@ -47,19 +47,19 @@ Source = Annotated[
     str,
     Kind(
         name="kind",
-        help=f"what it is: {', '.join((*KINDS, PACEMAKER))}; without it, the file's content tells",
+        help=f"the software: {', '.join((*KINDS, PACEMAKER))}; by default it is detected from the file",
         offer=lambda _scope, _before: _KINDS,
         is_path=True,
         use=Use.NODE,
     ),
 ]
 OldFile = Annotated[
-    str, Kind(name="file", help="its file or folder, such as /etc/corosync or /etc/ha.d", is_path=True, use=Use.NODE)
+    str, Kind(name="file", help="its file or directory, such as /etc/corosync or /etc/ha.d", is_path=True, use=Use.NODE)
 ]
 Given = Annotated[
-    str, word("what the file does not tell: NAME=ADDRESS; for keepalived also NAME=FILE", "node=address", _nodes)
+    str, word("details that the file omits: NAME=ADDRESS; for keepalived also NAME=FILE", "node=address", _nodes)
 ]
-Partial = Annotated[bool, flag("write the rest, although a service, a check or fencing is lost")]
+Partial = Annotated[bool, flag("import the rest, even if a service, a check or fencing is lost")]
 
 _HOW_TO_GO_ON: Final = (
     "the new cluster would not protect what the old one protects. Change these lines in a copy of the file, or add"
@@ -111,7 +111,7 @@ def cluster_import(
     if source not in KINDS:
         kind, file, nodes = kind_of(source), source, (*((file,) if file else ()), *nodes)
     if not file:
-        raise Usage(f"cluster import {kind} needs the file or folder: cluster import {kind} PATH")
+        raise Usage(f"cluster import {kind} needs the file or directory: cluster import {kind} PATH")
     addresses, files = _given(nodes)
     order = Order(
         path=file, own=own or own_name(), is_named=own is not None, addresses=addresses, files=files, is_trial=dry_run
@@ -193,7 +193,7 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
         f"\n{number}. {step}:\n" + "".join(f"     {line}\n" for line in lines) for number, (step, *lines) in steps
     ).rstrip("\n")
     if made.stopped:
-        text += "\n\nDo not take step 1 before you have solved this:" + "".join(f"\n  {one}" for one in made.stopped)
+        text += "\n\nSolve this before you start with step 1:" + "".join(f"\n  {one}" for one in made.stopped)
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
     if session.options.json:  # Programs find every notice among the warnings.
         made = msgspec.structs.replace(made, remarks=())
@@ -203,7 +203,7 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
 
 
 def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:
-    """The remaining steps of hashell-migration(7), with their commands. The service only reads the usual folder."""
+    """The remaining steps of hashell-migration(7), with their commands. The service only reads the usual directory."""
     is_usual = out == FilePath(config_files.DEFAULT_DIR)
     folder = "" if is_usual else f" --dir {shlex.quote(str(out))}"
     yield "On every node, stop the old cluster; both must never run at once", STOP[kind]

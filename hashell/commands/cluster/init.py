@@ -42,7 +42,7 @@ OwnName = Annotated[
 ]
 Arbiter = Annotated[str, word("a node that votes, but runs no resources", "node", _named)]
 Remotes = Annotated[str, word("nodes that run resources, but have no vote; separate them with commas", "node", _named)]
-Folder = Annotated[str, path(f"folder of hashelld.toml and the key (default: {config_files.DEFAULT_DIR})", Use.NODE)]
+Folder = Annotated[str, path(f"directory of hashelld.toml and the key (default: {config_files.DEFAULT_DIR})", Use.NODE)]
 Port = Annotated[int, number(f"port of the daemons (default: {config_files.DEFAULT_PORT})", config_files.DEFAULT_PORT)]
 _SETS = tuple(f"{name}:for {one.purpose}; a node is lost after {one.deadtime}" for name, one in TIMER_SETS.items())
 Timers = Annotated[str, choice(*_SETS, help="how soon a node counts as lost; see hashelld.toml(5)")]
@@ -259,6 +259,6 @@ def _own_name(own: str | None, names: tuple[str, ...], option: str) -> str:
     wanted = own or os.uname().nodename
     found = next((n for n in names if n.casefold() in (wanted.casefold(), without_domain(wanted).casefold())), None)
     if found is None:
-        source = "" if own else " (so it is called: uname -n)"
+        source = "" if own else " (according to uname -n)"
         raise Refused(f"This node, '{wanted}'{source}, is not one of {', '.join(names)}: name it with {option}.")
     return found

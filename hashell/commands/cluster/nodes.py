@@ -198,7 +198,9 @@ def _remove_node(session: Session, node: NodeId, *, cascade: bool) -> Message:
     question = f"Remove {node} and its whole configuration?"
     quorum = session.status().quorum
     if not edits and view is None and node not in (*quorum.voters, *quorum.remotes):
-        text = f"{node} is no member of the cluster. Nothing was changed. If hashelld.toml names it, remove it there."
+        text = (
+            f"{node} is not a member of the cluster. Nothing was changed. If hashelld.toml names it, remove it there."
+        )
         return Message(text=text, data={"node": node, "changed": False, "votes": False, "voters": dict(quorum.voters)})
     if node in quorum.remotes:
         from hashell.cluster.remote_nodes import remove_remote_node

@@ -36,11 +36,11 @@ from hashelld.wire.sector import (
 
 
 CREATE, DUMP = "create", "dump"
-_UNREADABLE: Final = "UNREADABLE: nobody gets the disk's vote until its node has written it anew"
+_UNREADABLE: Final = "UNREADABLE: nobody gets the disk's vote until its node has rewritten it"
 Disk = Annotated[str, path("a block device or file that all nodes can access", Use.NODE)]
 Places = Annotated[int, number(f"how many nodes can use it (default: {PLACES})", PLACES)]
 Interval = Annotated[int, span(f"how often each node writes to it (default: {format_duration(INTERVAL_MS)})")]
-Missed = Annotated[int, number(f"a node is dead after so many missed writes (default: {TKO})", TKO)]
+Missed = Annotated[int, number(f"a node is dead after this many missed writes (default: {TKO})", TKO)]
 Owner = Annotated[str, word("only the cluster with this name can use it", "name")]
 DiskAction = Annotated[
     str, choice(f"{CREATE}:create a quorum disk (existing data is lost)", f"{DUMP}:show the contents")

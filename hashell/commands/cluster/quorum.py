@@ -43,7 +43,7 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
     quorum = status.quorum
     verdict = quorum.verdict or quorum.reason
     if quorum.has_quorum and quorum.decision not in ("", "quorum"):
-        verdict = f"{verdict}; but the DC is heard, which has it"
+        verdict = f"{verdict}; but the DC is reachable and has quorum"
     elif not quorum.has_quorum and quorum.decision == "quorum":
         verdict = f"{verdict}; but no DC is elected"
     needed = f", {quorum.needed} needed" if quorum.needed else ""
@@ -57,7 +57,7 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
         ("modes", ", ".join(quorum.modes)),
         ("ping", ", ".join(f"{name} {'answers' if is_heard else 'SILENT'}" for name, is_heard in quorum.pings.items())),
         ("disk", quorum.disk),
-        ("changing", "the newest votes or modes are not known acknowledged" if quorum.changing else ""),
+        ("changing", "the newest votes or modes are not yet known to be acknowledged" if quorum.changing else ""),
         *(("UNSAFE", text) for text in quorum.unsafe),
         ("watchdog", _watchdog_text(status.watchdog)),
         *(("except", why) for _, why in sorted(status.unpromised.items())),
@@ -231,7 +231,7 @@ def cluster_quorum(
             return Message(text=quorum_text(status), data=quorum_data(status))
         case "force-start":
             if option is not None:
-                raise Usage("cluster quorum force-start takes no further words")
+                raise Usage("cluster quorum force-start takes no arguments")
             return _force_start(session)
         case "votes":
             votes = _votes((option or "", *values))
@@ -300,8 +300,8 @@ def _third_vote(words: tuple[str, ...]) -> ArbiterRequest:
 
 def _force_start(session: Session) -> Outcome:
     lost = session.expect(ForceStart(is_question=True), Done).text
-    question = f"{lost}\nDo you vouch that they are off, and accept that what only they had stored is lost?"
-    session.intend(f"go on without a quorum: {lost}", requests=(ForceStart(),), question=question)
+    question = f"{lost}\nDo you confirm that they are off, and accept losing changes that only they stored?"
+    session.intend(f"continue without a quorum: {lost}", requests=(ForceStart(),), question=question)
     with session.progress.waiting("waiting for the forced start"):
         done = session.expect(ForceStart(), Done, FORCE_MS)
     return Message(text=done.text, data={"done": done.text})

@@ -17,8 +17,10 @@ from hashelld.model.text import TOML
 
 WITHIN_MS: Final = 60_000
 NewFile = Annotated[str, path("the new hashelld.toml; - is standard input", Use.READ)]
-Within = Annotated[int, span("how long the cluster may take to form, before the old files come back (default: 1min)")]
-Back = Annotated[bool, flag("take back a change that has not come to its end")]
+Within = Annotated[
+    int, span("how long the cluster may take to form, before the old files are restored (default: 1min)")
+]
+Back = Annotated[bool, flag("roll back an unfinished change")]
 OnlyShow = Annotated[bool, flag("check everything, show the differences and the steps, and change nothing")]
 
 
@@ -61,7 +63,7 @@ def cluster_reconfigure(
     if not back and file is None and timers is None:
         raise Incomplete("cluster reconfigure", "a file or a set of timers", "FILE | --timers SET | --back")
     if within <= 0:
-        raise Usage("--within needs some time, such as 1min: no cluster forms at once.")
+        raise Usage("--within needs a duration, such as 1min: a cluster takes time to form.")
     text = None if file is None else read_file(file, TOML)
     request = ReconfigureRequest(text=text, called=name_of(file or ""), timers=timers, goes_back=back)
     words = ["cluster", "reconfigure", *filter(None, (file, timers and "--timers", timers, "--back" * back))]

@@ -25,8 +25,8 @@ Patch = Annotated[str, program("a command for sh, in quotes", "command")]
 Reboot = Annotated[bool, flag("reboot each node after the command")]
 Failback = Annotated[bool, flag("at the end, move the resources back to their home nodes")]
 Within = Annotated[int, span("how long a move, a reboot or the return of instances may take (default: 30min)")]
-GoOn = Annotated[bool, flag("go on with the run, or follow it; if it has ended, show its summary")]
-Abort = Annotated[bool, flag("give up the run; a node that is in standby stays so")]
+GoOn = Annotated[bool, flag("resume or follow the run; if it has ended, show its summary")]
+Abort = Annotated[bool, flag("abandon the run; a node in standby remains in standby")]
 
 
 @command(

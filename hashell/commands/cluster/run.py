@@ -22,7 +22,7 @@ from hashelld.model.wording import listed
 
 
 Command = Annotated[str, program("a shell command, in quotes", "command")]
-NodeFile = Annotated[str, path("a file of the nodes", Use.NODE)]
+NodeFile = Annotated[str, path("the path of a file on the nodes", Use.NODE)]
 Checksum = Annotated[bool, flag("compare checksums, not lines")]
 _RUN: Final = Script.beside(__file__, "run.sh")
 _COPY: Final = Script.beside(__file__, "copy.sh")

@@ -21,15 +21,19 @@ if TYPE_CHECKING:
 
 _LONGEST_S: Final = 600
 SbdAction = Annotated[str, choice("setup:set SBD up on all nodes, or complete it")]
-SbdDisk = Annotated[str, path("a block device that all nodes have under this path; one, or better three", Use.NODE)]
+SbdDisk = Annotated[
+    str, path("a block device with the same path on all nodes; give one or, preferably, three", Use.NODE)
+]
 SbdDisks = Annotated[
     tuple[str, ...],
     msgspec.structs.replace(path("fence with SBD through this shared disk; up to three", Use.NODE), is_repeatable=True),
 ]
-SbdWatchdog = Annotated[str, path("the watchdog device of sbd (default: that of its file, or /dev/watchdog)", Use.NODE)]
+SbdWatchdog = Annotated[
+    str, path("the watchdog device of sbd (default: from sbd's settings, or /dev/watchdog)", Use.NODE)
+]
 SbdTimeout = Annotated[
     int,
-    span("a node resets itself if it cannot read the disks for so long (default: 15s); fencing takes twice as long"),
+    span("a node resets itself if it cannot read the disks for this long (default: 15s); fencing takes twice as long"),
 ]
 
 

@@ -22,7 +22,7 @@ Action = Annotated[
     str,
     choice(
         "grant:let the resources that need the ticket run here",
-        "revoke:stop these resources, or whatever their loss-policy says",
+        "revoke:withdraw the ticket, and apply the loss-policy of its resources",
         "standby:stop these resources before the ticket is revoked",
         "activate:end the standby",
     ),
@@ -56,7 +56,7 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
     warnings = _warnings(action, ticket, known)
     questions = {
         "grant": f"Grant {ticket}? If another site has it, both sites run its resources.",
-        "revoke": f"Revoke {ticket}? Resources that need it are stopped, or whatever their loss-policy says.",
+        "revoke": f"Revoke {ticket}? Resources that need it are stopped, or follow their loss-policy.",
     }
     request = SetTicket(
         ticket=ticket,
@@ -86,7 +86,9 @@ def _warnings(action: str, ticket: str, known: dict[str, TicketLine]) -> tuple[s
         return (f"No constraint names the ticket {ticket}{f'; {hint}' if hint else '.'}",)
     if found.is_of_booth and action in ("grant", "revoke"):
         danger = "it may give the ticket to another site, too" if action == "grant" else "it grants the ticket again"
-        return (f"booth manages {ticket}, and is not told of this: {danger}. Better use booth {action} {ticket}.",)
+        return (
+            f"booth manages {ticket}, and does not know about this: {danger}. Instead, use booth {action} {ticket}.",
+        )
     if action == "grant" and found.is_standby:
         return (f"{ticket} is in standby, so its resources do not start; {found.advice}",)
     return ()

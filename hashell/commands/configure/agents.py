@@ -99,7 +99,7 @@ def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: Primitiv
     changes=True,
 )
 def configure_default_timeouts(session: Session, primitive: PrimitiveRef, *more: PrimitiveRef) -> Outcome:
-    """Set the timeouts that the agents advise.
+    """Set the timeouts that the agents recommend.
 
     Timeouts that were set before are replaced, and start and stop are added if they are missing.
     """

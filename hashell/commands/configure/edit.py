@@ -98,6 +98,6 @@ def configure_filter(session: Session, program: Program, *selection: Selector) -
     text = as_xml(visible) if "xml" in selection else format_cib(visible)
     ended = session.probes.run(words, text=text)
     if ended.code != 0:
-        reason = ended.err.strip() or f"it ended with status {ended.code}"
+        reason = ended.err.strip() or f"it exited with status {ended.code}"
         raise Refused(f"{words[0]}: {reason}; nothing was changed.")
     return take_text(session, visible, ended.out)

@@ -27,7 +27,7 @@ from hashelld.model.secrecy.values import rewritten
 from hashelld.model.wording import counted
 
 
-Keep = Annotated[bool, flag("what an administrator did by hand stays, unless the files name it")]
+Keep = Annotated[bool, flag("keep manual stops, bans and standby, unless the files set them")]
 
 
 @command(

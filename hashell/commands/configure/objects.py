@@ -33,13 +33,13 @@ def _members(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
         if isinstance(cib.find(one.text), Primitive) and cib.parent_of(one.text) is parent:
             yield one
     if parent is None and len(before) > 2:
-        yield from offers.words("before:: in front of a member", "after:: behind a member")
+        yield from offers.words("before:: in front of a member", "after:: after a member")
 
 
 ValuePath = Annotated[str, Kind(name="path", help="RESOURCE.NAME or RESOURCE.OPERATION.OPTION", offer=value_paths)]
 WithNodes = Annotated[bool, flag("also delete attributes of nodes")]
 Member = Annotated[
-    str, Kind(name="member", help="a primitive; then perhaps: before MEMBER, or after MEMBER", offer=_members)
+    str, Kind(name="member", help="a primitive, optionally followed by before MEMBER or after MEMBER", offer=_members)
 ]
 NewId = Annotated[str, word("the new id")]
 Membership = Annotated[str, choice("add:put primitives into the group", "remove:take primitives out of it")]

@@ -43,7 +43,7 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     unknown = tuple(name for name in unknown if name not in SET_IDS)
     if unknown and not session.options.force:
         what = stated(unknown, "was then")
-        raise Refused(f"The log is too short to tell what {what}. With --force, that stays as it is now.")
+        raise Refused(f"The log is too short to show what {what}. With --force, that stays as it is now.")
     left = tuple(o for o in session.live.cib.objects if o.id in unknown)
     after = with_members(session, session.draft.cib, apply(then, tuple(map(Put, left))))
     after, notes = with_agents_values(session, session.draft.cib, after, is_earlier=True)

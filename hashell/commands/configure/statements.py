@@ -77,7 +77,7 @@ def configure_primitive(session: Session, statement: Rest) -> Outcome:
 def configure_rsc_template(session: Session, statement: Rest) -> Outcome:
     """Define settings that several primitives share.
 
-    A primitive takes them with @TEMPLATE.
+    A primitive inherits them with @TEMPLATE.
     """
     return _add(session, "rsc_template", statement)
 
@@ -99,7 +99,10 @@ def configure_group(session: Session, statement: Rest) -> Outcome:
 @command(
     CONFIGURE,
     "clone",
-    examples=("configure clone dlm-clone dlm", "configure clone dlm-clone dlm meta clone-max=3 interleave=true"),
+    examples=(
+        "configure clone proxy-clone proxy",
+        "configure clone proxy-clone proxy meta clone-max=3 interleave=true",
+    ),
     in_web=True,
 )
 def configure_clone(session: Session, statement: Rest) -> Outcome:
@@ -149,7 +152,7 @@ def configure_promotable(session: Session, statement: Rest) -> Outcome:
 def configure_location(session: Session, statement: Rest) -> Outcome:
     """Prefer or avoid a node for a resource.
 
-    A score says how much; inf and -inf are mandatory.
+    The score sets the strength of the preference; inf and -inf are mandatory.
     """
     return _add(session, "location", statement)
 

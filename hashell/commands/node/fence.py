@@ -65,7 +65,7 @@ def _check_choice(session: Session, node: str, operation: str) -> None:
     usual = properties(session.applied().cib).fence_operation
     if operation != usual and not session.status().can_choose_fencing:
         raise Refused(
-            f"This hashelld is older, and fences only by stonith-action ({usual}). Upgrade it, or call a device "
+            f"This is hashelld 0.1, which fences only by stonith-action ({usual}). Upgrade it, or call a device "
             f"yourself: node power {node} off"
         )
 

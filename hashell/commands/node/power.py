@@ -86,5 +86,5 @@ def _chosen(session: Session, cib: Cib, node: str, action: str) -> tuple[str, ..
     if not found and not unsure:
         raise Refused(f"No fencing device is for {node}.")
     if not found and len(unsure) > 1 and action not in _ASKS:
-        raise Refused(f"Nothing tells which of {' '.join(unsure)} is for {node}: name the device.")
+        raise Refused(f"It is not known which of {' '.join(unsure)} is for {node}: name the device.")
     return found or unsure

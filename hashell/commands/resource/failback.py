@@ -39,7 +39,7 @@ Words = Annotated[
 ]
 Between = Annotated[
     bool,
-    Kind(name="flag", help="auto or manual holds only between these times of day", is_flag=True, may_take="FROM TO"),
+    Kind(name="flag", help="apply auto or manual only between these times of day", is_flag=True, may_take="FROM TO"),
 ]
 
 

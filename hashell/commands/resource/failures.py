@@ -62,7 +62,7 @@ def _operation(cib: Cib, resource: ResourceId, words: tuple[str, ...]) -> tuple[
     """Which operation is meant: a monitor where nothing is said, with the interval that is configured for it."""
     found = resource_of(cib, resource)
     if not isinstance(found, Primitive):
-        raise Refused(f"{resource} is not a primitive: what fails is one of those that it contains.")
+        raise Refused(f"{resource} is not a primitive: name one of the primitives that it contains.")
     operation = words[0] if words else "monitor"
     if len(words) == 2:
         interval_ms = parse_duration(words[1])
@@ -84,7 +84,7 @@ def _count_words(scope: Scope, before: tuple[str, ...]) -> Offers:
 
 CountVerb = Annotated[str, choice("show:show the fail counts", "set:set a fail count", "delete:clear the failures")]
 CountWord = Annotated[
-    str, Kind(name="word", help="for set the count; then an operation and its interval", offer=_count_words)
+    str, Kind(name="word", help="the count (for set), then an operation and its interval", offer=_count_words)
 ]
 
 

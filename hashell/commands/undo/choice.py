@@ -14,7 +14,7 @@ from hashelld.cib.agents_values import usual_agent
 _INSTEAD: Final = {
     "ticket": "A ticket is changed with: cluster ticket",
     "quorum": "Votes and modes are changed with: cluster quorum",
-    "rolling": "A run that has not ended is given up with: cluster rolling --abort",
+    "rolling": "To abandon an unfinished run: cluster rolling --abort",
     "standby": "A standby until reboot ends with: node online NODE",
     "online": "To begin the standby again: node standby NODE for reboot",
     "ready": "To begin the maintenance again: node maintenance NODE for reboot",
@@ -55,7 +55,7 @@ def refusal(session: Session, log: Log, step: Step, *reasons: str) -> Refused:
 
 def _last(session: Session, log: Log) -> Step:
     if not log.user:
-        lacks = "An older hashelld in this cluster" if session.client.software == "hashelld" else "Pacemaker"
+        lacks = "A node with hashelld 0.1" if session.client.software == "hashelld" else "Pacemaker"
         raise Refused(
             f"{lacks} does not record which command was your last.\n"
             "  Find it in history log, and name its version; for the newest: undo -1"
@@ -66,7 +66,7 @@ def _last(session: Session, log: Log) -> Step:
     if step is None:
         raise Refused(f"There is nothing to undo: the log has no command of {person} left. See: history log")
     if step.person != person and step.commits:
-        why = f"The log does not tell whether that was you. If it was: undo {step.version}"
+        why = f"The log does not show whether that was you. If it was: undo {step.version}"
         raise refusal(session, log, step, why)
     return step
 

@@ -77,7 +77,7 @@ def around(session: Session, log: Log, entry: HistoryEntry) -> tuple[Cib, Cib]:
     now, at, changed = session.live.cib, log.entries.index(entry), touched(entry.edits).difference(SET_IDS)
     before, untold = at_version(log.entries, at - 1, now) if at else (Cib(), tuple(changed))
     if unknown := sorted(changed & set(untold)):
-        raise Refused(f"The log is too short to tell what {stated(unknown, 'was')} before version {entry.version}.")
+        raise Refused(f"The log is too short to show what {stated(unknown, 'was')} before version {entry.version}.")
     return before, at_version(log.entries, at, now)[0]
 
 

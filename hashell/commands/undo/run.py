@@ -206,7 +206,7 @@ def _move(session: Session, plan: UndoPlan) -> str:
                 session.commit(_releasing(session.applied().cib, names))
             if isinstance(error, TimedOut):
                 moving = listed(dict.fromkeys(one.subject for one in plan.back.way.going))
-                raise TimedOut(f"{error}\n  To go on moving {moving} back, run undo again.") from None
+                raise TimedOut(f"{error}\n  To continue moving {moving} back, run undo again.") from None
             raise
         session.forget()
         warning = _finish(session, plan, _releasing(session.applied().cib, names))

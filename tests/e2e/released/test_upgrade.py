@@ -313,7 +313,7 @@ def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -
 def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: Mixed) -> None:
     first, target = mixed.others(mixed.dc())
     ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
-    assert (ran.code, "This hashelld is older" in ran.err) == (1, True)
+    assert (ran.code, "This is hashelld 0.1" in ran.err) == (1, True)
     mixed.replace(first, ROOT)
     ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
     assert (ran.code, "hashelld 0.1 on" in ran.err) == (1, True)

@@ -189,7 +189,7 @@ def test_quorum_shows_the_watchdog() -> None:
 
 @pytest.mark.parametrize(
     ("has_quorum", "decision", "expected"),
-    [(True, "none", "which has it"), (False, "quorum", "no DC is elected"), (True, "quorum", "3 > 4/2")],
+    [(True, "none", "and has quorum"), (False, "quorum", "no DC is elected"), (True, "quorum", "3 > 4/2")],
 )
 def test_quorum_shows_when_the_votes_and_the_dc_disagree(has_quorum: bool, decision: str, expected: str) -> None:
     """The verdict shows both the votes of the connected nodes and the state of the DC."""

@@ -83,7 +83,7 @@ def test_force_start_warns_and_asks() -> None:
     shell = Shell(answers=True)
     done = said(shell, "cluster quorum force-start")
     assert done.text == "node1 goes on alone"
-    assert shell.questions[0].startswith("node1 would vote alone.\nDo you vouch that")
+    assert shell.questions[0].startswith("node1 would vote alone.\nDo you confirm that")
     asked = [request for request in shell.client.asked if isinstance(request, ForceStart)]
     assert asked == [ForceStart(is_question=True), ForceStart()]
 
@@ -105,7 +105,7 @@ def test_quorum_shows_a_change_that_is_not_acknowledged_yet() -> None:
     shell = Shell()
     shell.client.status = replace(shell.client.status, quorum=replace(shell.client.status.quorum, changing=True))
     found = said(shell, "cluster quorum")
-    assert "changing the newest votes or modes are not known acknowledged" in found.text
+    assert "changing the newest votes or modes are not yet known to be acknowledged" in found.text
     assert found.data["changing"] is True
 
 

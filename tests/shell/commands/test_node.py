@@ -159,7 +159,7 @@ def test_if_nothing_tells_devices_apart_none_switches() -> None:
         answers=True,
     )
     shell.programs.answers["/usr/sbin/fence_ipmilan"] = Ended(code=1, err="Unrecognised action 'list'")
-    with pytest.raises(Refused, match="Nothing tells which of a b is for node2: name the device"):
+    with pytest.raises(Refused, match="It is not known which of a b is for node2: name the device"):
         shell.run("node power node2 off")
     assert shell.questions == []
 

@@ -48,6 +48,11 @@ def test_text_is_escaped_in_markdown():
     assert markdown.text(text) == "A \\*b\\* \\<c> \\_d\\_ two_node with `--force`.\n\n`e*` \\\\"
 
 
+def test_a_sentence_does_not_capitalize_a_file_name():
+    assert markdown.sentence("ha.cf and authkeys") == "ha.cf and authkeys."
+    assert markdown.sentence("a file: ha.cf") == "A file: ha.cf."
+
+
 @pytest.mark.needs("mandoc")
 @pytest.mark.parametrize("page", sorted((ROOT / "man").glob("*.[1-8]")), ids=lambda page: page.name)
 def test_pages_have_no_warnings(page):

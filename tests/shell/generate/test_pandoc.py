@@ -21,6 +21,7 @@ CASES = {
     f"| Key | Default | Meaning |\n|---|---|---|\n| `a` | `1s` | {LONG}|\n| `b` | | Short. |": (
         f".TP 8\n\\f[B]a\\f[R]\n{LONG}Default: \\f[B]1s\\f[R].\n.TP 8\n\\f[B]b\\f[R]\nShort."
     ),
+    f"| Key | Fix | Meaning |\n|---|---|---|\n| `a` | Wait. | {LONG}|": f".TP 8\n\\f[B]a\\f[R]\n{LONG}Fix: Wait.",
     "#### go away\n\n`go away NODE`\n\nGo.": ".TP 8\n\\f[B]go away \\f[R]\\f[I]NODE\\f[R]\nGo.",
     "#### go away\n\nGo.\n\n### Next\n\nx": ".TP 8\ngo away\nGo.\n.SS Next\nx",
     "```text\n.SH x\n```": '.IP "" 4\n.EX\n\\&.SH x\n.EE',

@@ -40,9 +40,10 @@ def test_the_help_of_a_level_fits_one_screen(level, has_colour):
 
 
 def test_help_has_one_line_for_each_daily_command_by_task():
-    lines = Shell().run("help").text.splitlines()
+    first, *lines = Shell().run("help").text.splitlines()
+    assert "man 7 hashell" in first
     assert [line[:8].strip() for line in lines if line[0] != " "] == ["Look", "Act", "Change", "Set up", "More"]
-    assert [line[8:].partition("  ")[0] for line in lines[:-2]] == DAILY
+    assert [line[8:].partition("  ")[0] for line in lines[:-1]] == DAILY
     assert DAILY[0] == "status"
     assert all(path in " ".join(usage_help().text.split()) for path in DAILY)
 

@@ -21,7 +21,7 @@ from hashell.main import main
 from tests.shell.api.host.laptop import variable
 
 
-REFUSED = {("cluster export", "folder"), ("web", "certificate"), ("web", "key"), ("cluster restore", "unpack")}
+REFUSED = {("cluster export", "directory"), ("web", "certificate"), ("web", "key"), ("cluster restore", "unpack")}
 """The paths that --host does not reach."""
 
 

@@ -202,7 +202,7 @@ def test_a_dry_run_does_not_refuse_what_the_command_accepts() -> None:
         (("node fence node1",), "cluster start node1", "start hashelld on node1", ["move web"]),
         ((), "cluster run 'uname -r'", "run this on node1, node2 and node3: uname -r", []),
         ((), "cluster enable --all", "have hashelld start at every boot of node1, node2 and node3", []),
-        ((), "cluster quorum force-start", "go on without a quorum", []),
+        ((), "cluster quorum force-start", "continue without a quorum", []),
     ],
 )
 def test_a_change_that_is_no_commit_has_its_plan(

@@ -52,7 +52,7 @@ def test_the_end_of_a_standby_names_what_stays_away(stickiness: str, more: list[
 
 
 def test_help_explains_it():
-    assert "A resource's home is where" in " ".join(Cluster(WEB).run("help failback").text.split())
+    assert "A resource's home is the node" in " ".join(Cluster(WEB).run("help failback").text.split())
 
 
 def test_a_member_stands_for_its_group_which_does_not_go_back_and_forth():

@@ -77,7 +77,7 @@ def test_what_is_going_on_stays() -> None:
     said(scene, "acknowledge")
     answer = said(scene, "acknowledge outage alpha")
     assert answer.is_bad
-    assert "This is not over, and stays in the status:\n  alpha does not work" in answer.text
+    assert "This is not resolved, and remains in the status:\n  alpha does not work" in answer.text
     assert labels(scene) == before
     twice = running_twice()
     said(twice, "acknowledge")
@@ -103,7 +103,7 @@ def test_a_failed_fencing_of_a_node_that_runs_is_critical_until_it_is_acknowledg
 
 
 def test_a_wrong_word_is_refused() -> None:
-    with pytest.raises(NoSuch, match="'alpah' is no resource, node or kind of incident; did you mean 'alpha'"):
+    with pytest.raises(NoSuch, match="'alpah' is not a resource, node or kind of incident; did you mean 'alpha'"):
         Scene().ask("acknowledge alpah")
 
 
