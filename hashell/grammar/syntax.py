@@ -56,7 +56,7 @@ WORDS: Final = {
     "SET": "three or more resources; those in ( ) or [ ] do not depend on each other",
     "ROLE": "Started, Promoted or Unpromoted",
     "ACTION": "one of start, stop, promote or demote",
-    "SELECTOR": "one of xpath:PATH, ref:ID, type:ELEMENT, status or cib",
+    "SELECTOR": "one of xpath:PATH, ref:ID, type:ELEMENT, nodeattr:NAME, node, status or cib",
     "TIME": "a time, such as 10s or 2min",
     "DEVICE": "a fencing device; devices joined by commas must all succeed",
 }

@@ -92,7 +92,7 @@ def request_for_init(
 ) -> SbdRequest | None:
     """The same for `cluster init`; None if it is to set up no SBD."""
     if not disks and (watchdog is not None or timeout_ms is not None):
-        raise Usage("--watchdog and --watchdog-timeout belong to --sbd-device. Without disks, see hashell-fencing(7).")
+        raise Usage("--watchdog and --watchdog-timeout belong to --sbd-device. Without disks, see hashell-sbd(7).")
     if disks and not reaches_all:
         raise Usage("--sbd-device checks all nodes first: add --ssh, or use cluster sbd setup when the cluster runs.")
     return request_of(disks, watchdog, timeout_ms) if disks else None

@@ -265,7 +265,7 @@ def configure_alert(session: Session, statement: Rest) -> Outcome:
 @command(
     CONFIGURE,
     "role",
-    examples=("configure role operator read xpath:/cib write ref:web", "configure role guest read status"),
+    examples=("configure role operator read cib write nodeattr:standby", "configure role guest read status"),
     in_web=True,
 )
 def configure_role(session: Session, statement: Rest) -> Outcome:

@@ -249,7 +249,7 @@ def test_beside_an_older_daemon_the_version_is_named(site: Site, anna: User) -> 
     site.world.run(60_000)
     before = site.state()
     anna.run("node status-attr n1 set a 1", MOVE)
-    with pytest.raises(Refused, match=r"(?s)older hashelld.*undo -1"):
+    with pytest.raises(Refused, match=r"(?s)hashelld 0\.1.*undo -1"):
         anna.undo()
     anna.run("undo -1 --yes")
     assert site.state() == before
