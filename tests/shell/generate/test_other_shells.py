@@ -187,9 +187,7 @@ def test_tab_at_a_terminal(folder, shell):
 @pytest.mark.needs("fish")
 def test_fish_completes_after_the_steps_of_the_manual(folder):
     """The steps run in a folder that stands for /, and fish reads its completions from the place that it names."""
-    steps = re.search(
-        r"link its files:\s+```text\n(.*?)```", (ROOT / "man/hashelld-operation.7.md").read_text(), re.DOTALL
-    )
+    steps = re.search(r"link its files:\s+```sh\n(.*?)```", (ROOT / "man/hashell-install.7.md").read_text(), re.DOTALL)
     assert steps is not None
     settings = tomllib.loads((ROOT / "pyproject.toml").read_text())
     for source, target in settings["tool"]["hatch"]["build"]["targets"]["wheel"]["shared-data"].items():
