@@ -32,7 +32,7 @@ primitive power stonith:fence_dummy params pcmk_host_list='node1 node2 node3'
 
 
 def block(page: str, containing: str) -> str:
-    return next(one for one in re.findall(r"```text\n(.*?)```", page, flags=re.DOTALL) if containing in one)
+    return next(one for one in re.findall(r"```\w+\n(.*?)```", page, flags=re.DOTALL) if containing in one)
 
 
 @pytest.mark.needs("heartbeat:pgsqlms", "heartbeat:galera", "fence_dummy", "haproxy")
