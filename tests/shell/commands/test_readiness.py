@@ -39,8 +39,8 @@ Ready: every service would survive the loss of any one node.
 * node3            services keep running
 * link 10.0.0.1    the nodes talk over another link
 * link 10.0.1.1    the nodes talk over another link
-- device pw        services keep running, but node1, node2 and node3 could
-                   not be fenced
+- device pw        services keep running, but node1, node2 and node3
+                   could not be fenced
 
 Time for node1: deadtime 0.6 s, election 0.1 s, fencing 1.0 s.
 Not measured yet, assumed to be 1 s each: fencing with pw.

@@ -317,7 +317,7 @@ def test_a_service_that_does_not_start_on_the_patched_nodes_returns_to_the_untou
         settle()
 
     site.client.settle = fail_elsewhere
-    with pytest.raises(Failed, match=r"(?s)web has failed on node2.* web did not work without node1.*to come: node1"):
+    with pytest.raises(Failed, match=r"(?s)web has failed on node2.* web did not work without node1.*Remaining: node1"):
         site.roll("true")
     assert ("web" in site.snapshot().services_on("node1"), site.in_standby, len(site.deeds)) == (True, [], 2)
 
