@@ -315,7 +315,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
     _text(
         COMPARE_FILES,
         None,
-        "More files and directories that `cluster readiness --deep` compares between the nodes: absolute paths, separated "
+        "More files and directories that `cluster readiness --deep` compares between nodes: absolute paths, separated "
         "by spaces. They may have wildcards.",
     ),
     _text(COMPARE_FILES_EXCEPT, None, "Files and directories that differ on purpose, written as in compare-files."),
