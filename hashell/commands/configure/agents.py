@@ -21,11 +21,12 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.resources import is_promotable
 from hashelld.model.duration import parse_duration
-from hashelld.model.ids import ResourceId
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.metadata import Metadata
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import newer_role
 from hashelld.model.resource import NvPair, Operation, Primitive, value_of
+from hashelld.policy.history.report import active
 
 
 def _primitives(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -75,9 +76,9 @@ def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: Primitiv
     cib = session.cib()
     for name in names:
         check_runnable(session, cib, name)
-    active = {one.resource for view in session.status().nodes for one in view.status.operations if one.rc == DONE}
+    running = {without_number(name) for view in session.status().nodes for name in active(view.status)}
     started = [name for name in names if made_of(cib, name)[0].standard != "stonith"]
-    busy = [name for name in started if name in active and cib.find(name) == session.applied().cib.find(name)]
+    busy = [name for name in started if name in running]
     if started:
         session.confirm(f"Start and stop {', '.join(started)} here, outside the cluster?")
     if busy:

@@ -131,6 +131,23 @@ def test_rsctest_tests_only_resources_that_the_cluster_does_not_run() -> None:
 DEVICE = WEB + "primitive f stonith:fence_x params ip=192.0.2.1\n"
 
 
+def test_rsctest_takes_a_resource_that_the_cluster_has_stopped() -> None:
+    shell = Shell()
+    shell.run("resource stop web")
+    with pytest.raises(Refused, match="WRONG"):
+        shell.run("configure rsctest web --yes")
+    assert [words[-1] for words in shell.programs.ran] == ["monitor"]
+
+
+def test_rsctest_starts_no_second_copy_of_a_resource_that_the_draft_changes() -> None:
+    shell = Shell()
+    shell.enter("configure")
+    shell.run("set web.port 81")
+    with pytest.raises(Refused, match="The cluster runs web"):
+        shell.run("rsctest web --yes")
+    assert not shell.programs.ran
+
+
 def test_rsctest_only_monitors_a_fencing_device() -> None:
     shell = Shell(DEVICE, options=Options(yes=True, force=True))
     table = shell.run("configure rsctest f")
