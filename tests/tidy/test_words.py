@@ -20,7 +20,7 @@ CHOSEN: Final = {
     "keeps running": r"(?:resources|services) run on(?=[,.;:]| (?:until|while|without)\b)|runs on(?=, but| until\b)",
     "shows": r"tells(?=[,.;:]| (?:why|what|how|more|whether|which|where|of)\b)",
     "notified of": r"told of",
-    "output": r"agent's (?:last )?words|words of the agent",
+    "output": r"agent's (?:last )?words|last words of",
     "the web UI": r"the web page|serves? the page",
 }
 """The word to write, and a pattern for what it replaces."""

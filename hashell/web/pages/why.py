@@ -71,7 +71,7 @@ def _said(words: tuple[Said, ...]) -> Html:
     if not words:
         return joined()
     rows = ((heading_of(one), tag("ul", [tag("li", line) for line in one.lines], class_="plain")) for one in words)
-    return section("Last output of the agents", grid(("operation", "words"), rows, label="Last output of the agents"))
+    return section("Last output of the agents", grid(("operation", "output"), rows, label="Last output of the agents"))
 
 
 def _scores(explanation: Explanation, scores: Iterable[NodeScore], chosen: set[str], cib: Cib) -> Html:
