@@ -84,15 +84,13 @@ class _Checker:
     def _inline(self, text: str) -> None:
         if text in _NO_COMMANDS:
             return
-        text = _OPTIONAL.sub(" …", text)
-        first, _, rest = text.partition(" ")
+        text = _OPTIONAL.sub(" …", f"configure {text}" if _is_statement(text) else text)
         if not re.search(rf"\bconfigure ({'|'.join(KEYWORDS)}) ", text):  # There, it marks a statement as incomplete.
             text = text.removesuffix(" …")
+        first, _, rest = text.partition(" ")
         if _CALL.match(text):
             self._mentions.in_unix_shell(text)
-        elif (
-            rest and not _is_statement(text) and (first in LEVELS or (rest.startswith("--") and first in names_at("")))
-        ):
+        elif rest and (first in LEVELS or (rest.startswith("--") and first in names_at(""))):
             self._without_program(re.sub(r"(?<=\w)\|\S+", "", text))
 
     def _without_program(self, line: str) -> None:

@@ -25,7 +25,7 @@ PICTURE = ROOT / "man" / "hashell-web.png"
 def main() -> None:
     """The browser starts first, so that it does not slow down the failover whose duration the picture shows."""
     with running_chromium() as browser, DemoCluster() as cluster:
-        tab = browser.new_page(viewport={"width": 1200, "height": 760})
+        tab = browser.new_page(viewport={"width": 1200, "height": 810})
         cluster.start(TAKEOVER_DELAY)
         survivor = cluster.nodes[1]
         with Supervisor(cluster), page_of(survivor) as link, Watcher(cluster, survivor) as watcher:
@@ -36,7 +36,7 @@ def main() -> None:
                 run_line(Session(client), "demo kill node1")
             page = Window(tab, link).open("/")
             page.get_by_text("outage", exact=True).first.wait_for()
-            page.screenshot(path=PICTURE, full_page=True)
+            page.screenshot(path=PICTURE)
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@ CASES = (
     ("sh", "hashell resource stop web", " web", ""),
     ("sh", "hashell --json status >out 2>&1", "--json", "--jsn"),
     ("sh", "true && sudo A=b /usr/bin/hashell node standby \\\n  node1 --dry-run | less", "--dry-run", "--dry"),
+    ("sh", 'names="crm_mon pcs"\nhashell tools install /usr/sbin $names', "crm_mon", "crm_moon"),
     ("sh", "out=$(hashell status)", "status", "nowhere"),
     ("sh", "ssh node1 'hashell status'", "status", "nowhere"),
     ("sh", "hashell cluster run 'hashelld check'", "check", "nowhere"),
@@ -66,6 +67,7 @@ CASES = (
     (INLINE, "hashell cluster\nhealth --fencing", "--fencing", "--fence"),
     (INLINE, "hashell script run virtual-ip ip=ADDRESS", "ip=", "address="),
     (INLINE, "cluster add --arbiter", "--arbiter", "--witness"),
+    (INLINE, "property stonith-enabled=true", "enabled", "enable"),
     (INLINE, "hashelld keygen", "keygen", "nowhere"),
 )
 """The tag, a correct example, and a replacement that makes it wrong."""
