@@ -136,9 +136,9 @@ class _Checker:
     def _text(self, text: str) -> None:
         """Output, grammar or another program's file. Generated pages also have the examples of `help` in this form."""
         lines = text.replace("\\\n", "").splitlines()
-        if text.startswith(MARK) and not all(line.startswith(MARK) for line in lines):
-            self._recipe(text)
-            return
+        if all(line.startswith(MARK) for line in lines):
+            parameters = "".join(f"{MARK} {name}: a value\n" for name in set(re.findall(r"\{(\w+)\}", text)))
+            read_recipe("example", f"{MARK} A part of a recipe\n{parameters}{text}primitive one ocf:hashell:Dummy\n")
         for line in lines:
             if _PROMPT.match(line):
                 raise Wrong(f"tag a session with console: {line}")

@@ -61,6 +61,7 @@ CASES = (
     ("text", "hashell resource stop RESOURCE", "RESOURCE", "web"),
     ("text", "resource stop RESOURCE", "RESOURCE", "web"),
     ("text", "group ID web", "ID", "site"),
+    ("text", "#: needs file {config}", "file", "fiel"),
     ("text", "ls", "ls", "$ ls"),
     ("text", "17 3 * * * root hashell cluster backup /srv/x --force >/dev/null", "backup", "dump"),
     (INLINE, "hashell resource move RESOURCE [NODE]", "move", "shift"),
@@ -100,7 +101,7 @@ def test_the_examples_of_a_generated_page_are_commands(agents):
 
 
 def test_broken_links_are_found(tmp_path):
-    page = tmp_path / "one.7.md"
-    good = "## ADD A NODE\n[one(7)](one.7.md#add-a-node) [here](#add-a-node) `tests/manual/`\n"
-    page.write_text(f"{good}[file](two.7.md) [heading](#add) [two(7)](one.7.md) `hashell/nowhere`\n")
-    assert list(broken_links(page)) == ["two.7.md", "#add", "one.7.md", "hashell/nowhere"]
+    page = tmp_path / "hashell.7.md"
+    good = "## ADD A NODE\n[hashell(7)](hashell.7.md#add-a-node) [here](#add-a-node) `tests/manual/`\n"
+    page.write_text(f"{good}[file](hashell.1.md) [heading](#add) [hashell(1)](hashell.7.md) `hashell/nowhere`\n")
+    assert list(broken_links(page)) == ["hashell.1.md", "#add", "hashell.7.md", "hashell/nowhere"]
