@@ -84,11 +84,11 @@ def check(
 ) -> Checked:
     """Check the cluster for a monitoring system.
 
-    This is a plugin for Nagios, Icinga, Checkmk and similar systems. It reports the same findings as `status`, without
-    the notes; see hashell-findings(7). The first line contains the result and performance data.
+    This is a plugin for Nagios, Icinga, Checkmk and similar systems. It reports the findings of `status` and of the
+    readiness analysis, without the notes; see hashell-findings(7). The first line has the result and performance data.
 
-    The exit code is 0 if all is well, 1 for a warning, 2 if a resource is down or the node has no quorum, and 3 if the
-    state is unknown.
+    The exit code is 0 if all is well, 1 for a warning, 2 for a critical finding such as a service that is down, and 3
+    if the state is unknown.
     """
     try:
         with time_limit(timeout):
