@@ -9,6 +9,7 @@ from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashelld.agents.fence_errors import cause_in
+from hashelld.agents.ocf import REASON_PREFIX
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, template_of
 from hashelld.model.resource import Agent, Primitive, pairs_of
@@ -112,4 +113,4 @@ def perform(
 
 def cause_of(ended: Ended) -> str:
     """The line in which a program says what is wrong."""
-    return cause_in(ended.out, ended.err)
+    return cause_in(ended.out, ended.err).removeprefix(REASON_PREFIX)

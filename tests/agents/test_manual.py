@@ -65,3 +65,5 @@ def test_the_commands_install_describe_and_try_the_agent(tmp_path: Path) -> None
     assert "file* (string)" in output
     tried = [line.split()[1] for line in output.splitlines() if line.startswith("flag ")]
     assert tried == ["monitor", "start", "monitor", "stop", "monitor"]
+    refusal = run_program("hashell", "ra", "validate", "ocf:local:Flag", "file=relative", more=variables).err
+    assert "(file must be an absolute path)" in " ".join(refusal.split())
