@@ -63,7 +63,7 @@ def _effect(session: Session, intent: Intent, found: Forecast) -> str:
     if session.has_waited and (surprise := _surprise(session, found)):
         return surprise
     groups = groups_of(found)
-    told = f"The cluster {'did' if session.has_waited else 'now does'}: {actions(changes, groups)}."
+    told = f"The cluster {'did' if session.has_waited else 'will now'}: {actions(changes, groups)}."
     lost = losses(found.planned, groups=groups)
     return f"{told} {'Now' if session.has_waited else 'Then'} {lost}" if lost else told
 

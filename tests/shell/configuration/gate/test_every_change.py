@@ -129,7 +129,7 @@ def test_a_terminal_is_asked_before_a_service_runs_nowhere(path: str, tmp_path: 
 
     done = said(shell, f"{line} --yes")
     assert shell.questions == [question]
-    assert done.effect.startswith("The cluster now does: ")
+    assert done.effect.startswith("The cluster will now: ")
     assert f"Then {lost} run" in done.effect
 
 
@@ -150,7 +150,7 @@ def test_a_command_says_what_the_cluster_does(path: str, tmp_path: Path) -> None
     shell = terminal(tmp_path, answer=False)
     done = said(shell, prepared(shell, lines, tmp_path))
     assert shell.questions == []
-    assert done.effect.startswith((f"The cluster now does: {does}", f"The cluster did: {does}"))
+    assert done.effect.startswith((f"The cluster will now: {does}", f"The cluster did: {does}"))
     assert done.data["actions"]
 
 

@@ -220,7 +220,7 @@ def test_a_cleanup_shows_that_the_resource_goes_back() -> None:
     assert [(one.resource, one.to) for one in foreseen(shell, "resource cleanup web --dry-run").changes] == [
         ("web", "node1")
     ]
-    assert said(shell, "resource cleanup web").effect == "The cluster now does: move web from node2 to node1."
+    assert said(shell, "resource cleanup web").effect == "The cluster will now: move web from node2 to node1."
 
 
 def test_stopping_the_daemons_of_a_majority_loses_all_services_and_asks_once() -> None:
@@ -245,7 +245,7 @@ def test_standby_of_all_nodes_says_what_stops() -> None:
     assert shell.questions == ["apps and web would run nowhere. Do it anyway?"]
     assert shown(done) == (
         "node1, node2 and node3 are in standby.\n"
-        "The cluster now does: stop web on node1; stop apps on node2. Then apps and web\n"
+        "The cluster will now: stop web on node1; stop apps on node2. Then apps and web\n"
         "run nowhere."
     )
 
@@ -304,7 +304,7 @@ def test_it_is_not_told_where_nobody_expects_a_move(line: str) -> None:
 def test_scripts_get_the_effect_beside_standard_output(capsys: pytest.CaptureFixture[str]) -> None:
     done = said(Shell(), "node standby node1")
     show(done, sys.stdout)
-    assert capsys.readouterr() == ("node1 is in standby.\n", "The cluster now does: move web from node1 to node2.\n")
+    assert capsys.readouterr() == ("node1 is in standby.\n", "The cluster will now: move web from node1 to node2.\n")
     assert json.loads(to_json(done))["data"]["actions"] == ["move web from node1 to node2"]
 
 

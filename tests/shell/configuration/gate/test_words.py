@@ -42,7 +42,7 @@ def test_after_a_wait_the_message_tells_the_state(lines: tuple[str, ...], told: 
     shell = Shell()
     done = said(shell, f"{prepared(shell, lines, Path())} --wait")
     assert done.text.startswith(told)
-    assert "now does" not in done.effect
+    assert "will now" not in done.effect
 
 
 @pytest.mark.parametrize("line", ["node status-attr node1 set standby on", "configure location l web 200: node2"])
