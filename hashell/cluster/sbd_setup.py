@@ -47,8 +47,11 @@ from hashelld.wire.features import SBD
 
 
 FORM_S: Final = 120.0
-HEAD_START_S: Final = 5
-"""In a pair that is split, both nodes write a pill. The second must have read its own before it writes."""
+HEAD_START_S: Final = 15
+"""In a pair that is split, both nodes write a pill. The second must have read its own before it writes, or both reset.
+
+On busy machines, the fence agent can take more than 5 seconds longer on one node than on the other.
+"""
 _AGAIN: Final = "SBD is not set up yet. Fix the cause, and run: hashell cluster sbd setup"
 
 

@@ -87,6 +87,7 @@ def test_init_sets_sbd_up(lab: NewMachines):
     shown = answer(lab, "node2", "cluster", "sbd")["data"]["nodes"]["node1"]
     assert shown["disks"][DISK]["header"]["timeouts"]["msgwait"] == 16
     assert [slot["name"] for slot in shown["disks"][DISK]["slots"]] == list(PAIR)
+    assert "node1:15s" in lab.shell("node1", "configure", "show", "stonith-sbd").out
     lab.configure(APP)
     await_app(lab, "node2")
     await_safe(lab)
