@@ -412,7 +412,7 @@ def test_an_import_that_needs_newer_agents_is_loaded_only_by_force(mixed: Mixed,
     text, load = imported_by(ROOT, tmp_path), ("configure", "load", "update", "-")
     new, *older = mixed.others(mixed.dc())
     ran = mixed.cluster[new].shell(*load, text=text)
-    assert (ran.code, f"hashelld on {new} does not have ocf:hashell:Track" in ran.err) == (1, True)
+    assert (ran.code, f"hashelld 0.1 on {new} does not have ocf:hashell:Track" in ran.err) == (1, True)
     mixed.replace(new, ROOT)
     ran = mixed.cluster[new].shell(*load, text=text)
     names = " and ".join(sorted((*older, mixed.dc())))
