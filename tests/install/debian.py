@@ -56,7 +56,7 @@ class Debian:
 
     def run(self, script: str, limit_s: float = BUILD_LIMIT_S) -> Ran:
         """Run a shell script in the system, with mounts and processes that end with it."""
-        passed = {name: value for name, value in os.environ.items() if name.startswith("PIP_") or "_proxy" in name}
+        passed = {name: os.environ[name] for name in os.environ if name.startswith("PIP_") or "_proxy" in name}
         trusted = {"PIP_CERT": CERTIFICATES_THERE} if CERTIFICATES.exists() else {}
         mounts = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec chroot "$0" bash -ec "$1"'
         done = subprocess.run(

@@ -51,7 +51,8 @@ class Ran(msgspec.Struct, frozen=True):
 def environment(root: Path = ROOT, **more: str) -> dict[str, str]:
     """The environment for our programs: they import from this tree, print no colours, and find system programs."""
     path = os.pathsep.join([os.environ.get("PATH", ""), "/usr/local/sbin", "/usr/sbin", "/sbin"])
-    kept = {name: value for name, value in os.environ.items() if not name.startswith(("HASHELL", "PYTEST", "COV"))}
+    # By name first: while another thread is here, pytest may delete its variable.
+    kept = {name: os.environ[name] for name in os.environ if not name.startswith(("HASHELL", "PYTEST", "COV"))}
     ours = {"PYTHONPATH": str(root), "PYTHONSAFEPATH": "1"}
     compiled = {"PYTHONPYCACHEPREFIX": str(COMPILED), "PYTHONDONTWRITEBYTECODE": ""}
     return {**kept, "PATH": path, **ours, **compiled, "NO_COLOR": "1", **more}

@@ -65,6 +65,7 @@ def test_without_sbd_the_status_is_unsafe_and_a_split_takes_nothing_over(tmp_pat
             end_sbd(host)
 
         lab.wait(lambda: all(lab.has_logged(one, "sbd.unread") for one in lab.hosts), "both notice", UNSAFE_WITHIN_S)
+        lab.wait(lambda: all("last reported" in unsafe(lab, one) for one in lab.hosts), "the next heartbeats arrive")
         assert "no device can fence node1: node1 last reported that it reads no poison pill" in unsafe(lab, node2)
         assert "node2 reads no poison pill (sbd does not run); start sbd there" in unsafe(lab, node2)
         assert "UNSAFE" in node1.shell("status").out
