@@ -43,7 +43,8 @@ SSH = (
 DIES_WITH_US = ("setpriv", "--pdeathsig", "KILL")
 BOOT_LIMIT_S = 900.0
 """Without KVM and beside the other tests, a boot can take more than five minutes."""
-RUN_LIMIT_S = 900.0
+RUN_LIMIT_S = 3600.0
+"""Without KVM, the guide's installation of the agents can take a quarter of an hour on each node."""
 _EVENTS = {"WATCHDOG": Power.WATCHDOG, "RESET": Power.RESET, "SHUTDOWN": Power.HALTED}
 
 
