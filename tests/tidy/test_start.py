@@ -159,7 +159,7 @@ def test_daily_commands_load_no_policy_engine_while_the_cluster_rests(daemon: Da
 
     assert any(is_light("check --timeout 60s", "every service runs") for _ in range(5))
     assert any(is_light("status", "web Started") for _ in range(5))
-    assert any(is_light(f"resource stop {name}web", "is to stop") for name in "abcde")
+    assert any(is_light(f"resource stop {name}web", "Stopping") for name in "abcde")
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ CHOSEN: Final = {
     "directory": r"(?<!needs )(?<!advises )folders?",  # In a recipe, it is the name of a precondition.
     "again": r"anew",
     "keeps running": r"(?:resources|services) run on(?=[,.;:]| (?:until|while|without)\b)|runs on(?=, but| until\b)",
+    "stopping": r"(?:is|are) to stop",
     "shows": r"tells(?=[,.;:]| (?:why|what|how|more|whether|which|where|of)\b)",
     "notified of": r"told of",
     "output": r"agent's (?:last )?words|last words of",

@@ -59,7 +59,7 @@ def resource_stop(session: Session, resource: ResourceRef, *more: ResourceRef, w
     `resource start` starts them again.
     """
     session.meant_to_stop = frozenset((resource, *more))
-    return _set_role(session, (resource, *more), "Stopped", "is to stop", wait=wait)
+    return _set_role(session, (resource, *more), "Stopped", "Stopping", wait=wait)
 
 
 @command("resource", "promote", examples=("resource promote db-clone",), in_web=True)
@@ -70,7 +70,7 @@ def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = Fa
     """
     check_runnable(session, session.applied().cib, resource)
     _check_promotable(session, resource)
-    return _set_role(session, (resource,), "Promoted", "is to be promoted", wait=wait)
+    return _set_role(session, (resource,), "Promoted", "Promoting", wait=wait)
 
 
 @command("resource", "demote", stops=True, examples=("resource demote db-clone",), in_web=True)
@@ -78,7 +78,7 @@ def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = Fal
     """Demote all instances of a promotable clone."""
     _check_promotable(session, resource)
     session.meant_to_stop = frozenset((resource,))
-    return _set_role(session, (resource,), "Unpromoted", "is to be demoted", wait=wait)
+    return _set_role(session, (resource,), "Unpromoted", "Demoting", wait=wait)
 
 
 @command("resource", "manage", examples=("resource manage web",), in_web=True)
@@ -119,9 +119,10 @@ def _meta(cib: Cib, name: str, option: str) -> str | None:
     return value_of(resource_of(cib, name).meta, option)
 
 
-def _set_role(session: Session, names: tuple[ResourceId, ...], role: str, told: str, *, wait: bool) -> Outcome:
+def _set_role(session: Session, names: tuple[ResourceId, ...], role: str, doing: str, *, wait: bool) -> Outcome:
     session.touched |= set(names)
-    return _as_it_is(session, _set_meta(session, names, TARGET_ROLE, role, told, wait=wait), names, role)
+    said = _commit_meta(session, names, TARGET_ROLE, role, f"{doing} {listed(names)}.", wait=wait)
+    return _as_it_is(session, said, names, role)
 
 
 def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str, advice: str = "") -> Message:
@@ -160,10 +161,14 @@ def _state(session: Session, name: str, role: str) -> str:
     return f"is running {where}, but not promoted" if role == "Promoted" else "is demoted"
 
 
-def _set_meta(
-    session: Session, names: tuple[ResourceId, ...], option: str, value: str | None, told: str, *, wait: bool = False
+def _set_meta(session: Session, names: tuple[ResourceId, ...], option: str, value: str | None, state: str) -> Message:
+    return _commit_meta(session, names, option, value, stated(names, f"{state}."))
+
+
+def _commit_meta(
+    session: Session, names: tuple[ResourceId, ...], option: str, value: str | None, text: str, *, wait: bool = False
 ) -> Message:
     cib = session.applied().cib
     edits = tuple(edit for name in names for edit in with_meta(cib, name, option, value))
     session.goals = tuple(goal for name in names for goal in goals_of_meta(cib, name, option, value))
-    return carry_out(session, edits, stated(names, f"{told}."), wait=wait)
+    return carry_out(session, edits, text, wait=wait)

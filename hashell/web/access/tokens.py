@@ -61,7 +61,7 @@ def link(session: Session, user: str, for_ms: int, address: Path = Path(ADDRESS)
 def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
     """An access token for a script."""
     if not for_ms:
-        raise Usage("Say how long the token is to be valid, such as --for 90d.")
+        raise Usage("Say how long the token should be valid, such as --for 90d.")
     if session.options.dry_run and not VALID_MS_MIN <= for_ms <= VALID_MS_MAX:
         raise Refused("an access token is valid for at least a minute, and at most 366 days")
     session.intend(f"make an access token with the rights of {user or 'your user'} for {format_duration(for_ms)}")

@@ -29,7 +29,7 @@ def test_stop_and_start() -> None:
     shell = Shell()
     said = shell.run("resource stop web cache")
     assert isinstance(said, Message)
-    assert said.text == "web and cache are to stop."
+    assert said.text == "Stopping web and cache."
     assert places(shell) == {"web": "nowhere", "cache": "nowhere", "queue": "nowhere"}
     shell.run("resource start web cache")
     assert places(shell)["web"] == "node1"
@@ -38,7 +38,7 @@ def test_stop_and_start() -> None:
 @pytest.mark.parametrize(
     ("line", "text"),
     [
-        ("resource stop web", "web is to stop."),
+        ("resource stop web", "Stopping web."),
         ("resource unmanage web cache queue", "web, cache and queue are not managed."),
         ("maintenance on web cache", "web and cache are in maintenance."),
         ("node standby node1 node2", "node1 and node2 are in standby."),

@@ -70,7 +70,7 @@ def test_what_is_run_is_what_was_shown_and_can_be_taken_back() -> None:
     asked = foretell(client, "resource stop web")
     done = run(client, asked.command, seen=asked.version)
     assert done.result.is_done
-    assert done.result.text == "web is to stop.\nThe cluster will now: stop web on node1."
+    assert done.result.text == "Stopping web.\nThe cluster will now: stop web on node1."
     assert done.result.undo == "configure revert 3.node1:2"
     assert "target-role=Stopped" in format_cib(client.cib)
     undone = run(client, done.result.undo, seen=foretell(client, done.result.undo).version)

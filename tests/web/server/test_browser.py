@@ -26,7 +26,7 @@ def test_a_button_asks_acts_and_can_be_undone(site: Site) -> None:
     assert "Stop web?" in asked.text
     assert site.cluster.serial == 1
     done = browser.post("/run", command="resource stop web", version=version_in(asked.text))
-    assert "web is to stop." in done.text
+    assert "Stopping web." in done.text
     assert "configure revert 3.node1:2" in done.text
     undo = browser.post("/question", command="configure revert 3.node1:2")
     browser.post("/run", command="configure revert 3.node1:2", version=version_in(undo.text))
