@@ -4,11 +4,15 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
+import sys
+import tempfile
+from functools import partial
 from pathlib import Path
 
 import pytest
 
-from tests.labs.loopback import Daemon, LoopbackCluster
+from tests.labs.loopback import Daemon, LoopbackCluster, environment
 from tests.labs.pidfds import watched_by
 from tests.labs.waiting import wait_until
 
@@ -32,6 +36,26 @@ monitor) grep -qs sleep "/proc/$(cat "$file")/cmdline" || exit 7 ;;
 esac
 """
 """It names no process, and its server's children come and go."""
+CLONED = "property stonith-enabled=false\nprimitive app ocf:test:Server op monitor interval=1h\nclone apps app\n"
+AS_NOBODY = (
+    *("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"),
+    *("--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"),  # Python or the checkout may be in /root.
+)
+
+
+def cluster_with_agent(folder: Path, *names: str) -> LoopbackCluster:
+    agent = folder / "ocf/resource.d/test/Server"
+    agent.parent.mkdir(parents=True)
+    agent.write_text(AGENT)
+    agent.chmod(0o755)
+    return LoopbackCluster(folder, names, f'[agents]\nocf_root = "{folder / "ocf"}"', timers=SLOW)
+
+
+def shell_as_nobody(daemon: Daemon, script: str) -> str:
+    """Root's shell does not trust the socket of another user."""
+    words = [*AS_NOBODY, sys.executable, "-m", "hashell", "--socket", daemon.socket, "--force", "-f", "-"]
+    variables = environment(HOME=str(daemon.folder))
+    return subprocess.check_output(words, input=script, env=variables, text=True, timeout=LIMIT_S)
 
 
 def pid_of(daemon: Daemon) -> int:
@@ -77,15 +101,10 @@ def test_a_killed_process_is_recovered_also_by_the_next_daemon_and_a_restart_is_
 @pytest.mark.slow
 @pytest.mark.option("meta watch")
 def test_the_server_of_any_agent_is_watched_also_by_the_next_daemon_unless_that_is_switched_off(tmp_path: Path):
-    agent = tmp_path / "ocf/resource.d/test/Server"
-    agent.parent.mkdir(parents=True)
-    agent.write_text(AGENT)
-    agent.chmod(0o755)
-    with LoopbackCluster(tmp_path, ("node1",), f'[agents]\nocf_root = "{tmp_path / "ocf"}"', timers=SLOW) as cluster:
+    with cluster_with_agent(tmp_path, "node1") as cluster:
         cluster.start()
         daemon = cluster["node1"]
-        text = "property stonith-enabled=false\nprimitive app ocf:test:Server op monitor interval=1h\nclone apps app\n"
-        daemon.shell("--force", "configure", "load", "update", "-", text=text).ok()
+        daemon.shell("--force", "configure", "load", "update", "-", text=CLONED).ok()
         wait_until(lambda: count(daemon, "agent.done action=app_start_0"), LIMIT_S, "app has started")
         pid = pid_of(daemon)
         daemon.shell("--wait", "resource", "meta", "apps", "set", "watch", "false").ok()
@@ -98,6 +117,26 @@ def test_the_server_of_any_agent_is_watched_also_by_the_next_daemon_unless_that_
         assert pid_of(daemon) == pid
         kill_and_await_recovery(daemon)
         assert count(daemon, "agent.failed") == 1
+
+
+@pytest.mark.slow
+@pytest.mark.needs("root")
+def test_daemons_without_root_watch_servers_on_full_and_remote_nodes():
+    with tempfile.TemporaryDirectory() as folder, cluster_with_agent(Path(folder), "node1", "far") as cluster:
+        for daemon in cluster.daemons.values():
+            daemon.config.write_text(daemon.config.read_text().replace("[quorum]", "remote = true\n[quorum]"))
+            daemon.prefix = AS_NOBODY
+        subprocess.run(["chown", "-R", "nobody:", folder], check=True)
+        for daemon in cluster.daemons.values():
+            daemon.start()
+        wait_until(lambda: count(cluster["node1"], "join.done peer=far"), LIMIT_S, "far has joined")
+        assert "far (no vote)" in shell_as_nobody(cluster["node1"], f"configure\n{CLONED}commit\nup\ncluster quorum\n")
+        for daemon in cluster.daemons.values():
+            wait_until(partial(count, daemon, "agent.done action=app_start_0"), LIMIT_S, "app has started")
+            assert Path(f"/proc/{pid_of(daemon)}").owner() == "nobody"
+            kill_and_await_recovery(daemon)
+            assert count(daemon, "agent.failed") == 1
+        assert cluster["far"].end(signal.SIGTERM) == 0  # After node1, it would wait for a DC.
 
 
 @pytest.mark.slow
