@@ -21,5 +21,5 @@ def first_release(pytestconfig: pytest.Config) -> Path:
 
 
 @pytest.fixture(scope="session")
-def last_release(pytestconfig: pytest.Config) -> Path:
-    return unpack(RELEASES[-1], pytestconfig.cache.mkdir("released"))
+def second_release(pytestconfig: pytest.Config) -> Path:
+    return unpack(RELEASES[1], pytestconfig.cache.mkdir("released"))

@@ -1,4 +1,4 @@
-"""Secrets and control characters on a real daemon: what an agent says, and what the last release has stored."""
+"""Secrets and control characters on a real daemon: what an agent says, and what the second release has stored."""
 
 from __future__ import annotations
 
@@ -98,8 +98,8 @@ def test_the_daemon_masks_what_an_agent_says_and_the_commands_that_it_stores(tmp
             assert SECRET in machine.sh(line).ok().out, line
 
 
-def test_what_the_last_release_has_stored_is_masked_and_breaks_no_xml(tmp_path: Path, last_release: Path) -> None:
-    with talking(tmp_path, last_release) as (cluster, machine):
+def test_what_the_second_release_has_stored_is_masked_and_breaks_no_xml(tmp_path: Path, second_release: Path) -> None:
+    with talking(tmp_path, second_release) as (cluster, machine):
         colour = "a\x1b[31mb\x9bc\u202ed"
         machine.sh(ATTRIBUTES + 'crm_attribute -N node1 -n colour -v "$COLOUR"', COLOUR=colour).ok()
         assert SECRET in answers_of(machine)

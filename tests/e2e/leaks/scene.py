@@ -1,7 +1,7 @@
 """A cluster of real daemons with marks in everything that takes text.
 
-The last release stores the configuration, because today's daemon refuses control characters. Then today's daemon takes
-over node1 and is DC. node2 joins with the release, whose attributes and exit reasons arrive as they were written.
+The second release stores the configuration, because today's daemon refuses control characters. Then today's daemon
+takes over node1 and is DC. node2 joins with the release, whose attributes and exit reasons arrive as they were written.
 node3 never runs, and is fenced. No program leaves this machine: ssh and the like are scripts that print marks.
 """
 

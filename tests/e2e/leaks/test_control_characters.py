@@ -24,12 +24,12 @@ def script(daemon: Daemon, *statements: str) -> Ran:
     return daemon.shell("--force", "-f", "-", text="\n".join(("configure", *statements, "commit\n")))
 
 
-def test_no_way_brings_a_control_character_in(tmp_path: Path, last_release: Path) -> None:
+def test_no_way_brings_a_control_character_in(tmp_path: Path, second_release: Path) -> None:
     with LoopbackCluster(tmp_path, ("node1", "node2"), timers=CALM) as cluster:
         new, old = cluster["node1"], cluster["node2"]
         new.config.write_text(new.config.read_text().replace('name = "node1"\naddr', 'name = "node1"\nvotes = 2\naddr'))
         old.config.write_text(old.config.read_text().replace('name = "node1"\naddr', 'name = "node1"\nvotes = 2\naddr'))
-        old.root = last_release
+        old.root = second_release
         new.start()
         cluster.await_online("node1")
         old.start()
@@ -53,10 +53,10 @@ def test_no_way_brings_a_control_character_in(tmp_path: Path, last_release: Path
         assert "a&#9;b&#13;&#10;c" in document
 
 
-def test_what_a_release_stored_can_be_changed_and_mended(tmp_path: Path, last_release: Path) -> None:
+def test_what_a_release_stored_can_be_changed_and_mended(tmp_path: Path, second_release: Path) -> None:
     with LoopbackCluster(tmp_path, ("node1",), timers=CALM) as cluster:
         daemon = cluster["node1"]
-        today, daemon.root = daemon.root, last_release
+        today, daemon.root = daemon.root, second_release
         cluster.start()
         script(daemon, "property stonith-enabled=false", r"primitive a ocf:hashell:Dummy meta owner=$'\x1b[31m'").ok()
         daemon.end(signal.SIGTERM)

@@ -26,10 +26,16 @@ from tests.labs.loopback import ROOT, LoopbackCluster, Ran
 from tests.labs.waiting import wait_until
 
 
-RELEASES = ("9cb7e7b1b07d3c700d69e72c280c121e238902df", "bba836551a3c620ca8e68d88adff9f21607d1a2a")
+RELEASES = (
+    "9cb7e7b1b07d3c700d69e72c280c121e238902df",
+    "bba836551a3c620ca8e68d88adff9f21607d1a2a",
+    "c46dc48082dd897a56ed80751664ec531b091d7a",
+)
 """The released commits, oldest first. Their clusters, stores and scripts must keep working."""
-FIRST_ROLLING = "c46dc48082dd897a56ed80751664ec531b091d7a"
+FIRST_ROLLING = RELEASES[2]
 """Its `cluster rolling` imports modules after it has replaced its own files."""
+EARLY_RELEASES_ONLY = pytest.mark.parametrize("released", RELEASES[:2], indirect=True, ids=lambda release: release[:7])
+"""Marks a test of daemons that do not have a feature which came with the third release."""
 PACKAGES = ("hashell", "hashelld")
 PARTS = (*PACKAGES, "pyproject.toml")
 LIMIT_S = 60.0

@@ -1,4 +1,4 @@
-"""A pair of the last release is upgraded node by node. What needs every node is refused until then, and works then."""
+"""A pair of the second release is upgraded node by node. Features that need every node work only afterwards."""
 
 from __future__ import annotations
 
@@ -117,11 +117,11 @@ def use_all_features(lab: SbdLab) -> None:
     lab.wait(state_file(far, "db").exists, "the remote node runs the ticket's resource")
 
 
-def test_features_are_refused_until_the_last_node_is_upgraded(tmp_path: Path, last_release: Path) -> None:
+def test_features_are_refused_until_the_last_node_is_upgraded(tmp_path: Path, second_release: Path) -> None:
     assert ASKED.keys() == OF_ALL_NODES.keys()
     with sbd_disk(tmp_path / "disk") as disk, Network(tmp_path, (*PAIR, "third", "far")) as network:
         lab, node2 = SbdLab(network, [disk]), network["node2"]
-        start_released_pair(lab, last_release)
+        start_released_pair(lab, second_release)
         started = state_file(network["node1"], "svc").stat().st_mtime_ns
 
         for at, name in enumerate(PAIR):

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.released.releases import EARLY_RELEASES_ONLY
 from tests.labs.loopback import PATIENT, ROOT, LoopbackCluster
 
 
@@ -24,6 +25,7 @@ commit
 LONG = "postgresql_production_database_primary"
 
 
+@EARLY_RELEASES_ONLY
 def test_stored_patterns_are_carried_out(tmp_path: Path, released: Path):
     with LoopbackCluster(tmp_path, ("node1",), timers=PATIENT) as cluster:
         node = cluster["node1"]

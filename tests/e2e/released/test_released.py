@@ -48,12 +48,15 @@ VALUES = {
     "hashell.commands.founding:Token": Token,
 }
 """Everything that both versions read or write, by its name in the first release: messages, stores, disks, drafts."""
-MOVED = {
-    "hashelld.core.controller": "hashelld.core.dc.controller",
-    "hashell.commands.founding": "hashell.nodes.config_files",
-    "hashelld.core.notes": "hashelld.core.log_events",
+RENAMED = {
+    RELEASES[1]: {
+        "hashelld.core.controller": "hashelld.core.dc.controller",
+        "hashell.commands.founding": "hashell.nodes.config_files",
+        "hashelld.core.notes": "hashelld.core.log_events",
+    },
+    RELEASES[2]: {"hashell.nodes.config_files": "hashell.cluster.config_files", "Kept": "SavedDraft"},
 }
-"""The modules that have another name in the second release."""
+"""The modules and classes that each release has renamed."""
 OWN_REQUESTS = ("make-token", "use-token", "list-tokens", "revoke-token", "acknowledge")
 """Requests that the daemon of the shell answers itself, and never forwards to another node."""
 READ_ONLY = frozenset(
@@ -100,8 +103,10 @@ def told_by(root: Path, *words: str) -> object:
 
 def name_in(released: Path, name: str) -> str:
     """What a module of the first release, or a `module:class`, is called in this release."""
-    module, colon, kind = name.partition(":")
-    return name if released.name == RELEASES[0] else f"{MOVED.get(module, module)}{colon}{kind}"
+    parts = name.split(":")
+    for release in RELEASES[: RELEASES.index(released.name) + 1]:
+        parts = [RENAMED.get(release, {}).get(part, part) for part in parts]
+    return ":".join(parts)
 
 
 def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> None:

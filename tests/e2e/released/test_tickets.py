@@ -11,7 +11,7 @@ import pytest
 
 from hashelld.cib.view import REBOOTED, TicketState
 from hashelld.wire.client import Done, GetStatus, SetTicket, StatusIs
-from tests.e2e.released.releases import LIMIT_S, Mixed
+from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, Mixed
 from tests.labs.loopback import ROOT, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
@@ -34,6 +34,7 @@ def ticket_of(mixed: Mixed) -> TicketState:
     return view.tickets["site"]
 
 
+@EARLY_RELEASES_ONLY
 def test_a_store_gets_tickets_and_is_then_refused_by_its_release(tmp_path: Path, released: Path) -> None:
     with LoopbackCluster(tmp_path, (NODE,)) as cluster:
         mixed, daemon = Mixed(cluster, released), cluster[NODE]

@@ -10,11 +10,14 @@ from pathlib import Path
 import pytest
 
 from hashelld.agents import shims
-from tests.e2e.released.releases import install
+from tests.e2e.released.releases import RELEASES, install
 from tests.labs.loopback import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
 
 
-pytestmark = pytest.mark.needs("git")
+pytestmark = [
+    pytest.mark.needs("git"),
+    pytest.mark.parametrize("released", RELEASES[1:], indirect=True, ids=lambda release: release[:7]),
+]
 
 CONFIGURATION = """\
 configure
@@ -52,6 +55,13 @@ CALLS = {
     "cl_status listnodes": "node1",
 }
 """A call of each installed program, and a part of its answer."""
+LATER_CALLS = {
+    "crm_ticket --info": "",
+    "crm_rule --version": "Pacemaker",
+    "crm_error --exit 105": "No such object",
+    "crm_shadow --version": "Pacemaker",
+}
+"""The same for the programs that came with the third release."""
 NEED_A_PEER = ("hb_standby", "hb_takeover")
 LATE_IMPORTS = """
 import sys
@@ -64,13 +74,13 @@ input()
 import hashelld.policy.dates
 print(format_cib(Cib((Unmodelled(id="strange", section="resources", xml='<strange id="strange"/>'),))))
 """
-"""What the daemon of the last release imports only when a configuration needs it."""
+"""What the daemon of a release imports only when a configuration needs it."""
 
 
 @pytest.fixture
-def installed(tmp_path: Path, last_release: Path) -> Path:
-    """A folder with the packages of the last release."""
-    install(last_release, tmp_path / "lib")
+def installed(tmp_path: Path, released: Path) -> Path:
+    """A folder with the packages of a release."""
+    install(released, tmp_path / "lib")
     return tmp_path / "lib"
 
 
@@ -85,7 +95,10 @@ def call(folder: Path, line: str) -> Ran:
 
 
 @pytest.mark.slow
-def test_the_daemon_and_the_scripts_of_the_last_release_work_with_the_new_files(tmp_path: Path, installed: Path):
+def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(
+    tmp_path: Path, installed: Path, released: Path
+):
+    calls = CALLS if released.name == RELEASES[1] else CALLS | LATER_CALLS
     with LoopbackCluster(tmp_path, names=("node1",), timers=PATIENT) as cluster:
         daemon, programs = cluster["node1"], tmp_path / "bin"
         daemon.root = installed
@@ -93,12 +106,12 @@ def test_the_daemon_and_the_scripts_of_the_last_release_work_with_the_new_files(
         daemon.shell("--wait", "-f", "-", text=CONFIGURATION, root=installed).ok()
         socket = {"HASHELL_SOCKET": str(daemon.socket)}
         run_program("hashell", "tools", "install", str(programs), more=socket, root=installed).ok()
-        assert {path.name for path in programs.iterdir()} == {*(line.split()[0] for line in CALLS), *NEED_A_PEER}
+        assert {path.name for path in programs.iterdir()} == {*(line.split()[0] for line in calls), *NEED_A_PEER}
         refusals = [call(programs, name) for name in NEED_A_PEER]
 
         install(ROOT, installed)
 
-        for line, answer in CALLS.items():
+        for line, answer in calls.items():
             assert answer in call(programs, line).ok().out, line
             if line.split()[0] in shims.NAMES:
                 assert answer in call(daemon.folder / "state" / "shims", line).ok().out, f"for agents: {line}"
@@ -111,7 +124,7 @@ def test_the_daemon_and_the_scripts_of_the_last_release_work_with_the_new_files(
         assert daemon.end(signal.SIGTERM) == 0
 
 
-def test_what_the_daemon_of_the_last_release_imports_late_fits_what_it_has_loaded(installed: Path):
+def test_what_the_daemon_of_a_release_imports_late_fits_what_it_has_loaded(installed: Path):
     with subprocess.Popen(
         [sys.executable, "-c", LATE_IMPORTS],
         env=environment(installed),

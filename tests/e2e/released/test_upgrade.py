@@ -27,7 +27,7 @@ from hashelld.wire.client import (
     HistoryIs,
     StatusIs,
 )
-from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in, unpack
+from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, Mixed, Visitor, fields_in
 from tests.labs.forks import forks
 from tests.labs.loopback import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
@@ -157,7 +157,9 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
         with mixed.untouched(second, "web"):
             mixed.replace(second, ROOT, signal.SIGKILL)
         compare_shells(mixed.cluster[third], mixed.released)
-        assert "too old to report" in mixed.cluster[third].shell("cluster", "readiness", root=ROOT).out
+        check_versions(mixed, old=third)
+        readiness = mixed.cluster[third].shell("cluster", "readiness", root=ROOT).out
+        assert ("too old to report" in readiness) == (mixed.released.name in RELEASES[:2])
         mixed.old_shell(first, "resource", "move", "web", third, "--keep")
         visitor.await_answer(third)
         mixed.shell(third, "resource", "clear", "web")
@@ -174,6 +176,7 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
     assert mixed.declared_off() == []
 
 
+@EARLY_RELEASES_ONLY
 def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mixed: Mixed) -> None:
     dc = mixed.dc()
     first, second = mixed.others(dc)
@@ -196,7 +199,6 @@ def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mi
     assert "too old for acknowledge" in mixed.cluster[dc].shell("acknowledge").err
     for words in (("status",), ("history", "events")):
         mixed.old_shell(dc, *words)
-    check_versions(mixed, old=dc)
 
 
 def check_versions(mixed: Mixed, old: str) -> None:
@@ -310,6 +312,7 @@ def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -
     refresh()
 
 
+@EARLY_RELEASES_ONLY
 def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: Mixed) -> None:
     first, target = mixed.others(mixed.dc())
     ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
@@ -319,6 +322,7 @@ def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: M
     assert (ran.code, "hashelld 0.1 on" in ran.err) == (1, True)
 
 
+@EARLY_RELEASES_ONLY
 def test_an_address_waits_until_all_daemons_have_its_agent(mixed: Mixed) -> None:
     recipe = ("script", "verify", "virtual-ip", "id=vip", "ip=192.0.2.9")
     primitive = ("--dry-run", "configure", "primitive", "vip", "ocf:hashell:Address", "params", "ip=192.0.2.9")
@@ -332,6 +336,7 @@ def test_an_address_waits_until_all_daemons_have_its_agent(mixed: Mixed) -> None
     mixed.shell(first, *primitive)
 
 
+@EARLY_RELEASES_ONLY
 def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -> None:
     old = mixed.dc()
     new = mixed.others(old)[0]
@@ -356,6 +361,7 @@ def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -
 
 
 @pytest.mark.needs("pacemaker:remote")
+@EARLY_RELEASES_ONLY
 def test_what_older_daemons_could_not_stop_is_forgotten_and_newer_ones_do_not_try(mixed: Mixed) -> None:
     old = mixed.dc()
     first, second = mixed.others(old)
@@ -408,6 +414,7 @@ def imported_by(root: Path, folder: Path) -> str:
     )
 
 
+@EARLY_RELEASES_ONLY
 def test_an_import_that_needs_newer_agents_is_loaded_only_by_force(mixed: Mixed, tmp_path: Path) -> None:
     text, load = imported_by(ROOT, tmp_path), ("configure", "load", "update", "-")
     new, *older = mixed.others(mixed.dc())
@@ -419,8 +426,8 @@ def test_an_import_that_needs_newer_agents_is_loaded_only_by_force(mixed: Mixed,
     assert (ran.code, f"on {names} ignores user and timeout, and runs the command as root" in ran.err) == (1, True)
 
 
-def test_what_the_last_release_has_imported_works_as_before(tmp_path: Path, pytestconfig: pytest.Config) -> None:
-    text = imported_by(unpack(RELEASES[-1], pytestconfig.cache.mkdir("released")), tmp_path)
+def test_what_the_second_release_has_imported_works_as_before(tmp_path: Path, second_release: Path) -> None:
+    text = imported_by(second_release, tmp_path)
     (tmp_path / "flag").touch()
     with LoopbackCluster(tmp_path, timers=PATIENT) as cluster:
         cluster.start()

@@ -52,20 +52,20 @@ def test_from_a_request_on_the_socket(daemon: Daemon) -> None:
             assert f"'{OPTION}' is not a valid" in answer.text
 
 
-def test_from_the_shell_of_a_release(daemon: Daemon, last_release: Path) -> None:
-    ran = daemon.shell("-f", "-", text=f'configure node "{OPTION}"\n', root=last_release)
+def test_from_the_shell_of_a_release(daemon: Daemon, second_release: Path) -> None:
+    ran = daemon.shell("-f", "-", text=f'configure node "{OPTION}"\n', root=second_release)
     assert (ran.code, f"'{OPTION}' is not a valid node name" in ran.err) == (1, True), ran.err
 
 
-def test_a_name_that_a_release_has_stored_blocks_nothing(tmp_path: Path, last_release: Path) -> None:
+def test_a_name_that_a_release_has_stored_blocks_nothing(tmp_path: Path, second_release: Path) -> None:
     cluster = LoopbackCluster(tmp_path, ("node1",))
     cluster.addresses["node1"] += "0"  # The daemon of the other tests has the first address.
     with cluster:
         node = cluster["node1"]
-        node.root = last_release
+        node.root = second_release
         cluster.start()
         text = f'configure property stonith-enabled=false\nconfigure node "{OPTION}"\n'
-        node.shell("-f", "-", text=text, root=last_release).ok()
+        node.shell("-f", "-", text=text, root=second_release).ok()
         node.end(signal.SIGTERM)
         node.root = ROOT
         cluster.start()

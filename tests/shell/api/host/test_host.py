@@ -161,8 +161,8 @@ def test_the_next_host_is_tried_if_nothing_has_begun(laptop: Laptop):
     assert "idle: No hashelld answers" in idle
 
 
-def test_a_host_with_the_last_release_is_told(laptop: Laptop, daemon: Daemon, pytestconfig: pytest.Config):
-    laptop.add_host("old", daemon.socket, unpack(RELEASES[-1], pytestconfig.cache.mkdir("released")))
+def test_a_host_with_the_second_release_is_told(laptop: Laptop, daemon: Daemon, pytestconfig: pytest.Config):
+    laptop.add_host("old", daemon.socket, unpack(RELEASES[1], pytestconfig.cache.mkdir("released")))
     ran = laptop.run("--host", "old", "status")
     assert (ran.code, "old: its hashell is too old for --host" in ran.err) == (3, True)
 
