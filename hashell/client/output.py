@@ -55,7 +55,7 @@ def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: fl
             printed = drained(
                 (out.fileno(), err.fileno()), ends, limit, (source, text.encode(errors="surrogateescape"))
             )
-        code = process.wait(max(0.0, ends - time.monotonic()))
+        code = process.wait(None if ends == float("inf") else max(0.0, ends - time.monotonic()))
     except (TimeoutError, TimeoutExpired, TooLong) as error:
         process.kill()
         process.wait()

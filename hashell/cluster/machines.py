@@ -15,7 +15,7 @@ from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
 from hashell.cluster.service import PLAIN, UNIT, Service, service_script
-from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.runner import NO_LIMIT, Runner
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session.session import Session
@@ -125,14 +125,15 @@ class Machines:
         arbiter = self._arbiter()
         if arbiter is None or arbiter.name.casefold() != node.casefold() or arbiter.name == self.own_node():
             runner = self.runner()
-            return runner.run(node, service_script(verb, self._own_service() if node == runner.own else PLAIN))
+            script = service_script(verb, self._own_service() if node == runner.own else PLAIN)
+            return runner.run(node, script, limit_s=NO_LIMIT)
         try:
             way, host = self.look_at(node, *arbiter.addresses)
         except Refused as refusal:
             return Ended(code=None, err=str(refusal))
         if (service := host.service_of(self.toml())) is None:
             return Ended(code=1, err=f"no file in {_USUAL} is that of this cluster, so its service is not known")
-        return self.runner().run(way, service_script(verb, service))
+        return self.runner().run(way, service_script(verb, service), limit_s=NO_LIMIT)
 
     def _arbiter(self) -> config_files.Member | None:
         with suppress(Refused):

@@ -308,6 +308,7 @@ class TestPrograms:
 
     def __init__(self) -> None:
         self.ran: list[tuple[str, ...]] = []
+        self.limits_s: list[float] = []
         self.scripts: list[tuple[str, str, str]] = []
         """The node or `here`, the name and the frame of each script for a node."""
         self.answers: dict[str, Ended] = {}
@@ -330,6 +331,7 @@ class TestPrograms:
         timeout_s: float = 60.0,
     ) -> Ended:
         self.ran.append(tuple(command))
+        self.limits_s.append(timeout_s)
         if command[0] in self.filters:
             return Ended(code=0, out=self.filters[command[0]](text))
         script = script_of(command)

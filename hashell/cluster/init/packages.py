@@ -14,7 +14,6 @@ from hashell.cluster.ssh.script import Script
 
 
 PACKAGE_HOME: Final = "/usr/lib/hashell"
-INSTALL_S: Final = 900.0
 _BUILD_PACKAGE: Final = Script.beside(__file__, "build_package.sh")
 _INSTALL_PACKAGE: Final = Script.beside(__file__, "install_package.sh")
 INSTALL_ENVIRONMENT: Final = Script.beside(__file__, "install_environment.sh")
@@ -35,7 +34,7 @@ def _install_package(runner: Runner, way: str) -> Answer:
         built = runner.run(None, _BUILD_PACKAGE.given(folder=folder), rights=Rights.LOGIN)
         if built.code != 0:
             return built
-        return runner.send(way, _INSTALL_PACKAGE, ("cat", f"{folder}/hashell.deb"), limit_s=INSTALL_S)
+        return runner.send(way, _INSTALL_PACKAGE, ("cat", f"{folder}/hashell.deb"))
 
 
 def _install_environment(runner: Runner, way: str) -> Answer:
@@ -46,4 +45,4 @@ def _install_environment(runner: Runner, way: str) -> Answer:
     parts = sorted(home.iterdir(), key=lambda path: path.name == "bin")
     names = (str(path)[1:] for path in (*parts, *linked))
     packing = ("tar", "-C", "/", "-c", "--no-recursion", str(home)[1:], "--recursion", *names)
-    return runner.send(way, INSTALL_ENVIRONMENT.given(programs=programs), packing, limit_s=INSTALL_S)
+    return runner.send(way, INSTALL_ENVIRONMENT.given(programs=programs), packing)

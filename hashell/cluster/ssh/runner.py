@@ -29,6 +29,9 @@ from hashelld.model.names import DESTINATION
 COMMAND_S: Final = 600.0
 READ_S: Final = 60.0
 """For a script that only reads."""
+NO_LIMIT: Final = float("inf")
+"""For work that may take any time, and that must not be cut off: the user's command, a copy, an installation, or a
+job that systemd limits. ssh still ends if the node stops answering."""
 NOTHING: Final = Script("nothing", ":")
 """To try a login."""
 _OPTIONS: Final = (
@@ -73,12 +76,12 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
         """Run a script that changes something. A dry run ends here."""
         return self._call(self.programs(), way, script, limit_s, rights)
 
-    def send(self, way: str | None, script: Script, source: Sequence[str], *, limit_s: float = COMMAND_S) -> Answer:
+    def send(self, way: str | None, script: Script, source: Sequence[str]) -> Answer:
         """Like `run`, with data of any size. `source` is a command that prints it here, `attached` prints it there.
 
         If the source fails or the connection breaks, the script gets only a part.
         """
-        return self._call(self.programs(), way, script, limit_s, Rights.HIGHEST, source)
+        return self._call(self.programs(), way, script, NO_LIMIT, Rights.HIGHEST, source)
 
     def read_first(
         self,

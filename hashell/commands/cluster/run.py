@@ -10,7 +10,7 @@ from typing import Annotated, Final
 from hashell.client.port import Ended
 from hashell.cluster.machines import Machines, machines_of
 from hashell.cluster.ssh.frame import Rights
-from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.runner import NO_LIMIT, Runner
 from hashell.cluster.ssh.script import Script
 from hashell.commands.cluster.answers import Answers, Machine, refuse_failures
 from hashell.errors import Refused
@@ -33,7 +33,8 @@ _DIFF: Final = Script.beside(__file__, "diff.sh")
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     """Run a command on nodes, by default on all.
 
-    The command runs over ssh as the login user, without sudo. The exit code is 1 if it fails on any node.
+    The command runs over ssh as the login user, without sudo, on one node after the other. It has no time limit. The
+    exit code is 1 if it fails on any node.
     """
     machines = _logged_in(session, "cluster run")
     names = nodes or machines.all_nodes()
@@ -116,9 +117,9 @@ def _run_on(session: Session, runner: Runner, node: str, line: str) -> Ended:
     """On this node, the user's command can ask on the terminal, so no spinner is drawn there."""
     script = _RUN.given(line=line, is_here=node == runner.own)
     if node == runner.own:
-        return runner.run(node, script, rights=Rights.LOGIN)
+        return runner.run(node, script, limit_s=NO_LIMIT, rights=Rights.LOGIN)
     with session.progress.waiting(f"running the command on {node}"):
-        return runner.run(node, script, rights=Rights.LOGIN)
+        return runner.run(node, script, limit_s=NO_LIMIT, rights=Rights.LOGIN)
 
 
 def _table(answers: Answers) -> Outcome:

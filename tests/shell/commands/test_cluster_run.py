@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from pathlib import Path
 
 import pytest
@@ -106,6 +107,14 @@ def test_a_command_on_every_node() -> None:
     shell.programs.answers["ssh"] = Ended(code=None, err="ssh: not found")
     with pytest.raises(Refused, match="It succeeded on node1"):
         shell.run("cluster run true")
+
+
+@pytest.mark.parametrize("line", ["run 'apt-get -y upgrade'", "copy /etc/hosts", "stop node2", "restart --all"])
+def test_work_of_unknown_length_is_not_cut_off(line: str) -> None:
+    shell = Shell()
+    shell.client.status = replace(shell.client.status, dc=None)
+    shell.run(f"cluster {line}")
+    assert set(shell.programs.limits_s) == {math.inf}
 
 
 @pytest.mark.parametrize("name", ["-oLogLevel=DEBUG3", "$(id)", "a/b"])
