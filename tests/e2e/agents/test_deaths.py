@@ -122,7 +122,8 @@ def test_the_server_of_any_agent_is_watched_also_by_the_next_daemon_unless_that_
 @pytest.mark.slow
 @pytest.mark.needs("root")
 def test_daemons_without_root_watch_servers_on_full_and_remote_nodes():
-    with tempfile.TemporaryDirectory() as folder, cluster_with_agent(Path(folder), "node1", "far") as cluster:
+    """The files are in /tmp, because only root may enter pytest's directory."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder, cluster_with_agent(Path(folder), "node1", "far") as cluster:
         for daemon in cluster.daemons.values():
             daemon.config.write_text(daemon.config.read_text().replace("[quorum]", "remote = true\n[quorum]"))
             daemon.prefix = AS_NOBODY
