@@ -10,10 +10,9 @@ from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
 from hashelld.wire.client import Cleanup, MakeCommit
-from hashelld.wire.peer import LeaveGranted, Order
+from hashelld.wire.peer import Envelope, LeaveGranted, Order
 from tests.searches import some
 from tests.sim.configuration import device, primitive, properties
-from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Running
 from tests.sim.machines.disk import Trouble
 from tests.sim.scenarios.steps import (
@@ -88,21 +87,41 @@ def test_order_unanswered_then_late() -> None:
 
 
 def test_order_after_reconnect_new_incarnation() -> None:
-    """Orders that the DC had queued for a daemon reach its next incarnation, which refuses them."""
-    world = settled(3, faults=Faults(late_for_next_incarnation=1.0))
-    dc, target = pair(world)
-    third = other(world, dc, target)
-    world.cut_way(dc, target, ("messages",))
+    """The request to join and the orders that were meant for a daemon reach its next incarnation, which refuses them.
+
+    They arrive when it is about as old as the other one was, so that the heartbeats which they name seem recent.
+    """
+    world = settled(3)
+    dc, target = map(NodeId, pair(world))
+    sent: list[tuple[int, Envelope]] = []
+
+    def is_start(envelope: Envelope) -> bool:
+        return isinstance(envelope.body, Order) and envelope.body.action.label.startswith("one_start")
+
+    def hold_the_start(envelope: Envelope) -> list[Envelope]:
+        if envelope.receiver == target:
+            sent.append((world.timeline.now - began, envelope))
+        return [] if is_start(envelope) else [envelope]
+
     began = world.timeline.now
-    world.commit(dc, Put(primitive("one")), Put(primitive("two")), Put(primitive("three")))
+    world.host(target).crash_daemon(restart_after_ms=0)
+    world.network.tongues[dc] = hold_the_start
+    there = Location(id=ConstraintId("there"), resource=ResourceId("one"), node=target, score="INFINITY")
+    world.commit(dc, Put(primitive("one")), Put(there))
+    world.until(lambda: any(is_start(envelope) for _, envelope in sent), 2_000, "the start is ordered")
+
+    world.host(target).crash_daemon(restart_after_ms=0)
+    world.network.tongues[dc] = lambda envelope: [] if envelope.receiver == target else [envelope]
+    restarted = world.timeline.now
+    for age_ms, envelope in sent:
+        world.timeline.run_until(restarted + age_ms + 200)
+        world.network.travel(envelope)
     world.run(300)
-    world.host(target).crash_daemon()
-    world.heal()
-    world.host(target).start_daemon()
-    world.run(5_000)
+    assert starts(world, "one", began) == []
+
+    world.network.tongues.clear()
     finish(world)
-    for name in ("one", "two", "three"):
-        assert set(starts(world, name, began)) <= {dc, target, third}
+    assert starts(world, "one", began) == [target]
 
 
 def test_dc_reelected_own_queue() -> None:

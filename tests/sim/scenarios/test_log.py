@@ -53,25 +53,37 @@ def lose_majority_with_a_tail(world: SimWorld, dc: str, *company: str) -> tuple[
 @pytest.mark.parametrize("seed", some([1, 2, 3]))
 def test_figure_eight(seed: int) -> None:
     """An entry of an older epoch may be replaced even if a majority holds it: a DC acknowledges only its own epoch."""
+
+    def only_older_entries(envelope: Envelope) -> list[Envelope]:
+        """A long log is sent in parts. The part that begins with the DC's barrier gets lost."""
+        body = envelope.body
+        if not isinstance(body, Append) or not body.entries:
+            return [envelope]
+        older = tuple(entry for entry in body.entries if entry.version.epoch < envelope.epoch)
+        return [replace(envelope, body=replace(body, entries=older))] if older else []
+
     world = settled(5, seed=seed, stonith=False)
-    first = world.dc()
-    company = other(world, first)
-    rest = lose_majority_with_a_tail(world, first, company)
-    world.until(lambda: any(dc in rest for dc in world.dcs()), 10_000, "the rest elects")
-    second = next(dc for dc in world.dcs() if dc in rest)
-    world.isolate(second)
+    holders = pair(world)
+    rest = lose_majority_with_a_tail(world, *holders)
+    tail = newest(world, holders[0])
+    world.network.tongues.update(dict.fromkeys(world.names, only_older_entries))
+    world.until(lambda: len(world.dcs()) == 1 and world.dc() in rest, 10_000, "the rest elects")
+    second = world.dc()
+    assert newest(world, second).serial == tail.serial  # Its barrier, which no other node has.
     world.host(second).crash_daemon()
-    world.run(50)
+
     world.heal()
-    world.isolate(second)
-    world.until(lambda: len(world.dcs()) == 1, 15_000, "a third DC")
-    third = world.dc()
+    world.until(lambda: [newest(world, name) for name in world.names].count(tail) >= 3, 15_000, "a majority has it")
     world.run(300)
-    world.host(third).crash_daemon()
-    world.heal()
+    assert world.dc() in holders
+    assert "mark-tail" not in ids_of(shown_by(world, world.dc()))
+
+    for name in holders:
+        world.host(name).crash_daemon()
+    world.network.tongues.clear()
     world.host(second).start_daemon()
-    world.until(lambda: len(world.dcs()) == 1, 15_000, "a fourth DC")
-    finish(world)
+    world.until(lambda: world.dcs() == [second], 15_000, "the second DC is elected again")
+    assert "mark-tail" not in ids_of(finish(world))
 
 
 def test_shorter_log_may_not_lower_version() -> None:
