@@ -14,7 +14,6 @@ from hypothesis import HealthCheck, settings
 from hashell.start import collect_less_often
 from tests import isolation
 from tests.install.debian import Debian, in_memory
-from tests.labs.forks import forks
 from tests.needs import missing
 from tests.searches import tries
 from tests.sizes import Part, files_of_parts, group_of, part_of, rank_of, short_run
@@ -37,8 +36,6 @@ def pytest_configure(config: pytest.Config) -> None:
     )
     settings.load_profile("untimed")
     config.pluginmanager.register(isolation)
-    if config.getoption("--short"):  # It starts so few programs that loading their code for forks would cost more.
-        forks.TREES.clear()
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:

@@ -24,7 +24,6 @@ PACKAGES = {
     "nginx": "nginx-light",
     "ping": "iputils-ping",
     "ps": "procps",
-    "pidwait": "procps",
     "mandoc": "mandoc",
     "git": "git",
     "debootstrap": "debootstrap",

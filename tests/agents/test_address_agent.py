@@ -7,14 +7,12 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 import hashelld
 from tests.io.build import until
-from tests.labs.forks import forks
 from tests.labs.hosts.netns import command, ip
 from tests.labs.loopback import environment
 
@@ -22,9 +20,6 @@ from tests.labs.loopback import environment
 pytestmark = pytest.mark.needs("root", "ip")
 
 ADDRESS = ("/bin/sh", str(Path(hashelld.__file__).parent / "agents/ocf/hashell/Address"))
-FORKED = (sys.executable, "-m", "tests.agents.address_program")
-"""The same program without its script, which starts many times faster."""
-forks.PROGRAMS[FORKED[2]] = "daemon"
 IPADDR2 = ("/usr/lib/ocf/resource.d/heartbeat/IPaddr2",)
 HARDWARE = "02:00:00:00:00:01"
 LIMIT_MS = 60_000
@@ -38,8 +33,6 @@ class Cable:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.host, self.neighbour = (f"hs{os.getpid()}-address-{side}" for side in ("host", "neighbour"))
-        self.resident = ""
-        """The pid of the process of `entered`."""
 
     def plug(self) -> None:
         for name in (self.host, self.neighbour):
@@ -53,27 +46,18 @@ class Cable:
         for name in (self.host, self.neighbour):
             until(lambda name=name: "state UP" in ip(name, "link show eth0"), LIMIT_MS)
 
-    @contextmanager
-    def entered(self) -> Iterator[None]:
-        """Keep a process on the host, whose namespaces the agents enter."""
-        words = ["ip", "netns", "exec", self.host, "sh", "-c", "echo; exec cat"]
-        with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as resident:
-            assert resident.stdout.readline()
-            self.resident = str(resident.pid)
-            yield
-
-    def call(self, operation: str, given: str, agent: tuple[str, ...] = FORKED) -> tuple[int, str]:
+    def call(self, operation: str, given: str, agent: tuple[str, ...] = ADDRESS) -> tuple[int, str]:
         """The exit code and standard error. `given` is NAME=VALUE…"""
         pairs = (word.split("=", 1) for word in f"arp_count=1 {given}".split())
         variables = {f"OCF_RESKEY_{name}": value for name, value in pairs}
         variables |= {"OCF_ROOT": "/usr/lib/ocf", "OCF_RESOURCE_INSTANCE": "vip", "HA_RSCTMP": str(self.folder)}
-        variables = environment(HASHELL_PYTHON=sys.executable, HA_LOGFACILITY="none", **variables)
-        words = ["nsenter", f"--target={self.resident}", "--net", "--mount", "--wdns=/", *agent, operation]
-        with (self.folder / "stderr").open("w+") as said, forks.Popen(words, env=variables, stderr=said) as process:
-            try:
-                code = process.wait(120)
-            finally:
-                process.kill()
+        with (self.folder / "stderr").open("w+") as said:
+            code = subprocess.call(
+                ["ip", "netns", "exec", self.host, *agent, operation],
+                env=environment(HASHELL_PYTHON=sys.executable, HA_LOGFACILITY="none", **variables),
+                stderr=said,
+                timeout=120,
+            )
         return code, (self.folder / "stderr").read_text()
 
     def shown(self, address: str) -> list[dict]:
@@ -110,8 +94,7 @@ def cable(tmp_path: Path) -> Iterator[Cable]:
     made = Cable(tmp_path)
     try:
         made.plug()
-        with made.entered():
-            yield made
+        yield made
     finally:
         for name in (made.host, made.neighbour):
             command("ip", "netns", "delete", name, check=False)
@@ -191,11 +174,11 @@ def test_the_neighbour_learns_the_new_place(cable: Cable, address: str):
 
 
 def test_announcements_go_on_after_the_start(cable: Cable):
-    assert cable.call("start", "ip=10.9.0.9 arp_count=600 arp_interval=100", ADDRESS)[0] == 0
+    assert cable.call("start", "ip=10.9.0.9 arp_count=600 arp_interval=100")[0] == 0
     ip(cable.neighbour, "neighbour replace 10.9.0.9 lladdr 02:00:00:00:00:99 dev eth0 nud stale")
     until(lambda: HARDWARE in ip(cable.neighbour, "neighbour show 10.9.0.9"), LIMIT_MS)
     assert cable.call("stop", "ip=10.9.0.9")[0] == 0
-    until(lambda: command("ip", "netns", "pids", cable.host).split() == [cable.resident], LIMIT_MS)
+    until(lambda: not command("ip", "netns", "pids", cable.host), LIMIT_MS)
 
 
 @pytest.mark.parametrize("given", ["ip=10.9.0.2 run_arping=true", "ip=fd09::2"])

@@ -10,7 +10,6 @@ from hashelld.io.keys import load
 from hashelld.wire.drops import DROPS
 from tests.e2e.load.hostile import Attacker, drops, rss_kib, span_s
 from tests.e2e.tick import add_tick, signatures
-from tests.labs.forks import forks
 from tests.labs.loopback import TIMERS, LoopbackCluster
 from tests.labs.waiting import wait_until
 
@@ -31,7 +30,6 @@ SEEN = {
 }
 
 
-@forks.really_started()  # It measures memory.
 def test_junk_interrupts_nothing_and_is_counted(tmp_path: Path) -> None:
     with LoopbackCluster(tmp_path, timers=TIMERS) as cluster:
         cluster.start()

@@ -11,13 +11,13 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 from types import MappingProxyType, TracebackType
+from typing import Any
 
 import msgspec
 
 import hashell
 from hashell.errors import HashellError
 from hashelld.io import keys
-from tests.labs.forks import forks
 from tests.labs.waiting import wait_until
 
 
@@ -58,10 +58,16 @@ def environment(root: Path = ROOT, **more: str) -> dict[str, str]:
     return {**kept, "PATH": path, **ours, **compiled, "NO_COLOR": "1", **more}
 
 
+def run_to_end(words: list[str], *, text: str = "", limit_s: float = SHELL_LIMIT_S, **options: Any) -> Ran:
+    """Run a program with this text as its input."""
+    done = subprocess.run(words, input=text, capture_output=True, text=True, check=False, timeout=limit_s, **options)
+    return Ran(done.returncode, done.stdout, done.stderr)
+
+
 def run_program(*arguments: str, text: str = "", more: Mapping[str, str] | None = None, root: Path = ROOT) -> Ran:
     """Run `python -m ARGUMENTS…` from this tree and wait for its end."""
     variables = environment(root, **(more or {}))
-    return Ran(*forks.run([sys.executable, "-m", *arguments], text=text, limit_s=SHELL_LIMIT_S, env=variables))
+    return run_to_end([sys.executable, "-m", *arguments], text=text, env=variables)
 
 
 class Daemon:
@@ -99,7 +105,7 @@ class Daemon:
     def start(self) -> None:
         assert self._process is None, f"{self.name} is already running"
         with self.log.open("ab") as log:
-            self._process = forks.Popen(
+            self._process = subprocess.Popen(
                 [*self.prefix, sys.executable, "-m", self.module, "run", "--config", str(self.config)],
                 stdin=subprocess.DEVNULL,
                 stdout=log,

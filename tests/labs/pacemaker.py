@@ -11,7 +11,6 @@ from pathlib import Path
 from shutil import chown
 from xml.etree import ElementTree as ET
 
-from tests.labs.forks import forks
 from tests.labs.hosts.netns import Host, Network
 from tests.labs.hosts.rack import Rack
 from tests.labs.loopback import Ran, environment
@@ -123,7 +122,7 @@ class PacemakerCluster:
         with tempfile.TemporaryFile("w+", dir=self.folder) as given:
             given.write(text)
             given.seek(0)
-            return forks.Popen(
+            return subprocess.Popen(
                 self.network[node].inside(*words),
                 stdin=given,
                 stdout=subprocess.PIPE,

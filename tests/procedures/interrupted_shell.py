@@ -9,7 +9,6 @@ script runs on all nodes at once, the signal comes when the first node is done.
 
 from __future__ import annotations
 
-import inspect
 import os
 import re
 import signal
@@ -20,12 +19,6 @@ import zlib
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
-
-from hashell import files
-from hashell.cluster.ssh.runner import Runner
-from hashell.main import entry
-from hashell.session.intent import is_change
-from hashell.session.session import Session
 
 
 KEPT_FOLDERS = ("/etc/", "/var/lib/", "/var/backups/", "/srv/")
@@ -72,6 +65,8 @@ def _script(_runner: object, way: str | None, script: Any, *_: object) -> str:
 
 
 def _request(_session: object, request: Any, *_: object) -> str:
+    from hashell.session.intent import is_change
+
     nodes = re.findall(r"value='((?:node|extra)[^']{0,20})'", repr(getattr(request, "edits", "")))
     return f"{type(request).__name__}({', '.join(nodes)})" if is_change(request) else ""
 
@@ -80,22 +75,17 @@ def _file(_source: object, target: object) -> str:
     return f"write {target}" if str(target).startswith(KEPT_FOLDERS) and not str(target).endswith(".pyc") else ""
 
 
-def _replace_defaults(old: object, new: object) -> None:
-    """The functions that write the shell's files have bound their default arguments when they were imported."""
-    for function in map(inspect.unwrap, filter(inspect.isfunction, vars(files).values())):
-        defaults = function.__kwdefaults__ or {}
-        defaults.update({name: new for name, value in defaults.items() if value is old})
-
-
 def main() -> None:
-    if os.getpgrp() != os.getpid():
-        os.setpgid(0, 0)
+    os.setpgid(0, 0)
     signal.signal(signal.SIGINT, signal.default_int_handler)
     trap = Trap(signal.Signals[sys.argv.pop(1)], Path(sys.argv.pop(1)))
-    for name in ("replace", "link"):
-        real = getattr(os, name)
+    for name in ("replace", "link"):  # Before the shell's modules bind them.
         trap.follow(os, name, _file)
-        _replace_defaults(real, getattr(os, name))
+
+    from hashell.cluster.ssh.runner import Runner
+    from hashell.main import entry
+    from hashell.session.session import Session
+
     trap.follow(Runner, "run", _script)
     trap.follow(Runner, "send", _script)
     trap.follow(Session, "ask", _request)

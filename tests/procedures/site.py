@@ -12,7 +12,6 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from tests.labs.forks import forks
 from tests.labs.hosts.netns import Host
 from tests.labs.loopback import Ran
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
@@ -26,8 +25,6 @@ HERE = "node1"
 DISKS = ("/dev/disk0", "/dev/disk1")
 PASSWORD = "sesame-4711"
 STEPS_MAX = 150
-INTERRUPTED_SHELL = "tests.procedures.interrupted_shell"
-forks.PROGRAMS[INTERRUPTED_SHELL] = "shell"
 AGENT = f"""\
 #!/bin/sh
 # A running copy holds a lock that all hosts see, and that a power cut frees.
@@ -100,7 +97,7 @@ class Site(sbd.NewMachines):
             return self.give(*words, on=on).ok()
         file = self.shared / "steps"
         file.write_text("")
-        program = (sys.executable, "-m", INTERRUPTED_SHELL, self.interruption.name, str(file))
+        program = (sys.executable, "-m", "tests.procedures.interrupted_shell", self.interruption.name, str(file))
         shown: list[bool | None] = []
         for count in range(STEPS_MAX):
             ran = self._noted(on, words, self.run(on, *program, "--yes", *words, limit_s=2 * LIMIT_S))

@@ -20,9 +20,7 @@ FOREIGN: Final = frozenset(
     {
         "boothd(8)",
         "geostore(8)",
-        "prctl(2)",
         "regex(7)",
-        "sd_notify(3)",
         "ssh_config(5)",
         "systemd.service(5)",
         "systemd.syntax(7)",

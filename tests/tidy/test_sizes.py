@@ -18,7 +18,6 @@ WITH_REAL_PEERS = {
     "tests/e2e/limits",
     "tests/e2e/rolling",
     "tests/e2e/reconfigure",
-    *("tests/labs/forks", "tests/labs/hosts/relay"),
     *("tests/web/browser", "tests/e2e/disks", "tests/services", "tests/stacks"),
     *("tests/e2e/rights", "tests/e2e/systemd", "tests/e2e/watchdogs", "tests/model_checks"),
     *(

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.labs.forks.scripts import fork_from
 from tests.labs.loopback import LoopbackCluster, Ran, environment
 
 
@@ -22,8 +21,6 @@ class Machine:
         self.folder = cluster.folder / "scripts"
         programs = self.folder / "bin"
         self.daemon.shell("tools", "install", str(programs)).ok()
-        for script in programs.iterdir():
-            fork_from(script)
         own = programs / "hashell"
         own.write_text((programs / "pcs").read_text().replace(" pcs ", " "))
         own.chmod(0o755)

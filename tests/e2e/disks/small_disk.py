@@ -27,7 +27,7 @@ class SmallDisk:
 
     def __init__(self, path: Path, holder: int) -> None:
         self.path = path
-        self.prefix = ("nsenter", f"--target={holder}", "--mount", "--wdns=/")
+        self.prefix = ("nsenter", f"--mount=/proc/{holder}/ns/mnt", "--")
         self.outside = Path(f"/proc/{holder}/root{path}")
 
     def run(self, *words: str) -> None:

@@ -11,7 +11,6 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.failback.steps import NAMES, STEPS, Site
-from tests.labs.forks import forks
 from tests.labs.loopback import LoopbackCluster, Ran, environment
 
 
@@ -33,7 +32,7 @@ class Daemons(Site):
 
     def begin(self, *words: str) -> subprocess.Popen[str]:
         program = (sys.executable, "-m", "hashell", "--socket", str(self.cluster[self.seer].socket))
-        return forks.Popen((*program, *words), stdout=subprocess.PIPE, text=True, env=environment())
+        return subprocess.Popen((*program, *words), stdout=subprocess.PIPE, text=True, env=environment())
 
     def tell(self, shell: subprocess.Popen[str], number: signal.Signals) -> None:
         shell.send_signal(number)

@@ -17,16 +17,19 @@ import termios
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from importlib import import_module
 from pathlib import Path
+from pkgutil import iter_modules
 
 import msgspec
 
-from tests.labs.forks import origin
 from tests.labs.loopback import ROOT, environment
 
 
 LIMIT_S = 120
 COLUMNS = 400
+NOT_LOADED = ("hashell.generate", "hashell.packaging", "hashell.terminal", "hashell.web")
+"""Few commands need these. `hashell.web` also draws a secret when it is imported, which no two shells may share."""
 
 
 class Job(msgspec.Struct, frozen=True, kw_only=True):
@@ -69,12 +72,18 @@ def runner(root: Path = ROOT, loaded: tuple[str, ...] = ("hashell", "tomlkit")) 
 def _serve(loaded: list[str]) -> None:
     gc.disable()
     for name in loaded:
-        origin.load(name)
-    origin.compile_patterns()
+        _load(name)
     gc.freeze()
     for line in sys.stdin.buffer:
         sys.stdout.buffer.write(msgspec.json.encode(_run(msgspec.json.decode(line, type=Job))) + b"\n")
         sys.stdout.buffer.flush()
+
+
+def _load(name: str) -> None:
+    """Import a module, or a package with all that it contains."""
+    for inner in iter_modules(getattr(import_module(name), "__path__", ()), f"{name}."):
+        if inner.name not in NOT_LOADED and not inner.name.endswith(".__main__"):
+            _load(inner.name)
 
 
 def _run(job: Job) -> Printed:

@@ -8,13 +8,11 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.load.troubled_daemon import ENDLESS, RECURSES, SLOW
-from tests.labs.forks import forks
 from tests.labs.loopback import Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow
-forks.PROGRAMS["tests.e2e.load.troubled_daemon"] = "daemon"
 
 TIMERS = {"keepalive": "200ms", "warntime": "2s", "deadtime": "4s", "initdead": "120s", "restart_grace": "120s"}
 LIMIT_S = 300

@@ -13,7 +13,6 @@ from typing import Any
 
 from tests.e2e.logins.table import LOGINS, Kind, row_of
 from tests.labs.hosts.netns import Host
-from tests.labs.hosts.relay.relay import stub_text
 from tests.labs.loopback import ROOT, Ran
 from tests.labs.stacks.servers import Lab
 from tests.labs.stacks.stack import LIMIT_S
@@ -61,14 +60,13 @@ class Walk:
             lab[name].write("/root/.ssh/config", settings)
 
     def install(self, *names: str) -> None:
-        """Give these hosts the virtual environment. The shell is not forked, because it notes its folder at import."""
+        """Give these hosts the virtual environment."""
         for name in names:
             self.lab.run(name, sys.executable, "-m", "venv", "--without-pip", ENVIRONMENT).ok()
             libraries = sysconfig.get_path("purelib", "venv", {"base": ENVIRONMENT})
             self.lab[name].write(f"{libraries}/tree.pth", f"{ROOT}\n{sysconfig.get_path('purelib')}\n")
             for program, (module, function) in _entry_points().items():
-                real = _PROGRAM.format(folder=ENVIRONMENT, module=module, function=function)
-                text = stub_text(f"{ENVIRONMENT}/bin/python") if program == "hashelld" else real
+                text = _PROGRAM.format(folder=ENVIRONMENT, module=module, function=function)
                 self.lab[name].write(f"{ENVIRONMENT}/bin/{program}", text, 0o755)
 
     def attempt(self, *words: str, on: str = "node1") -> Ran:

@@ -28,7 +28,6 @@ from hashelld.wire.client import (
     StatusIs,
 )
 from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, Mixed, Visitor, fields_in
-from tests.labs.forks import forks
 from tests.labs.loopback import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
@@ -116,14 +115,6 @@ REFUSED = (
     (3, ("--socket", "/nowhere/s", "status")),
     (4, ("--socket", "/nowhere/s", "cluster", "wait_for_startup", "10ms")),
 )
-
-
-@pytest.fixture(scope="module")
-def released(released: Path) -> Iterator[Path]:
-    """These tests start its programs so often that forks are cheaper. The scope keeps them in one worker."""
-    forks.TREES.add(released)
-    yield released
-    forks.TREES.remove(released)
 
 
 @pytest.fixture

@@ -18,8 +18,7 @@ from pathlib import Path
 
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.io import keys
-from tests.labs.forks import forks
-from tests.labs.loopback import ROOT, SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment
+from tests.labs.loopback import ROOT, SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment, run_to_end
 from tests.labs.waiting import wait_until
 
 
@@ -186,7 +185,7 @@ class Host:
         """Run a program on this host and wait for its end."""
         words = self.inside(*arguments)
         # A session of its own, as after a login. Otherwise a `kill 0` on the host would end the tests.
-        return Ran(*forks.run(words, text=text, limit_s=limit_s, env=environment(), start_new_session=True))
+        return run_to_end(words, text=text, limit_s=limit_s, env=environment(), start_new_session=True)
 
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""
@@ -208,7 +207,7 @@ class Host:
         except OSError as failure:
             raise AssertionError(f"{self.name} has just been switched off") from failure
         with log:
-            starter = forks.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment(root))
+            starter = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment(root))
         assert starter.wait(SHELL_LIMIT_S) == 0
 
     def has(self, address: str) -> bool:

@@ -12,11 +12,9 @@ import sys
 import threading
 from pathlib import Path
 
-from tests.labs.forks import forks
 from tests.labs.hosts.netns import SHARED_FOLDERS, Host, Network, command
-from tests.labs.hosts.relay.relay import KINDS, Relay, stub_text
 from tests.labs.hosts.systemd import cgroups, entering, in_group, remove_group, systemd_line
-from tests.labs.loopback import SHELL_LIMIT_S, Ran, environment
+from tests.labs.loopback import environment
 from tests.labs.waiting import wait_until
 
 
@@ -70,7 +68,7 @@ class Keys:
 class Server(Host):
     """Somebody has to call `tend`, or it stays off after a reboot."""
 
-    __slots__ = ("_power", "_relay", "_shared", "boots", "comes_back")
+    __slots__ = ("_power", "_shared", "boots", "comes_back")
 
     def __init__(self, network: Network, name: str, number: int, shared: tuple[Path, ...]) -> None:
         super().__init__(network, name, number)
@@ -79,7 +77,6 @@ class Server(Host):
         """Whether it boots again after a reboot."""
         self._shared = shared
         self._power = threading.RLock()
-        self._relay: Relay | None = None
 
     def format(self) -> None:
         """Create a new disk, with sshd, and with hashell of this tree on the PATH. `Keys` has the rest."""
@@ -99,10 +96,7 @@ class Server(Host):
         self.write("/etc/tmpfiles.d/tmp.conf", "")  # Nothing clears /tmp, where shared folders may be.
         self.write("/etc/systemd/system-generators/systemd-fstab-generator", "")  # An empty file masks it.
         self.path("/usr/local/bin").mkdir(parents=True)
-        (self.disk / "programs").mkdir()
-        for program in KINDS:
-            (self.disk / "programs" / program).write_text(stub_text())
-            (self.disk / "programs" / program).chmod(0o755)
+        for program in ("hashell", "hashelld"):
             self.path(f"/usr/local/bin/{program}").symlink_to(Path(sys.executable).with_name(program))
 
     def own(self, *paths: str) -> None:
@@ -136,7 +130,6 @@ class Server(Host):
         with self._power:
             self.cut_power()
             super().boot()
-            self._relay = Relay(int((self.disk / "booted").read_text()), self._group())
             self.boots += 1
 
     def is_up(self) -> bool:
@@ -167,9 +160,6 @@ class Server(Host):
     def kill(self) -> None:
         with self._power:
             super().kill()
-            if self._relay is not None:
-                self._relay.close()
-                self._relay = None
             (self.disk / "booted").unlink(missing_ok=True)
             remove_group(self._group())
 
@@ -183,13 +173,6 @@ class Server(Host):
         pid = self.pid
         assert pid, f"{self.name} is off"
         return entering(pid, *AS_LOGIN, *arguments)
-
-    def run(self, *arguments: str, text: str = "", limit_s: float = SHELL_LIMIT_S) -> Ran:
-        pid = self.pid
-        assert pid, f"{self.name} is off"
-        variables = {name: value for name, value in environment(HOME="/root").items() if name not in UNSET}
-        words = entering(pid, *arguments)
-        return Ran(*forks.run(words, text=text, limit_s=limit_s, env=variables, start_new_session=True))
 
     def journal(self) -> Path:
         """A file with the journal of all boots until now. Also works while the host is off."""

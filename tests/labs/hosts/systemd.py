@@ -11,8 +11,7 @@ from pathlib import Path
 from types import TracebackType
 
 from hashell.settings import SOCKET_DEFAULT
-from tests.labs.forks import forks
-from tests.labs.loopback import SHELL_LIMIT_S, Ran, answer_at, environment
+from tests.labs.loopback import Ran, answer_at, environment, run_to_end
 from tests.labs.waiting import wait_until
 
 
@@ -119,7 +118,7 @@ class SystemdHost:
 
     def run(self, *arguments: str, text: str = "") -> Ran:
         """Run a program on this host and wait for its end."""
-        return Ran(*forks.run(entering(self.pid, *arguments), text=text, limit_s=SHELL_LIMIT_S, env=environment()))
+        return run_to_end(entering(self.pid, *arguments), text=text, env=environment())
 
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""

@@ -2,8 +2,7 @@
 
 Run as `unshare --mount --uts --ipc --net --cgroup --pid --fork python systemd_init.py NAME FOLDER [SHARED…]`. The host
 sees this machine's files; what it writes stays in FOLDER/disk, except for the SHARED folders, and for /run, /tmp and
-/dev, which are empty at every boot. FOLDER/booted gets the real pid of this process. The files in FOLDER/programs take
-the place of those beside Python.
+/dev, which are empty at every boot. FOLDER/booted gets the real pid of this process.
 """
 
 from __future__ import annotations
@@ -44,8 +43,6 @@ def main(name: str, folder: Path, shared: list[Path]) -> None:
         share(CHECKOUT, root)
     for path in shared:
         share(path, root)
-    for program in folder.glob("programs/*"):
-        bind(str(program), f"{root}{Path(sys.executable).parent.resolve()}/{program.name}")
     compiled = os.environ.get("PYTHONPYCACHEPREFIX")
     if compiled:  # All hosts and boots share the compiled modules.
         Path(compiled).mkdir(parents=True, exist_ok=True)

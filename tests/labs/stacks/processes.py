@@ -29,15 +29,10 @@ def send_signal(host: Host, pid: int, number: int) -> None:
 
 
 def _files(host: Host, name: str) -> list[str]:
-    """This file of each process; none while the host is off. `Path` would double the time.
-
-    A process can hand over to a new one and end before its file is read. So this goes on until no process is new.
-    """
-    folder, texts, seen = f"/proc/{host.pid}/root/proc", [], set()
+    """This file of each process; none while the host is off. `Path` would double the time."""
+    folder, texts = f"/proc/{host.pid}/root/proc", []
     with suppress(OSError):
-        while new := set(filter(str.isdigit, os.listdir(folder))) - seen:  # noqa: PTH208
-            seen |= new
-            for pid in sorted(new, key=int):
-                with suppress(OSError), open(f"{folder}/{pid}/{name}", "rb", buffering=0) as file:  # noqa: PTH123
-                    texts.append(os.fsdecode(file.read()))
+        for pid in filter(str.isdigit, os.listdir(folder)):  # noqa: PTH208
+            with suppress(OSError), open(f"{folder}/{pid}/{name}", "rb", buffering=0) as file:  # noqa: PTH123
+                texts.append(os.fsdecode(file.read()))
     return texts

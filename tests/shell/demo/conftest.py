@@ -10,13 +10,12 @@ from hashell.demo.cluster import Watcher, configuration
 from hashell.demo.nodes import DemoCluster
 from hashell.demo.run import STICKINESS
 from hashell.demo.supervisor import Supervisor
-from tests.labs.forks.demo import ForkedDemo
 
 
 @pytest.fixture
 def demo() -> Iterator[DemoCluster]:
     """The takeover delay leaves a node that is cut off time to stop, also on a busy machine."""
-    with ForkedDemo() as cluster:
+    with DemoCluster() as cluster:
         cluster.start("3s")
         with Supervisor(cluster), Watcher(cluster, cluster.nodes[0]) as watcher:
             watcher.wait_founded()

@@ -23,7 +23,6 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import CibIs, GetCib
-from tests.labs.forks.demo import ForkedDemo
 from tests.shell.memory import TestAgents
 
 
@@ -214,7 +213,7 @@ def test_two_shells_on_a_file(tmp_path: Path) -> None:
 @pytest.fixture
 def cluster() -> Iterator[DemoCluster]:
     """Three daemons."""
-    with ForkedDemo() as made:
+    with DemoCluster() as made:
         made.start()
         with Watcher(made, made.nodes[0]) as watcher:
             watcher.wait_founded()

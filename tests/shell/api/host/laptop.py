@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.labs.forks import forks
 from tests.labs.loopback import Ran, environment
 
 
@@ -63,7 +62,7 @@ class Laptop:
         return log.read_text().splitlines() if log.exists() else []
 
     def start(self, *words: str, **more: str) -> subprocess.Popen[str]:
-        return forks.Popen(
+        return subprocess.Popen(
             [sys.executable, "-m", "hashell", *words],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
