@@ -10,6 +10,7 @@ import sys
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final, cast
 
+import hashelld.linux_only  # noqa: F401 - ends the program on other systems
 from hashell.caller import CALLER
 from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in_demo, keep_going
 from hashell.client.variables import FILE as CIB_FILE

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
+import hashelld.linux_only  # noqa: F401 - ends the program on other systems
 from hashelld import __version__
 from hashelld.config import instances
 from hashelld.config.file import DEFAULT_PATH, load, to_settings

@@ -39,7 +39,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("agents", "policy"),
         ("wire",),
         ("cib",),
-        ("model",),
+        ("model", "linux_only"),
     ),
     "hashelld.core": (
         ("node",),
@@ -56,7 +56,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("off_nodes", "absences", "tickets", "watchdog_promises"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition", "planning"),
-        ("earlier", "load", "write_times"),
+        ("earlier", "load", "numbering", "write_times"),
     ),
 }
 """The files and folders of a package from top to bottom: each uses only what stands in a lower group.
@@ -75,6 +75,7 @@ LIBRARY = (
     "hashelld.forecast",
     "hashelld.config",
     "hashelld.io.plans.effort",
+    "hashelld.linux_only",
 )
 """The parts of the daemon that the shell may use."""
 
