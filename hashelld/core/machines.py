@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import count
-
 from hashelld.agents.kinds import Read
 from hashelld.core.alerts.alerts import Alerts
 from hashelld.core.attributes.shared import SharedAttributes
@@ -25,6 +23,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
 from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.message_checks import MessageChecks
+from hashelld.core.numbering import Numbering
 from hashelld.core.planning import Planning
 from hashelld.core.self_check.own import OwnCheck
 from hashelld.core.self_check.shared import SelfChecks
@@ -41,7 +40,7 @@ class Machines:
     def __init__(
         self, now: Millis, settings: Settings, stored: Stored, draw: Draw, read: Read, planning: Planning
     ) -> None:
-        runs = count(1)
+        runs = Numbering()
         self.state = state = NodeState(now, settings, stored, draw, planning)
         self.disk = disk = QuorumDiskVote(state)
         self.message_checks = MessageChecks(state)
@@ -52,12 +51,12 @@ class Machines:
         self.slowness = Slowness(state, self.election)
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
-        self.lrm = Lrm(settings, lambda: next(runs), read, stored.devices)
+        self.lrm = Lrm(settings, runs.take, read, stored.devices)
         self.pills = Pills(state)
         self.fencer = Fencer(
-            settings, lambda: next(runs), lambda high_ms: draw(0, high_ms), WatchdogFencing(state), self._unread
+            settings, runs.take, lambda high_ms: draw(0, high_ms), WatchdogFencing(state), self._unread
         )
-        self.alerts = Alerts(state, lambda: next(runs))
+        self.alerts = Alerts(state, runs.take)
         self.claim = TwoNodeClaim(state, self.fencer, self._claim_delay_ms)
         self.stop_all = StopAll(state, self.lrm)
         self.member = Member(state, self.lrm, self.stop_all, self.member_replication)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from itertools import count
 from typing import Final, TypeAlias
 from zlib import crc32
 
 import msgspec
 
+from hashelld.core.numbering import Numbering
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
@@ -41,7 +41,7 @@ class Questions:
     def __init__(self, state: NodeState) -> None:
         self._state = state
         self._open: dict[int, _Question] = {}
-        self._tickets = count(crc32(str(state.incarnation).encode()) << 20)
+        self._tickets = Numbering(crc32(str(state.incarnation).encode()) << 20)
         """Each daemon of this node counts from another number: peers remember which writes they have carried out."""
 
     @property
@@ -59,7 +59,7 @@ class Questions:
         if not waiting:
             then(now, {})
             return
-        message = msgspec.structs.replace(message, ticket=next(self._tickets))
+        message = msgspec.structs.replace(message, ticket=self._tickets.take())
         until_ms = now + self._state.settings.patience_ms(PATIENCE_MS)
         self._open[message.ticket] = question = _Question(message, waiting, then, now, until_ms)
         self._send(now, question)

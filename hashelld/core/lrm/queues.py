@@ -6,13 +6,13 @@ import heapq
 from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from itertools import count
 from typing import Final, TypeAlias
 
 import msgspec
 
 from hashelld.core.effects import Effect
 from hashelld.core.lrm.results import Began
+from hashelld.core.numbering import Numbering
 from hashelld.model.action import INTERVAL_ORIGIN, Action
 from hashelld.model.history import OCF_ERR_UNIMPLEMENTED, ActionResult
 from hashelld.model.ids import Epoch, Millis, ResourceId
@@ -206,11 +206,11 @@ class Wakes:
 
     def __init__(self) -> None:
         self._heap: list[tuple[Millis, int, Wake]] = []
-        self._numbers = count()
+        self._numbers = Numbering()
 
     def add(self, at: Millis, resource: ResourceId, recurring: Recurring | None = None, early_ms: Millis = 0) -> None:
         """Look at a resource's queue at that time."""
-        heapq.heappush(self._heap, (at, next(self._numbers), Wake(at, resource, recurring, early_ms)))
+        heapq.heappush(self._heap, (at, self._numbers.take(), Wake(at, resource, recurring, early_ms)))
 
     def take(self, now: Millis) -> Iterator[Wake]:
         """The queues whose time has come and, if there are any, those that may go with them."""
