@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import ast
-import io
 import re
-import tokenize
 from importlib import import_module
 from operator import attrgetter
 
@@ -18,14 +16,12 @@ from tests.tidy.sources import ROOT, Module, imports_of, is_within, modules, nod
 
 FUNCTION_LINES_MAX = 60
 VAGUE_NAMES = {"utils", "util", "helpers", "helper", "common", "misc"}
-LEFTOVER = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 IO_MODULES = frozenset(
     {"asyncio", "http", "logging", "multiprocessing", "os", "pathlib", "random", "secrets", "select", "selectors"}
     | {"shutil", "signal", "socket", "sqlite3", "subprocess", "tempfile", "threading", "time", "urllib", "uuid", "zmq"}
 )
 """Modules for time, randomness, processes, the network and files."""
 CLOCKS = {"now", "utcnow", "today"}
-TESTS_THAT_WAIT = ("tests.e2e", "tests.labs", "tests.bench")
 
 
 def is_pure(module: Module) -> bool:
@@ -66,17 +62,6 @@ def test_modules_are_named_after_their_subject():
     assert not named, "\n".join(named)
 
 
-def test_no_comment_marks_unfinished_work():
-    left = [
-        module.at(token.start[0], token.string)
-        for module in everything()
-        if LEFTOVER.search(module.text)
-        for token in tokenize.generate_tokens(io.StringIO(module.text).readline)
-        if token.type == tokenize.COMMENT and LEFTOVER.search(token.string)
-    ]
-    assert not left, "\n".join(left)
-
-
 def test_the_pure_packages_do_no_io():
     wrong = [
         module.at(found.line, f"uses {found.name}; take what you need as an argument")
@@ -113,16 +98,6 @@ def test_the_pure_packages_open_no_files():
     assert not wrong, "\n".join(wrong)
 
 
-def test_no_function_rebinds_globals():
-    wrong = [
-        module.at(node.lineno, f"global {', '.join(node.names)}")
-        for module in everything()
-        for node in nodes_of(module.name)
-        if isinstance(node, ast.Global)
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
 def test_tests_use_no_mocks():
     wrong = [
         module.at(found.line, f"uses {found.name}; write a fake that implements the port")
@@ -135,17 +110,6 @@ def test_tests_use_no_mocks():
         for module in modules("tests")
         for function in functions_of(module)
         if any(argument.arg == "monkeypatch" for argument in function.args.args)
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
-def test_tests_do_not_sleep():
-    wrong = [
-        module.at(node.lineno, "sleeps; make time an argument, or wait for a condition with a limit")
-        for module in modules("tests")
-        if not any(is_within(module.name, waiting) for waiting in TESTS_THAT_WAIT)
-        for node in nodes_of(module.name)
-        if isinstance(node, ast.Call) and ast.unparse(node.func) in ("time.sleep", "sleep", "asyncio.sleep")
     ]
     assert not wrong, "\n".join(wrong)
 

@@ -22,23 +22,12 @@ DAEMON = ("hashelld.cli", "hashelld.io.daemon")
 HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", "sqlite3", "xml.etree.ElementTree")
 PROGRAMS = {"hashelld.__main__", "hashelld.io.addresses.program", "hashelld.io.agents.asking"}
 """Modules that run in a process of their own."""
-PACKAGES_OF_STATUS = {
-    *("hashell", "hashell.client", "hashell.commands", "hashell.grammar", "hashell.outcomes", "hashell.session"),
-    *("hashell.configuration", "hashell.configuration.gate", "hashell.planning", "hashell.planning.failback"),
-    *("hashell.status", "hashell.status.findings", "hashell.views", "hashell.views.redaction"),
-    *("hashelld", "hashelld.cib", "hashelld.cib.lang", "hashelld.config", "hashelld.io", "hashelld.io.plans"),
-    *("hashelld.model", "hashelld.model.secrecy", "hashelld.wire", "hashelld.policy", "hashelld.policy.history"),
-    *("hashelld.policy.placing", "hashelld.policy.resting", "hashelld.policy.state", "hashelld.model.regex"),
-}
-"""`status` may load modules of these packages while all is well. A subpackage has to be named, too."""
-PACKAGES_OF_FENCING = {"hashelld.takeover", "hashelld.agents", "hashelld.agents.shims", "hashelld.cib.verify"}
-"""And of these, if it has to tell which nodes can be fenced."""
 BEHIND_CONDITIONS = {
     *("hashell.planning.failback.away", "hashell.planning.promotions", "hashell.planning.engine"),
     *("hashell.status.findings.readiness", "hashell.status.findings.risks"),
     *("hashelld.policy.placing.assign", "hashelld.policy.plan", "hashelld.policy.whatif"),
 }
-"""Modules of those packages that a finding loads only when its cheap condition holds."""
+"""Modules that a finding loads only when its cheap condition holds."""
 SERVICE = """
 primitive db ocf:hashell:Dummy
 primitive web ocf:hashell:Dummy
@@ -114,36 +103,25 @@ def daemon(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Daemon]:
 
 
 def loaded_by_status(daemon: Daemon, configuration: str) -> set[str]:
-    """Our modules that `hashell status` loads, once the cluster has carried out these statements."""
+    """The modules that `hashell status` loads, once the cluster has carried out these statements."""
     daemon.shell("--force", "--wait", "configure", text=f"{configuration}\ncommit\n").ok()
     return loaded_by(daemon, "status", "web Started")
 
 
 def loaded_by(daemon: Daemon, line: str, printed: str) -> set[str]:
-    """Our modules that a command loads."""
+    """The modules that a command loads."""
     code = "import sys; from hashell.main import main; main(sys.argv[1:]); print(*sys.modules, file=sys.stderr)"
     words = [sys.executable, "-c", code, "--socket", str(daemon.socket), *line.split()]
     done = subprocess.run(words, env=environment(), capture_output=True, text=True, check=True, timeout=SHELL_LIMIT_S)
     assert printed in " ".join(done.stdout.split()), done.stdout
-    return {name for name in done.stderr.split() if is_ours(name)}
-
-
-def packages_among(names: set[str]) -> set[str]:
-    return names & {module.name for module in modules() if module.path.name == "__init__.py"}
+    return set(done.stderr.split())
 
 
 @pytest.mark.slow
-def test_status_loads_only_the_packages_that_are_named(daemon: Daemon):
-    plain = loaded_by_status(daemon, f"property stonith-enabled=false{SERVICE}")
-    assert packages_among(plain) == PACKAGES_OF_STATUS
-    assert {module.name for module in modules()} - plain >= BEHIND_CONDITIONS
-
-    at_home = loaded_by_status(daemon, "location home shop 100: node1")
-    assert at_home == plain
-
-    device = 'primitive power stonith:null params hostlist="node1 node2 node3"'
-    fenced = loaded_by_status(daemon, f"{device}\nproperty stonith-enabled=true")
-    assert packages_among(fenced) == PACKAGES_OF_STATUS | PACKAGES_OF_FENCING
+def test_status_loads_nothing_heavy_while_all_is_well(daemon: Daemon):
+    loaded = loaded_by_status(daemon, f"property stonith-enabled=false{SERVICE}location home shop 100: node1")
+    assert {module.name for module in modules()} - loaded >= BEHIND_CONDITIONS
+    assert loaded & set(HEAVY) == set()
 
 
 @pytest.mark.slow

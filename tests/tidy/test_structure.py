@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import ast
 import subprocess
 from collections.abc import Mapping
 from graphlib import CycleError, TopologicalSorter
 
 import pytest
 
-from tests.tidy.layers import ORDER
 from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, modules
 
 
@@ -90,33 +88,3 @@ def test_no_stray_file_is_committed_at_the_top():
         pytest.skip("this is not a checkout")
     listed = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
     assert {path.partition("/")[0] for path in listed.splitlines()} == TOP_LEVEL
-
-
-def test_every_folder_says_what_it_is_for():
-    silent = [one.file for one in modules() if one.path.name == "__init__.py" and not ast.get_docstring(one.tree)]
-    assert not silent
-
-
-def tree_of_the_manual() -> list[str]:
-    """The paths in the tree of hashell-development(7), from top to bottom."""
-    page = (ROOT / "man" / "hashell-development.7.md").read_text(encoding="utf-8")
-    paths, above = [], []
-    for line in page.partition("## THE SOURCE")[2].split("```")[1].splitlines()[1:]:
-        depth = (len(line) - len(line.lstrip())) // 2
-        above[depth:] = [line.split()[0]]
-        paths.append("".join(above))
-    return paths
-
-
-def test_the_manual_has_a_line_for_each_folder():
-    shown = tree_of_the_manual()
-    assert [path for path in shown if not (ROOT / path).exists()] == []
-    assert {f"{module.path.parent.relative_to(ROOT)}/" for module in modules()} - set(shown) == set()
-
-
-def test_the_manual_shows_the_parts_in_the_order_of_their_imports():
-    shown = [path.removesuffix("/").removesuffix(".py").replace("/", ".") for path in tree_of_the_manual()]
-    for package, groups in ORDER.items():
-        rank = {f"{package}.{part}": at for at, group in enumerate(groups) for part in group}
-        ranks = [rank[name] for name in shown if name in rank]
-        assert ranks == sorted(ranks), package

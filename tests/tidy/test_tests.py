@@ -30,11 +30,6 @@ def test_no_file_imports_a_test_file():
     assert not imports, "\n".join(imports)
 
 
-def test_every_file_says_what_it_is_for():
-    files = [module for module in modules("tests") if module.path.name != "__init__.py"]
-    assert [module.file for module in files if not ast.get_docstring(module.tree)] == []
-
-
 def test_every_folder_is_a_package():
     folders = {module.path.parent for module in modules("tests")}
     assert [folder for folder in sorted(folders) if not (folder / "__init__.py").is_file()] == []

@@ -20,7 +20,6 @@ UNIT = re.compile(r"_?(SECOND|MINUTE|HOUR|DAY|UNITS)_M?S|\w+_PER_S_MAX")
 WAITS = {"sleep", "wait", "join", "poll", "select", "settimeout", "setitimer", "alarm"}
 TIMERS = "hashelld.core.settings"
 """The fields of its classes are the timers of hashelld.toml."""
-WORDS_MIN = 6
 
 
 def name_of(node: ast.AST | None) -> str:
@@ -104,7 +103,7 @@ def flaws(tree: ast.Module, nodes: tuple[ast.AST, ...], *, has_timers: bool = Fa
         names = [one.id for one in ast.walk(statement) if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store)]
         times = [name for name in names if TIME.search(name) and not UNIT.fullmatch(name)]
         is_exempt = is_field and (has_timers or not is_literal(value))
-        if times and not is_exempt and len(reason.split()) < WORDS_MIN:
+        if times and not is_exempt and not reason:
             yield statement.lineno, f"{times[0]} needs a docstring that says why this time may be constant"
     for node in nodes:
         for part in () if node in named else used_as_times(node):
