@@ -8,18 +8,15 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from hashelld.cib.digest import digest
-from hashelld.cib.document import Cib
 from hashelld.core.effects import KeepTokens, Persist, Record, Remembered, Stored
 from hashelld.core.events import Event, Persisted, StoreFailed
 from hashelld.io.clock import Clock
 from hashelld.io.store import FILE_NAME, Store, StoreUnusable
 from hashelld.model.ids import Incarnation, NodeId
-from hashelld.model.incident import FAILURE, Incident
 from hashelld.wire.access_tokens import AccessToken
-from hashelld.wire.log import Checkpoint, Entry
+from hashelld.wire.log import Entry
 from tests.io.build import CLOCK, until
-from tests.io.store_steps import ELECTORATE, A, again, log, version
+from tests.io.store_steps import A, again, checkpoint, incident, log, version
 
 
 class LaterClock(Clock):
@@ -27,18 +24,6 @@ class LaterClock(Clock):
 
     def wall_ms(self) -> int:
         return super().wall_ms() + 10_000
-
-
-def checkpoint(at: Entry) -> Checkpoint:
-    return Checkpoint(
-        version=at.version,
-        entry=digest(at),
-        cluster="c",
-        cib=Cib(),
-        electorate=ELECTORATE,
-        previous_electorate=ELECTORATE,
-        electorate_version=version(1),
-    )
 
 
 def after(directory: Path, *jobs: Persist) -> Stored:
@@ -199,10 +184,6 @@ def test_a_directory_that_other_users_can_write_to_is_refused(place: Path) -> No
     (place.parent / "file").touch()
     with pytest.raises(StoreUnusable):
         Store(str(place.parent / "file"), CLOCK)
-
-
-def incident(name: str, ended_ms: int = 0) -> Incident:
-    return Incident(id=name, kind=FAILURE, at_ms=1, ended_ms=ended_ms, reason="no route to host")
 
 
 def test_incidents_are_kept_changed_and_dropped(place: Path) -> None:
