@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import os
+import subprocess
+import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
+import hashelld
 from hashell.status.kept import Kept
 from hashell.status.overview import report_of
 from hashelld.cib.document import Cib
@@ -19,6 +23,16 @@ from hashelld.wire.drops import Dropped
 from hashelld.wire.self_check import AGENT, Lack, SelfCheck
 from tests.sim.obstacles.site import Site
 from tests.sim.snapshots import built_once
+
+
+PRINT_KEY = """
+import sys, msgspec
+from hashell.status.kept import Kept, Past, StatusIs
+from hashelld.cib.document import Cib
+from hashelld.wire.client import view_of
+status = msgspec.msgpack.decode(sys.stdin.buffer.read(), type=StatusIs)
+print(Kept.key_of(view_of(status, Cib()), status, Past()))
+"""
 
 
 @built_once
@@ -103,6 +117,22 @@ def test_the_time_counts_when_it_decides_something(tmp_path: Path, lines: list[s
     status, cib = state_of(site)
     later = (replace(status, wall_ms=status.wall_ms + seconds * 1000) for seconds in (0, 30, 70, 80, 30))
     assert [plans(tmp_path, one, cib) for one in later] == [True, False, True, False, True]
+
+
+def test_what_was_kept_does_not_count_after_the_code_has_changed(tmp_path: Path) -> None:
+    package, status = Path(hashelld.__file__).parent, msgspec.msgpack.encode(state_of(new_site())[0])
+    (engine := tmp_path / "hashelld/policy").mkdir(parents=True)
+    for source in (package.with_name("hashell"), *package.iterdir(), *(package / "policy").iterdir()):
+        if (link := tmp_path / source.relative_to(package.parent)) != engine:
+            link.symlink_to(source)
+
+    def key() -> bytes:
+        return subprocess.check_output([sys.executable, "-c", PRINT_KEY], input=status, cwd=tmp_path, timeout=120)
+
+    before = key()
+    assert key() == before
+    (engine / "added_by_an_update.py").touch()
+    assert key() != before
 
 
 def test_an_answer_for_which_there_was_no_time_is_not_kept(tmp_path: Path) -> None:
