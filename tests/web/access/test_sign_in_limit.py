@@ -13,8 +13,10 @@ from hashell.web.server.sign_in_limit import PLACES, SignInLimit
 
 
 async def turn() -> None:
-    """Let the loop do what is ready."""
-    await asyncio.get_running_loop().run_in_executor(None, int)
+    """Let the loop do what is ready or due."""
+    has_turned = asyncio.Event()
+    asyncio.get_running_loop().call_later(0, has_turned.set)
+    await has_turned.wait()
 
 
 def test_who_finds_no_place_is_told_to_come_back() -> None:
@@ -36,4 +38,7 @@ def test_who_finds_no_place_is_told_to_come_back() -> None:
             await sign_in_limit.ask(lambda: True)
 
     with ThreadPoolExecutor(2) as threads:
-        asyncio.run(crowd(SignInLimit(threads)))
+        try:
+            asyncio.run(crowd(SignInLimit(threads)))
+        finally:
+            opened.set()
