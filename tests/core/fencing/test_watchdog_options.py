@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.lower import read_cib
@@ -126,3 +127,19 @@ def test_stop_timeouts_above_the_budget_lead_to_a_notice() -> None:
     texts = list(remarks(slow, settings(), is_pair=False))
     assert len(texts) == 1
     assert texts[0].startswith("a may take longer to stop than stop_budget of [watchdog] (10s)")
+
+
+@pytest.mark.parametrize(
+    ("names", "policy", "named"),
+    [("abc", "stop", ["a, b, c"]), ("abcd", "stop", ["a, b, c and others"]), ("a", "freeze", [])],
+)
+def test_up_to_three_slow_stops_are_named_if_the_policy_stops_them(names: str, policy: str, named: list[str]) -> None:
+    slow = "".join(f"primitive {name} Dummy op stop timeout=11s\n" for name in names)
+    quick = "primitive quick Dummy op start timeout=11s op stop on-fail=block\ngroup g quick"
+    texts = remarks(cib(f"no-quorum-policy={policy}", more=slow + quick), settings(), is_pair=False)
+    assert [text.partition(" may take longer")[0] for text in texts] == named
+
+
+def test_the_notice_says_so_if_sbd_owns_the_watchdog() -> None:
+    (text,) = remarks(cib("stonith-watchdog-timeout=10s"), replace(settings(None), needs_sbd=True), is_pair=False)
+    assert text.endswith("only sbd uses the watchdog")
