@@ -4,17 +4,23 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.effects import Exit, KillAgent, Note, Persist, Reply, RunAgent, SetBeat
+from hashelld.core.effects import Announce, Exit, KillAgent, Note, Persist, Reply, RunAgent, SelfFence, Send, SetBeat
 from hashelld.core.outbox import Outbox
 from hashelld.model.ids import NO_EPOCH, NO_VERSION
 from hashelld.wire.client import Done, Refused
-from hashelld.wire.peer import BeatContent
+from hashelld.wire.peer import Appended, BeatContent, Body, Envelope, Pulse
+from tests.core.node_rig import FIRST, A, B
 
 
 def persist(token: int) -> Persist:
     return Persist(token=token)
 
 
+def send(body: Body) -> Send:
+    return Send(Envelope("", A, FIRST, B, FIRST, NO_EPOCH, 0, 0, body))
+
+
+STORED, PULSE = send(Appended(NO_VERSION, matches=True)), send(Pulse())
 NOTE = Note("something")
 BEAT = SetBeat(BeatContent("", "", NO_EPOCH, NO_VERSION, (), is_quorate_dc=False, is_voter=True))
 REPLY = Reply(b"shell", 1, Done())
@@ -91,3 +97,17 @@ def test_after_a_failed_write_other_requests_are_answered() -> None:
     outbox.feed([persist(1)])
     outbox.on_store_failed()
     assert outbox.feed([REPLY]) == [REPLY]
+
+
+def test_a_message_waits_for_a_write_but_a_pulse_and_a_reset_do_not() -> None:
+    outbox, reset = Outbox(), SelfFence("no quorum")
+    assert outbox.feed([persist(1), STORED, PULSE, reset]) == [PULSE, reset, persist(1)]
+    assert outbox.on_persisted(1) == [STORED]
+
+
+def test_after_a_failed_write_only_pulses_are_sent() -> None:
+    """The DC would count a copy that is not on disk."""
+    outbox = Outbox()
+    outbox.feed([persist(1), STORED])
+    assert outbox.on_store_failed() == []
+    assert outbox.feed([STORED, Announce(()), PULSE]) == [PULSE]
