@@ -6,10 +6,11 @@ from itertools import count
 from pathlib import PurePath
 
 from hashelld.cib.document import Cib, Properties
-from hashelld.core.effects import KillAgent, RunAgent
+from hashelld.core.effects import KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.fencer import Fencer, StonithOutput
 from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
+from hashelld.core.fencing.watchdog import WatchdogFencing
 from hashelld.core.settings import Settings
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import Incarnation, NodeId, ResourceId
@@ -22,6 +23,7 @@ from hashelld.wire.log import Electorate
 NODE, TARGET = NodeId("node1"), NodeId("node3")
 FIRST, SECOND = Incarnation(1, "a"), Incarnation(2, "b")
 FENCE_X = Agent("stonith", "", "fence_x")
+SCSI = Agent("stonith", "", "fence_scsi")
 
 
 def attributes(values: dict[str, str], score: str | None = None) -> tuple[AttributeSet, ...]:
@@ -70,13 +72,16 @@ class Rig:
     Agents have described themselves before: as `metadata` says, or as power switches.
     """
 
-    def __init__(self, metadata: dict[str, str] | None = None) -> None:
+    def __init__(self, metadata: dict[str, str] | None = None, watchdog: WatchdogFencing | None = None) -> None:
         self.metadata = {"fence_kdump": KDUMP, "fence_scsi": FABRIC} | (metadata or {})
         settings = Settings(
             node=NODE, cluster_name="c", file_digest="", founding=Electorate(votes={NODE: 1}), state_dir="/run/x"
         )
         numbers = count(1)
-        self.machine = Fencer(settings, lambda: next(numbers), lambda bound: bound)
+        self.machine = Fencer(settings, lambda: next(numbers), lambda bound: bound, watchdog, lambda _: self.unread)
+        self.unread = ""
+        """Why no node reads its poison pill now."""
+        self.notes: list[str] = []
         self.called: list[RunAgent] = []
         self.done: list[FencingDone] = []
         self.killed: list[int] = []
@@ -85,6 +90,7 @@ class Rig:
     def take(self, outputs: list[StonithOutput]) -> None:
         self.called += [o for o in outputs if isinstance(o, RunAgent)]
         self.done += [o for o in outputs if isinstance(o, FencingDone)]
+        self.notes += [o.event for o in outputs if isinstance(o, Note)]
         self.killed += [o.run for o in outputs if isinstance(o, KillAgent)]
 
     def request(
@@ -130,6 +136,11 @@ class Rig:
     def at_objecting(self, now: int, to: NodeId, why: str) -> None:
         self.now = now
         self.take(self.machine.on_deadline(now, lambda target: why if target == to else ""))
+
+    @property
+    def results(self) -> list[tuple[bool, str]]:
+        """Success and reason of each finished request."""
+        return [(done.ok, done.reason) for done in self.done]
 
     @property
     def inputs(self) -> list[str]:

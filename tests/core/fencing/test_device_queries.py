@@ -231,3 +231,22 @@ def test_quorum_is_checked_again_after_the_query(rig):
     rig.end(0, stdout="node3\n", allowed=False)
     assert rig.actions == ["list"]
     assert [d.reason for d in rig.done] == ["lost quorum"]
+
+
+def test_the_list_of_another_agent_is_not_used_even_if_there_is_no_new_one(rig):
+    rig.request(cib(device("d1", **DYNAMIC)))
+    rig.end(0, stdout="node3\n")
+    rig.succeed()
+    rig.request(cib(device("d1", Agent("stonith", "", "fence_y"), **DYNAMIC)))
+    rig.end(1)
+    rig.end(1)
+    assert (rig.actions[3:], rig.done[1].ok) == (["list", "list"], False)
+
+
+def test_a_device_is_not_queried_again_before_it_restores_the_power():
+    rig = Rig({"fence_x": described("on", "off", "status")})
+    rig.request(cib(device("d1", pcmk_host_check="status")), operation="reboot")
+    rig.end(0)
+    rig.succeed()
+    assert rig.actions == ["status", "off", "status", "on"]
+    assert rig.notes == ["fence.asked", "fence.called", "fence.asked", "fence.called"]

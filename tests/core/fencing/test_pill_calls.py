@@ -9,7 +9,7 @@ from hashelld.core.effects import RunAgent
 from hashelld.io.agents.sbd import with_disks
 from hashelld.model.resource import Agent
 from tests.agents.build import Around
-from tests.core.fencing.fencing_rig import NODE, TARGET, Rig, cib, device
+from tests.core.fencing.fencing_rig import FENCE_X, NODE, TARGET, Rig, cib, device
 
 
 AGENT, PLUGIN = Agent("stonith", "", "fence_sbd"), Agent("stonith", "", "external/sbd")
@@ -61,3 +61,58 @@ def test_an_off_that_has_not_waited_counts_only_after_a_reset(operation: str, ou
     if rc == 0:
         rig.end(2)
     assert [done.ok for done in rig.done] == [rc == 0]
+
+
+@pytest.mark.parametrize(
+    ("answers", "actions"),
+    [
+        pytest.param([(0, "Success: Powered OFF")], ["off", "status"], id="an off that has waited needs no reset"),
+        pytest.param([(1, "Success: Already OFF")], ["off", "off"], id="an off that has failed is repeated as it is"),
+        pytest.param([(0, "Success: Already OFF")] * 2, ["off", "reboot", "status"], id="one reset is enough"),
+    ],
+)
+def test_a_reset_is_sent_only_in_place_of_the_wait(answers, actions) -> None:
+    rig = Rig()
+    rig.request(cib(device("pill", AGENT)))
+    for rc, output in answers:
+        rig.end(rc, stdout=output)
+    assert rig.actions == actions
+
+
+@pytest.mark.parametrize(
+    ("moment", "actions", "result"),
+    [
+        pytest.param(0, ["off", "status"], (True, ""), id="during the delay only: it counts"),
+        pytest.param(1, [], (False, "pill: no sbd"), id="when it is due: it is not written"),
+        pytest.param(2, ["off"], (False, "pill: no sbd"), id="for a moment during the call: it has failed"),
+        pytest.param(4, ["off"], (False, "pill: no sbd"), id="when the call ends: it has failed"),
+    ],
+)
+def test_a_pill_counts_only_if_its_target_reads_pills_throughout_the_call(moment, actions, result) -> None:
+    rig = Rig()
+    rig.request(cib(device("pill", AGENT, pcmk_delay_base="1s")))
+    for second in range(4):
+        rig.unread = "no sbd" if second == moment else ""
+        rig.at(second * 1_000)
+    rig.unread = "no sbd" if moment == 4 else ""
+    if rig.called:
+        rig.succeed()
+    assert (rig.actions, rig.results) == (actions, [result])
+
+
+@pytest.mark.parametrize(
+    ("agent", "operation", "check", "actions"),
+    [
+        pytest.param(FENCE_X, "reboot", "none", ["reboot", "reboot"], id="a power switch"),
+        pytest.param(AGENT, "on", "none", ["on", "on"], id="clearing the slot"),
+        pytest.param(AGENT, "off", "status", ["status", "status"], id="a query"),
+    ],
+)
+def test_a_call_that_writes_no_pill_needs_no_reader(agent, operation, check, actions) -> None:
+    rig = Rig()
+    rig.request(cib(device("d1", agent, pcmk_host_check=check)), operation=operation)
+    rig.unread = "no sbd"
+    rig.end(1)
+    rig.end(0)
+    assert rig.actions == actions
+    assert rig.done[0].ok is (operation != "off")
