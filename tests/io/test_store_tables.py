@@ -5,6 +5,7 @@ from __future__ import annotations
 import sqlite3
 from collections.abc import Iterator
 from contextlib import closing
+from hashlib import blake2b
 from pathlib import Path
 from typing import Any
 
@@ -47,6 +48,7 @@ def put(tables: Tables, **fields: Any) -> None:
         ("update facts set body = x'03' where name = 'promised'", "promised: wrong checksum"),
         ("update facts set body = 3 where name = 'promised'", "promised: wrong checksum"),
         ("update facts set name = 'other' where name = 'voted'", "other: wrong checksum"),
+        ("alter table facts rename to old; create view facts as select 7, body, sum from old", "wrong checksum"),
         ("update entries set sum = x'00' where serial = 2", "entry 2: wrong checksum"),
         ("delete from facts where name = 'voted'", "records are missing"),
         ("delete from facts where name = 'incarnation'", "records are missing"),
@@ -66,13 +68,12 @@ def test_a_changed_or_missing_record_is_damage(tables: Tables, script: str, dama
         tables.load()
 
 
-def test_a_name_that_has_become_a_number_is_damage(tables: Tables) -> None:
-    retype = "pragma writable_schema=on; update sqlite_master set sql = replace(sql, 'name {}', 'name {}');"
-    retype += "pragma writable_schema=reset;"
-    tables.database.executescript(
-        retype.format("text", "blob") + "update facts set name = 7;" + retype.format("blob", "text")
-    )
-    with pytest.raises(Damaged):
+def test_an_entry_under_another_serial_is_damage_even_with_the_right_checksum(tables: Tables) -> None:
+    put(tables, entries=(ONE,))
+    (body,) = tables.database.execute("select body from entries").fetchone()
+    checksum = blake2b(body, digest_size=16, key=b"entry 7").digest()
+    tables.database.execute("update entries set serial = 7, sum = ?", (checksum,))
+    with pytest.raises(Damaged, match="entry 7 is"):
         tables.load()
 
 

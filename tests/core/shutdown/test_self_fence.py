@@ -144,6 +144,7 @@ def test_a_node_promises_only_if_all_its_stored_entries_bind_it(
     ("cib", "rc", "reason"),
     [
         pytest.param(WEB, RUNNING, LATE, id="a resource still runs"),
+        pytest.param(DATABASE, RUNNING, LATE, id="an unpromoted instance still runs"),
         pytest.param(WEB, None, LATE, id="a resource was never probed"),
         pytest.param(WEB, STOPPED, "", id="everything is stopped"),
         pytest.param(WEB + policy("freeze"), RUNNING, "", id="freeze keeps it running"),
