@@ -233,6 +233,27 @@ def test_a_pre_candidate_yields_once_for_twice_the_time_of_an_answer(
     assert stood == [not yields, not yields, True]
 
 
+def test_only_the_first_answer_of_a_voter_tells_how_slow_it_is() -> None:
+    rig = ElectionRig()
+    rig.turn()
+    for _ in range(3):
+        rig.wait(10)
+        rig.prevotes(B, granted=False)
+    rig.asked(C, Vote(4, OWN))
+    rig.store()
+    assert rig.due_in_ms == 2 * 10
+
+
+def test_a_write_that_is_no_vote_holds_a_node_up_only_until_it_ends() -> None:
+    rig = ElectionRig()
+    assert not rig.election.is_waiting(rig.now)
+    rig.state.await_disk()
+    assert not rig.turn()
+    rig.draw_longest()
+    rig.store(100)
+    assert rig.turn().sent
+
+
 # -- handover
 
 
