@@ -6,13 +6,14 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.core.consensus.quorum_disk import NOTICE, QuorumDiskVote
-from hashelld.core.effects import DiskRound, Effect, Stored
-from hashelld.core.events import DiskRead
+from hashelld.core.effects import DiskRound, Effect, Note, Stored
+from hashelld.core.events import DiskFailed, DiskRead
 from hashelld.core.settings import DiskSettings, Settings
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Incarnation, Millis, NodeId, Version
-from hashelld.wire.log import DISK, Checkpoint, Electorate
+from hashelld.wire.log import DISK, Checkpoint, Electorate, ElectorateChange
 from hashelld.wire.sector import DiskHeader, Sector
+from tests.core.node_rig import next_entry
 
 
 A, B = NodeId("a"), NodeId("b")
@@ -42,10 +43,12 @@ def checkpoint(electorate: Electorate) -> Checkpoint:
 class Rig:
     """Node a, its disk's two places, and time."""
 
-    def __init__(self, *, electorate: Electorate = PAIR, is_empty: bool = False, promised: int = 3) -> None:
+    def __init__(
+        self, *, electorate: Electorate = PAIR, is_empty: bool = False, promised: int = 3, place: int = 0
+    ) -> None:
         self.now: Millis = 10_000
         founding = msgspec.structs.replace(PAIR, arbiter=None)
-        disk = DiskSettings(place=0, interval_ms=INTERVAL_MS, tko=TKO, path="/dev/q")
+        disk = DiskSettings(place=place, interval_ms=INTERVAL_MS, tko=TKO, path="/dev/q")
         settings = Settings(node=A, cluster_name="c", file_digest="f", founding=founding, disk=disk)
         base = None if is_empty else checkpoint(electorate)
         stored = Stored(incarnation=Incarnation(5, "now"), promised=0 if is_empty else promised, checkpoint=base)
@@ -78,7 +81,7 @@ class Rig:
 
     def answer(self, asked: DiskRound) -> None:
         """The disk answers the read of this round."""
-        self.disk.on_read(self.now, DiskRead(asked.token, self.header, tuple(self.sectors)))
+        self.disk.on_answer(self.now, DiskRead(asked.token, self.header, tuple(self.sectors)))
         self.disk.on_time(self.now)
 
     def round(self) -> DiskRound:
@@ -88,6 +91,35 @@ class Rig:
         self.complete_write(asked)
         self.answer(asked)
         return asked
+
+    def begin_next(self) -> DiskRound:
+        """Start the round of the next interval. Its write reaches the disk, but no answer comes yet."""
+        self.now += INTERVAL_MS
+        asked = self.begun()
+        assert asked is not None
+        self.complete_write(asked)
+        return asked
+
+    def fail_next(self) -> None:
+        """The round of the next interval fails."""
+        failed = DiskFailed(self.begin_next().token, "EIO")
+        self.disk.on_answer(self.now, failed)
+        self.disk.on_time(self.now)
+
+    def wait(self, span_ms: Millis) -> None:
+        """Time passes without a round."""
+        self.now += span_ms
+        self.disk.on_time(self.now)
+
+    def notes(self) -> list[str]:
+        """The log events since the last round began, or since the last call."""
+        return [effect.event for effect in self.state.take() if isinstance(effect, Note)]
+
+    def change_electorate(self, electorate: Electorate, *, is_acknowledged: bool) -> None:
+        log = self.state.log
+        log.append(next_entry(log, ElectorateChange(electorate, "")))
+        if is_acknowledged:
+            log.acknowledge(log.version)
 
     def later(self, rounds: int = 1, *, b_moves: bool = True) -> None:
         """Complete one round in each of the next intervals."""

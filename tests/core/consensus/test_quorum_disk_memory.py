@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import msgspec
 import pytest
 
 from hashelld.core.consensus.quorum_disk import NOTICE, QuorumDiskVote
 from hashelld.core.effects import Persist, Stored
-from hashelld.core.settings import Settings
+from hashelld.core.settings import DiskSettings, Settings
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Incarnation, Version
+from hashelld.wire.log import DISK, Barrier, Electorate
 from hashelld.wire.sector import Sector
 from tests.core.consensus.disk_rig import (
     HEADER,
@@ -24,7 +27,9 @@ from tests.core.consensus.disk_rig import (
     Rig,
     checkpoint,
     elected_dc,
+    started,
 )
+from tests.core.node_rig import NodeRig, next_entry, voters
 
 
 @pytest.mark.parametrize(
@@ -81,6 +86,40 @@ def test_a_node_without_a_vote_does_not_rewrite_its_unreadable_sector() -> None:
     rig.later()
     assert rig.written == []
     assert "what it confirmed before is unknown" in rig.notice
+
+
+def test_a_node_that_has_lost_its_vote_does_not_store_that_again() -> None:
+    rig = Rig()
+    rig.state.may_vote = False
+    rig.sectors[0] = Sector(node=A, stored=NEWER)
+    rig.round()
+    assert (rig.notes(), rig.state.is_writing) == (["disk.forgetful"], False)
+
+
+def test_a_sector_of_the_running_daemon_is_no_sign_of_lost_data() -> None:
+    rig = Rig()
+    rig.sectors[0] = Sector(node=A, counter=9, incarnation=rig.state.incarnation)
+    rig.round()
+    assert rig.state.may_vote
+
+
+def test_a_node_that_drops_an_unacknowledged_entry_has_not_lost_data() -> None:
+    rig = started()
+    rig.state.log.append(next_entry(rig.state.log, Barrier()))
+    rig.later()
+    rig.state.log.truncate_after(STORED.serial)
+    rig.later()
+    assert rig.state.may_vote
+
+
+def test_a_version_goes_into_the_sector_only_when_it_is_stored() -> None:
+    rig = started()
+    rig.state.append(next_entry(rig.state.log, Barrier()))
+    [write] = [effect for effect in rig.state.take() if isinstance(effect, Persist)]
+    rig.later()
+    rig.state.on_persisted(write.token)
+    rig.later()
+    assert [sector.stored for sector in rig.written[-2:]] == [STORED, NEWER]
 
 
 # -- disks that do not belong to the cluster
@@ -185,3 +224,109 @@ def test_a_disk_of_the_electorate_that_is_missing_in_the_file_is_reported() -> N
     assert "the quorum disk u1 has a vote, but hashelld.toml on this node names none" in state.notices[NOTICE]
     assert state.take() == []
     assert disk.deadline() is None
+
+
+@pytest.mark.parametrize(
+    "cluster",
+    [
+        pytest.param({}, id="the cluster has no disk"),
+        pytest.param({"electorate": voters("ab", arbiter="other")}, id="its arbiter is no disk"),
+        pytest.param(
+            {"electorate": voters("bc", arbiter=DISK + "u1"), "settings": {"remotes": (A,), "disk": DiskSettings()}},
+            id="it is a remote node, whatever its file says",
+        ),
+    ],
+)
+def test_a_node_that_needs_no_disk_uses_none_and_waits_for_none(cluster: dict[str, Any]) -> None:
+    rig = NodeRig(**cluster)
+    disk = QuorumDiskVote(rig.state)
+    disk.on_time(rig.now)
+    disk.go_on(rig.now)
+    assert (rig.take(), rig.state.notices, disk.trial, disk.why_unused) == ([], {}, (), "its hashelld.toml names none")
+    assert (disk.allows_founding, disk.is_undecided(rig.now), disk.vote_due_ms(rig.now)) == (True, False, None)
+
+
+def test_a_disk_without_a_place_for_this_node_is_refused() -> None:
+    rig = Rig(place=2)
+    assert refusal(rig) == "the quorum disk /dev/q has no vote here: it has places for 2 nodes only"
+
+
+def test_a_node_at_the_second_place_heeds_the_promise_at_the_first() -> None:
+    rig = Rig(place=1)
+    rig.sectors = [Sector(node=B, promised=Epoch(7, B)), Sector()]
+    rig.round()
+    assert (rig.state.highest, rig.begin_next().place) == (7, 1)
+
+
+def test_a_write_names_the_disk_that_it_is_meant_for_and_a_mere_read_names_none() -> None:
+    rig = started()
+    rig.header = msgspec.structs.replace(HEADER, uuid="u2")
+    asked = rig.begin_next()
+    rig.sectors[0] = Sector(node=B)
+    rig.answer(asked)
+    assert "it is another disk" in rig.notice
+    assert (asked.uuid, rig.begin_next().uuid) == ("u1", "")
+
+
+def test_the_uuid_alone_makes_a_disk_that_of_the_electorate() -> None:
+    rig = Rig()
+    rig.header = msgspec.structs.replace(HEADER, cluster="")
+    rig.b_writes(cluster="an earlier founding")
+    rig.round()
+    assert rig.disk.name == VOTER
+
+
+def test_a_cluster_is_not_created_with_a_blank_disk_that_has_stopped_answering() -> None:
+    rig = started(is_empty=True)
+    rig.fail_next()
+    assert not rig.disk.allows_founding
+
+
+# -- a disk without a vote
+
+
+def test_a_disk_that_was_never_read_has_no_name_and_no_trial() -> None:
+    disk = Rig(electorate=voters("ab")).disk
+    assert (disk.name, disk.trial, disk.why_unused) == (frozenset(), (), "it was not written yet")
+
+
+def test_a_node_stops_writing_to_a_disk_on_trial_when_another_cluster_writes_there() -> None:
+    rig = started(electorate=voters("ab"))
+    rig.b_writes(cluster="another")
+    rig.later()
+    assert (rig.disk.trial, rig.begin_next().sector) == ((), None)
+
+
+def test_an_unreadable_sector_ends_a_trial() -> None:
+    rig = started(electorate=voters("ab"))
+    rig.sectors[1] = None
+    rig.later(b_moves=False)
+    assert rig.disk.trial == ()
+    assert "place 2 is unreadable" in rig.disk.why_unused
+
+
+def test_a_node_stops_writing_as_soon_as_another_disk_has_the_vote() -> None:
+    rig = started()
+    rig.change_electorate(voters("ab", arbiter=DISK + "u2"), is_acknowledged=True)
+    assert rig.begin_next().sector is None
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_acknowledged", "has_vote"),
+    [
+        pytest.param(voters("ab"), PAIR, False, True, id="it counts as soon as it is being added"),
+        pytest.param(PAIR, voters("ab"), False, True, id="it counts while it is being removed"),
+        pytest.param(PAIR, voters("ab"), True, False, id="not once its removal is acknowledged"),
+        pytest.param(voters("ab"), voters("abc"), False, False, id="not during another change"),
+        pytest.param(PAIR, voters("ab", arbiter="other"), True, False, id="not beside an arbiter that is no disk"),
+    ],
+)
+def test_only_a_disk_with_a_vote_deposes_a_dc_and_raises_the_election_number(
+    before: Electorate, after: Electorate, *, is_acknowledged: bool, has_vote: bool
+) -> None:
+    rig = started(electorate=before)
+    rig.disk.on_office(Epoch(3, A))
+    rig.change_electorate(after, is_acknowledged=is_acknowledged)
+    rig.b_writes(promised=Epoch(9, B))
+    rig.round()
+    assert (rig.disk.is_deposed, rig.state.highest == 9, not rig.disk.trial) == (has_vote, has_vote, has_vote)
