@@ -5,11 +5,13 @@ from __future__ import annotations
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import (
     Decision,
     Rule,
+    holds_most,
     is_joint_quorum,
     is_quorum,
     is_shrinking,
@@ -20,7 +22,7 @@ from hashelld.takeover.votes import (
     waits_for_all,
     without,
 )
-from hashelld.wire.log import HIGHEST, LOWEST, Electorate
+from hashelld.wire.log import DISK, HIGHEST, LOWEST, Electorate
 
 
 def named(names: str) -> frozenset[NodeId]:
@@ -169,6 +171,96 @@ def test_the_status_shows_the_votes_and_modes() -> None:
     assert (pair.decision, pair.modes) == ("claim", ("two_node",))
     assert pair.reason == "1 of 2 votes, two_node goes on with one once the other is off"
     assert modes(Electorate(votes=voters.votes, wait_for_all=True)) == ("wait_for_all",)
+
+
+@pytest.mark.parametrize(
+    ("previous", "newest", "present", "is_settled", "is_enough"),
+    [
+        pytest.param(electorate("abcd"), "ab", "ab", True, True, id="an acknowledged electorate counts alone"),
+        pytest.param(electorate("abcd"), "ab", "ab", False, False, id="until then the previous one has to agree"),
+        pytest.param(PAIR, "abc", "ac", False, False, id="a pair that grows needs both of its nodes"),
+        pytest.param(PAIR, "a", "b", False, False, id="a claim gives the peer no quorum"),
+    ],
+)
+def test_both_electorates_agree_to_a_change(
+    previous: Electorate, newest: str, present: str, *, is_settled: bool, is_enough: bool
+) -> None:
+    assert is_joint_quorum(electorate(newest), previous, named(present), is_settled=is_settled) is is_enough
+
+
+@pytest.mark.parametrize(("names", "present"), [("ab", "x"), ("abcd", "ab")])
+def test_only_one_of_two_voters_may_claim(names: str, present: str) -> None:
+    assert judge(replace(electorate(names), two_node=True), named(present)).decision is Decision.NONE
+
+
+def test_missing_votes_are_reported_before_wait_for_all() -> None:
+    assert judge(replace(electorate("abc"), wait_for_all=True), named("a"), unseen=named("bc")).rule is Rule.MAJORITY
+
+
+@pytest.mark.parametrize(
+    ("names", "present", "reason"),
+    [
+        pytest.param("ab", "a+", "with quorum: 2 > 3/2, the quorum disk votes here", id="the half with it goes on"),
+        pytest.param("ab", "a", "without quorum: 1 <= 3/2, the quorum disk does not vote here", id="the other stops"),
+        pytest.param("ab", "ab", "with quorum: 2 > 3/2", id="a majority does not need it"),
+        pytest.param("ab", "ab+", "with quorum: 3 > 3/2", id="it decides nothing for a majority"),
+        pytest.param("abcd", "a+", "without quorum: 2 <= 5/2", id="it does not help a minority"),
+        pytest.param("abcd", "a", "without quorum: 1 <= 5/2", id="a minority does not miss it"),
+        pytest.param("abc", "a+", "without quorum: 1 <= 3/2", id="it has no vote while the votes are odd"),
+        pytest.param("", "+", "without quorum: 0 <= 0/2", id="it has no vote without nodes"),
+    ],
+)
+def test_the_quorum_disk_only_decides_a_tie(names: str, present: str, reason: str) -> None:
+    """`+` stands for the disk."""
+    here = {NodeId(name.replace("+", DISK + "u1")) for name in present}
+    verdict = judge(replace(electorate(names), arbiter=DISK + "u1"), here)
+    assert (verdict.reason, verdict.decision is Decision.QUORUM) == (reason, reason.startswith("with "))
+
+
+def test_an_arbiter_that_is_no_disk_is_called_by_its_name() -> None:
+    assert judge(replace(electorate("ab"), arbiter="q"), named("aq")).reason.endswith("the arbiter q votes here")
+
+
+def arbitrated(names: str) -> Electorate:
+    """These nodes and the network arbiter q, with last_man_standing."""
+    voters = electorate(names + "q", window_ms=1_000)
+    return replace(voters, network_arbiter=NodeId("q")).with_votes(voters.votes)
+
+
+def test_a_half_with_the_network_arbiter_has_a_quorum_but_not_most_of_the_nodes_votes() -> None:
+    assert is_quorum(arbitrated("ab"), named("aq"))
+    assert not holds_most(arbitrated("ab"), named("aq"))
+
+
+@pytest.mark.parametrize(
+    ("gone", "present", "after"),
+    [
+        pytest.param("b", "aq", arbitrated("a"), id="it lets the last node go on"),
+        pytest.param("q", "ab", None, id="it is not removed"),
+        pytest.param("ab", "abq", None, id="it is never the only voter"),
+    ],
+)
+def test_last_man_standing_keeps_the_arbiter_and_a_node(gone: str, present: str, after: Electorate | None) -> None:
+    assert without(arbitrated("ab"), named(gone), named(present)) == after
+
+
+@pytest.mark.parametrize(
+    ("voters", "mode"),
+    [
+        (replace(electorate("ab"), tie_breaker=NodeId("a")), "auto_tie_breaker a"),
+        (electorate("ab", "c"), "auto_tie_breaker nobody (c)"),
+        (replace(electorate("abq"), network_arbiter=NodeId("q")), "arbiter q"),
+        (replace(electorate("ab"), arbiter=DISK + "u1"), "quorum disk u1"),
+        (replace(electorate("abc"), arbiter=DISK + "u1"), "quorum disk u1 (no vote while the nodes' votes are odd)"),
+    ],
+)
+def test_the_status_names_what_decides_a_tie(voters: Electorate, mode: str) -> None:
+    assert modes(voters) == (mode,)
+
+
+@pytest.mark.parametrize("voters", [electorate("ab"), replace(electorate("a"), two_node=True)])
+def test_the_status_explains_two_node_only_while_both_nodes_of_such_a_pair_vote(voters: Electorate) -> None:
+    assert "two_node" not in quorum_status(voters, judge(voters, named("a")), has_quorum=False, unsafe=()).reason
 
 
 @st.composite

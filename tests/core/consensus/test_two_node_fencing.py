@@ -11,7 +11,7 @@ from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.wire import work
 from hashelld.wire.log import ElectorateChange
 from tests.core.consensus.claim_rig import FABRIC_DEVICE, NO_FENCING, PING, POWER_DEVICE, ClaimRig, fenced
-from tests.core.node_rig import FIRST, SECOND, B, C, voters
+from tests.core.node_rig import FIRST, SECOND, B, C, commit, voters
 
 
 # -- devices
@@ -35,6 +35,16 @@ def test_the_device_is_called_after_the_fencing_delay() -> None:
     assert rig.claim.waiting(B) == (work.FENCING_DELAY, rig.now + 2_000)
     assert rig.step(1_999) == []
     rig.step(1)
+    assert len(rig.calls) == 1
+
+
+def test_a_claim_makes_no_second_request_while_a_device_is_at_work() -> None:
+    rig = ClaimRig()
+    rig.lose_peer()
+    rig.add(commit("property stonith-action=off"))
+    rig.step()
+    rig.device_succeeds()
+    rig.step()
     assert len(rig.calls) == 1
 
 
@@ -107,6 +117,13 @@ def test_a_failed_fencing_is_repeated_after_each_pause() -> None:
         assert rig.claim.deadline(rig.now + RETRY_MS) is None
         assert rig.step(RETRY_MS - 1) == []
         assert rig.step(1).notes == ["claim.failed"]
+
+
+def test_no_repeat_is_due_once_the_cluster_is_no_pair() -> None:
+    rig = ClaimRig(cib="")
+    rig.lose_peer()
+    rig.add(ElectorateChange(voters("abc"), ""))
+    assert rig.claim.deadline(rig.now) is None
 
 
 def test_a_failure_is_forgotten_when_the_peer_returns() -> None:

@@ -6,12 +6,20 @@ import pytest
 
 from hashelld.cib.document import Cib
 from hashelld.core.log import advance, members_of
-from hashelld.core.quorum.electorate import awaited, disagreements, told_change, with_joined
+from hashelld.core.quorum.electorate import (
+    awaited,
+    disagreements,
+    is_pair_without_mode,
+    told_change,
+    told_consequence,
+    with_joined,
+)
 from hashelld.model.ids import Epoch, NodeId, Version
 from hashelld.model.node import Node
 from hashelld.takeover.electorate import NotPossible, changed
 from hashelld.wire.client import ChangeQuorum
-from hashelld.wire.log import LOWEST, Change, Checkpoint, Electorate, ElectorateChange, Entry, Founding
+from hashelld.wire.log import DISK, LOWEST, Change, Checkpoint, Electorate, ElectorateChange, Entry, Founding
+from tests.core.node_rig import C, commit, founding, voters
 
 
 def votes(words: str) -> dict[NodeId, int]:
@@ -26,6 +34,9 @@ def electorate(words: str, *order: str, two_node: bool = False) -> Electorate:
 ALL = frozenset(map(NodeId, "abcdef"))
 PAIR = electorate("a b", two_node=True)
 THREE = electorate("a b c")
+TWO = electorate("a b")
+WITH_ARBITER = voters("abc", network_arbiter=C)
+WITH_DISK = voters("ab", arbiter=DISK + "u1")
 
 
 def entry(serial: int, change: Change) -> Entry:
@@ -155,3 +166,63 @@ def test_a_configured_node_waits_until_its_daemon_is_heard() -> None:
         "d is configured, and is added once its daemon is heard and has stored the log"
     ]
     assert list(awaited(state(THREE))) == []
+
+
+def test_remote_nodes_are_neither_awaited_nor_compared_as_voters() -> None:
+    assert list(awaited(state(TWO, nodes="abc"), remotes=(C,))) == []
+    assert list(awaited(state(TWO, commit("node c:remote")))) == []
+    with_remote = advance(None, entry(1, founding(TWO, remotes=(C,))))
+    assert list(disagreements(TWO, with_remote, remotes=(C,))) == list(disagreements(THREE, with_remote)) == []
+
+
+@pytest.mark.parametrize(
+    ("file", "cluster", "nodes", "told"),
+    [
+        pytest.param(WITH_ARBITER, WITH_ARBITER, "ab", "", id="both name the arbiter"),
+        pytest.param(THREE, TWO, "abc", "", id="neither does, and the node is awaited"),
+        pytest.param(THREE, WITH_ARBITER, "ab", "lacks arbiter = true for it", id="the file makes it a node"),
+        pytest.param(TWO, WITH_ARBITER, "ab", "does not name it", id="the file lacks it"),
+        pytest.param(WITH_ARBITER, THREE, "abc", "it is a node of the cluster", id="the cluster has it as a node"),
+        pytest.param(WITH_ARBITER, TWO, "ab", "it has no vote", id="the cluster lacks it"),
+    ],
+)
+def test_a_difference_about_the_arbiter_is_reported_once(
+    file: Electorate, cluster: Electorate, nodes: str, told: str
+) -> None:
+    assert [told in text for text in disagreements(file, state(cluster, nodes=nodes))] == ([True] if told else [])
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        pytest.param(PAIR, id="two_node"),
+        pytest.param(electorate("a b", LOWEST), id="a tie-breaker"),
+        pytest.param(voters("ab", last_man_standing_ms=1), id="last_man_standing"),
+        pytest.param(WITH_DISK, id="a quorum disk"),
+        pytest.param(voters("ab", network_arbiter=C), id="an arbiter"),
+        pytest.param(electorate("a2 b"), id="a second vote"),
+    ],
+)
+def test_two_nodes_depend_on_each_other_unless_something_decides_between_them(other: Electorate) -> None:
+    assert (is_pair_without_mode(TWO), is_pair_without_mode(other)) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "change", "consequence"),
+    [
+        (TWO, WITH_ARBITER, "c is the arbiter", ""),
+        (TWO, WITH_DISK, "the quorum disk u1 is added", ""),
+        (WITH_ARBITER, TWO, "c is not the arbiter any more", "neither node can continue"),
+        (WITH_DISK, TWO, "the quorum disk u1 is removed", "neither node can continue"),
+        (electorate("a2 b"), WITH_ARBITER.with_votes(votes("a2 b c")), "c is the arbiter", "it has no vote"),
+        (THREE, WITH_DISK.with_votes(THREE.votes), "the quorum disk u1 is added", "it has no vote"),
+        (WITH_DISK.with_votes(THREE.votes), THREE, "the quorum disk u1 is removed", ""),
+        (PAIR, TWO, "two_node off", ""),
+    ],
+)
+def test_a_change_of_the_arbiter_is_described_with_its_unexpected_consequence(
+    before: Electorate, after: Electorate, change: str, consequence: str
+) -> None:
+    assert told_change(before, after) == change
+    told = told_consequence(before, after)
+    assert consequence in told if consequence else not told

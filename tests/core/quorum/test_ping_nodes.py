@@ -120,6 +120,7 @@ def test_pings_are_sent_at_the_interval_and_at_once_when_needed() -> None:
 def test_a_silent_ping_node_is_reported_after_a_while() -> None:
     ping_nodes = PingNodes(GROUPED, 0)
     assert ping_nodes.answering(4_000) == {GATEWAY: True, "routers": True}
+    assert ping_nodes.notices(4_000) == ()
     ping_nodes.on_answered(SPARE, 1_000)
     assert ping_nodes.answering(4_001) == {GATEWAY: False, "routers": True}
     assert ping_nodes.notices(4_001) == (
