@@ -482,6 +482,7 @@ class Node:
         machines, state = self.machines, self.state
         alone = machines.claim.confirmed if machines.election.is_alone else None
         forced = machines.force.take()
+        machines.force.rest(f"{state.node} has a quorum")
         machines.election.end()
         machines.claim.rest()
         machines.stop_all.end()

@@ -134,8 +134,8 @@ class Election:
         return min((moment for moment in moments if moment is not None and moment > now), default=None)
 
     def is_waiting(self, now: Millis) -> bool:
-        """Is it too early to try again?"""
-        return self._state.is_writing or (self._retry_ms is not None and now < self._retry_ms)
+        """Is it too early to try again, or has this node just won?"""
+        return self.is_elected or self._state.is_writing or (self._retry_ms is not None and now < self._retry_ms)
 
     def end(self) -> None:
         """This node becomes DC. Call this before its first entry is ordered, which replaces a withdrawn change."""
@@ -330,6 +330,7 @@ class Election:
         """Become a candidate: vote for this node with a new number, and ask for votes."""
         state = self._state
         self.stage = Stage.CANDIDATE
+        self.is_elected = self._is_withdrawing = False  # Votes count only for the number that they name.
         self.is_alone, self._forced = False, None
         self._votes = Votes(state.highest + step)
         state.note("election.standing", number=self._votes.number, version=str(state.log.version))
