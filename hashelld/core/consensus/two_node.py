@@ -239,6 +239,10 @@ class TwoNodeClaim:
         reason = done.reason or f"{done.device} was wrong about {done.target} before"
         if done.ok and not done.ends_daemon:
             reason = f"{done.device} only cuts off its access"
+        elif done.ok and not is_off:
+            # If it stayed in the history as a success, `_has_fenced` would believe it at the next attempt.
+            failed = msgspec.structs.replace(done, ok=False, reason=reason, is_survived=True)
+            self._fencer.history.correct(now, done, failed)
         state.note("claim.failed", peer=done.target, reason=reason)
         state.notices["claim"] = f"fencing of {done.target} failed ({reason}); resources are frozen"
         self._retry_ms = now + RETRY_MS

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from hashelld.core.consensus.two_node import RETRY_MS, Confirmed
+from hashelld.core.fencing.history import HISTORY_MAX
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.wire import work
 from hashelld.wire.log import ElectorateChange
@@ -107,6 +108,16 @@ def test_a_result_that_no_claim_waits_for_is_ignored(target: str, lost: str) -> 
     rig.lose(*lost)
     rig.claim.on_fenced(rig.now, fenced(target=target))
     assert (rig.claim.confirmed, rig.take()) == (None, [])
+
+
+def test_a_device_that_was_wrong_is_not_believed_however_often_it_is_called() -> None:
+    rig = ClaimRig()
+    rig.fencer.history.add(rig.now, fenced(ok=False, is_survived=True), rig.now)
+    rig.lose_peer()
+    for _ in range(2 * HISTORY_MAX):
+        rig.device_succeeds()
+        rig.step(RETRY_MS)
+        assert rig.claim.confirmed is None
 
 
 def test_a_failed_fencing_is_repeated_after_each_pause() -> None:
