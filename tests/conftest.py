@@ -1,9 +1,8 @@
-"""Shared by all tests: their selection and order, reasons for skipping, golden files, and a bare Debian."""
+"""Shared by all tests: their tiers, reasons for skipping, golden files, and a bare Debian."""
 
 from __future__ import annotations
 
 import gc
-import json
 import signal
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,49 +11,24 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from hashell.start import collect_less_often
-from tests import isolation
 from tests.install.debian import Debian, in_memory
 from tests.needs import missing
-from tests.searches import tries
-from tests.sizes import Part, files_of_parts, group_of, part_of, rank_of, short_run
+
+
+pytest_plugins = ["tests.isolation", "tests.tiers"]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files anew instead of comparing with them")
-    parser.addoption("--short", action="store_true", help="run only the short selection (tests/sizes.py)")
-    parser.addoption("--part", choices=[part.value for part in Part], help="run only this part of all tests")
-    parser.addoption("--list-parts", type=Path, metavar="FILE", help="write how many tests each part has in each file")
 
 
-def pytest_configure(config: pytest.Config) -> None:
+def pytest_configure() -> None:
     """Restore SIGINT: a background run ignores it, and the programs that tests interrupt would inherit that."""
     signal.signal(signal.SIGINT, signal.default_int_handler)
     collect_less_often()  # With thousands of tests and syntax trees in memory, each search takes long.
     # How long an example takes says more about the machine's load than about the code.
-    settings.register_profile(
-        "untimed", max_examples=tries(100), deadline=None, suppress_health_check=[HealthCheck.too_slow]
-    )
+    settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
     settings.load_profile("untimed")
-    config.pluginmanager.register(isolation)
-
-
-def pytest_itemcollected(item: pytest.Item) -> None:
-    if part_of(item).is_in_real_time and (group := group_of(item)):
-        item.add_marker(pytest.mark.xdist_group(group))
-
-
-@pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Select the tests, and put them in order."""
-    part = config.getoption("--part")
-    sized = short_run(items) if config.getoption("--short") else items
-    selected = {item for item in sized if part in (None, part_of(item))}
-    config.hook.pytest_deselected(items=[item for item in items if item not in selected])
-    items[:] = sorted((item for item in items if item in selected), key=rank_of)
-    if config.getoption("--short"):  # Its real failover mostly waits, so the other tests run meanwhile.
-        items.sort(key=lambda item: not part_of(item).is_in_real_time)
-    if listing := config.getoption("--list-parts"):
-        listing.write_text(json.dumps(files_of_parts(items)))
 
 
 def pytest_collection_finish() -> None:

@@ -19,7 +19,6 @@ from typing import Final
 
 import pytest
 
-from tests import searches
 from tests.needs import OCF_ROOT, agent_files
 
 
@@ -30,7 +29,7 @@ DROPPED: Final = (
     *("NOTIFY_SOCKET", "JOURNAL_STREAM", "LISTEN_*", "RUNTIME_DIRECTORY"),
 )
 """Variables that change what the product does, or a program that tests compare it with."""
-KEPT: Final = ("HASHELL_FAULT_*", "HASHELL_HOSTILE_*", "HASHELL_KILL_*", searches.VARIABLE)
+KEPT: Final = ("HASHELL_FAULT_*", "HASHELL_HOSTILE_*", "HASHELL_KILL_*")
 """Variables that set the length and the seed of long tests."""
 FIXED: Final = {"TZ": "UTC", "LANG": "C.UTF-8", "TERM": "xterm-256color"}
 

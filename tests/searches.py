@@ -1,29 +1,17 @@
-"""How far the tests' random searches go: a quarter of the way, and all the way with `python -m tests.check --long`.
-
-This is only for seeds and examples that were drawn without a reason. A seed that once found a fault, a run that shows
-that a guard is needed, and each row of a table always run.
-"""
+"""Divides the seeds of a random search among the tiers."""
 
 from __future__ import annotations
 
-import math
-import os
 from collections.abc import Iterable
-from typing import Final, TypeVar
+
+import pytest
 
 
-VARIABLE: Final = "HASHELL_LONG_SEARCHES"
-SHARE: Final = 1 if os.environ.get(VARIABLE) else 1 / 4
+def tiered(seeds: Iterable[object]) -> list[object]:
+    """For `parametrize`: the first seed stays in the tier of its test, and the others run before a release.
 
-_Seed = TypeVar("_Seed")
-
-
-def tries(most: int) -> int:
-    """How many random examples to try, if a long search tries `most`."""
-    return math.ceil(most * SHARE)
-
-
-def some(seeds: Iterable[_Seed]) -> list[_Seed]:
-    """The seeds to run, if a long search runs all of these. It is at least the first one."""
-    listed = list(seeds)
-    return listed[: tries(len(listed))]
+    This is not for a seed that chooses a case, such as a node or a moment.
+    """
+    first, *further = seeds
+    rows = (seed if isinstance(seed, tuple) else (seed,) for seed in further)
+    return [first, *(pytest.param(*row, marks=pytest.mark.release) for row in rows)]

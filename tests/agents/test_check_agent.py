@@ -43,6 +43,7 @@ def test_a_command_that_hangs_has_failed_and_the_check_goes_on(node: Node, limit
     assert node.after("start", **hanging) == "0"
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("command", ["{}; wait", "trap '' TERM; {}; wait"], ids=["child", "all"])
 def test_processes_that_ignore_the_first_signal_are_killed(node: Node, tmp_path: Path, command: str):
     child = f"(trap '' TERM; exec sleep 600) & echo $! >{tmp_path}/pid"

@@ -48,6 +48,7 @@ def test_other_errors_have_the_codes_of_the_table(agent: Path, tmp_path: Path) -
     assert codes(agent, tmp_path / "missing/file", "start", "stop", "promote") == [1, 0, 3]
 
 
+@pytest.mark.gate
 @pytest.mark.usefixtures("agent")
 def test_the_commands_install_describe_and_try_the_agent(tmp_path: Path) -> None:
     """Only the paths are changed, so that all files are the test's own."""

@@ -162,6 +162,7 @@ def test_the_program_runs_as_its_user(agent: Agent):
     assert "0" not in (*status["Gid"].split(), *status["Groups"].split())
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("parameters", "rc", "reason"),
     [

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.released.releases import RELEASES, unpack
+from tests.e2e.released.releases import RELEASES, cases_of, unpack
 
 
-@pytest.fixture(scope="session", params=RELEASES, ids=lambda release: release[:7])
+@pytest.fixture(scope="session", params=cases_of(RELEASES))
 def released(request: pytest.FixtureRequest, pytestconfig: pytest.Config) -> Path:
     """Each release in turn."""
     return unpack(request.param, pytestconfig.cache.mkdir("released"))

@@ -1,6 +1,6 @@
 """The DC is killed repeatedly while four clients commit. No acknowledged commit may ever be missing.
 
-HASHELL_KILL_ROUNDS sets how often (10 in a long search), HASHELL_KILL_SEED chooses other moments.
+HASHELL_KILL_ROUNDS sets how often (default 10), HASHELL_KILL_SEED chooses other moments.
 """
 
 from __future__ import annotations
@@ -33,12 +33,11 @@ from tests.e2e.load.commit_log import (
 from tests.e2e.load.writers import Attempt, Ledger, Outcome, Writer
 from tests.labs.loopback import LoopbackCluster
 from tests.labs.waiting import let_pass, wait_until
-from tests.searches import tries
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.release, pytest.mark.slow]
 
-ROUNDS = int(os.environ.get("HASHELL_KILL_ROUNDS", tries(10)))
+ROUNDS = int(os.environ.get("HASHELL_KILL_ROUNDS", "10"))
 SEED = int(os.environ.get("HASHELL_KILL_SEED", "1"))
 BEFORE_KILL_MAX = 40
 """The kill comes after at most this many acknowledgements, at a different point each time."""

@@ -7,7 +7,6 @@ import os
 import pytest
 
 from tests.e2e.faultrun import run_seed
-from tests.searches import tries
 
 
 pytestmark = [
@@ -16,7 +15,7 @@ pytestmark = [
 ]
 
 SEED = int(os.environ.get("HASHELL_FAULT_SEED", "1"))
-MINUTES = float(os.environ.get("HASHELL_FAULT_MINUTES", tries(90) / 60))
+MINUTES = float(os.environ.get("HASHELL_FAULT_MINUTES", "1.5"))
 
 
 def test_with_random_faults_nothing_runs_twice_and_no_commit_is_lost():

@@ -43,6 +43,7 @@ def running(
         yield made
 
 
+@pytest.mark.gate
 def test_a_frozen_daemon_is_fenced_and_its_service_taken_over(tmp_path):
     """The host keeps running the service, and only its controller can stop that. After a reboot it joins again."""
     with running(tmp_path, THREE) as cluster:

@@ -31,7 +31,7 @@ class Debian:
 
     def build(self) -> None:
         """Install the system, with the settings of this machine's network and the lists of packages."""
-        minimal = [*APART, ROOT / ".ci/minimal", self.folder]
+        minimal = [*APART, ROOT / ".ci/minimal", "bookworm", self.folder]
         subprocess.run(minimal, stdout=subprocess.DEVNULL, check=True, timeout=BUILD_LIMIT_S)
         if CERTIFICATES.exists():
             self.give(CERTIFICATES, CERTIFICATES_THERE)

@@ -68,6 +68,7 @@ def test_the_example_of_the_debian_package_is_valid() -> None:
     assert load(str(example), "node1").founding.two_node
 
 
+@pytest.mark.gate
 @pytest.mark.slow
 @pytest.mark.needs("root", "debootstrap", "git")
 def test_pip_and_pipx(builder: Debian) -> None:

@@ -341,6 +341,7 @@ def daemon(tmp_path: Path) -> Iterator[subprocess.Popen[str]]:
     made.communicate()
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 def test_the_machine_gets_signals(daemon: subprocess.Popen[str], number: int) -> None:
     assert daemon.stderr is not None

@@ -97,6 +97,7 @@ def test_a_plan_from_a_child_equals_one_made_here() -> None:
     assert result_of(job) == (make_plan(view), bytes(3 << 20))
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("work", "reason"),
     [(spin, "did not end"), (recurse, "RecursionError"), (lambda: signal.raise_signal(signal.SIGKILL), "signal 9")],

@@ -20,7 +20,6 @@ from hashelld.wire.access_tokens import AccessToken
 from tests.io.build import CLOCK, until
 from tests.io.damage import KINDS, damage
 from tests.io.store_steps import again, log, version
-from tests.searches import tries
 
 
 ENTRIES = log(12)
@@ -95,15 +94,16 @@ def search(folder: Path, life: str, seeds: range) -> Counter[str]:
     return verdicts
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("life", LIVES)
 def test_a_store_has_everything_or_knows_of_its_loss(tmp_path: Path, life: str) -> None:
     assert len(search(tmp_path, life, range(60))) > 1
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 @pytest.mark.parametrize("life", LIVES)
 def test_the_same_in_many_more_places(tmp_path: Path, life: str) -> None:
-    assert len(search(tmp_path, life, range(60, 60 + tries(340)))) > 1
+    assert len(search(tmp_path, life, range(60, 400))) > 1
 
 
 def test_the_loss_of_only_the_last_write_is_noticed(tmp_path: Path) -> None:

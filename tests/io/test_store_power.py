@@ -64,6 +64,7 @@ def torn(synced: bytes, written: bytes, chance: random.Random) -> bytes:
     return bytes(found)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("seed", range(3))
 def test_finished_writes_survive_and_no_write_is_half_done(tmp_path: Path, seed: int) -> None:
     chance = random.Random(seed)

@@ -9,7 +9,7 @@ import pytest
 from tests.limits.endless import COMMANDS, HUGE, OF_PROGRAMS, as_program, check, in_shell
 
 
-pytestmark = pytest.mark.seeds
+pytestmark = pytest.mark.gate
 
 
 def test_the_tables_give_the_usual_lines():

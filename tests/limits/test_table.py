@@ -19,13 +19,13 @@ def test_each_row_has_a_trial_and_each_trial_a_row():
     assert sorted(limit.constant for limit in limits()) == sorted(all_trials())
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @ROWS
 def test_the_amount_is_taken(limit: Limit, tmp_path: Path):
     assert capped(all_trials()[limit.constant].attempt, limit.amount, tmp_path) == ""
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @ROWS
 def test_one_more_is_not_taken(limit: Limit, tmp_path: Path):
     trial = all_trials()[limit.constant]

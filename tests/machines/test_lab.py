@@ -11,11 +11,11 @@ import pytest
 from tests.install.debian import Debian, in_memory
 from tests.labs.hosts.bmc import PASSWORD, USER
 from tests.labs.loopback import environment
-from tests.machines.__main__ import NEEDS
 from tests.machines.controller import address_of
 from tests.machines.images import Images, Kind
 from tests.machines.lab import Lab, booted
 from tests.machines.machine import Machine
+from tests.machines.playing import NEEDS
 from tests.machines.timeline import Power
 
 

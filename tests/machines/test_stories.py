@@ -28,6 +28,7 @@ def commands() -> Iterator[tuple[str, ...]]:
                     yield tuple(shlex.split(words))
 
 
+@pytest.mark.gate
 def test_the_help_lists_every_story():
     listed = run_program("tests.machines", "--help").ok().out
     assert {name for name in names() if "/" in name} == set(re.findall(r"^  (\S+/\S+) +\S", listed, re.MULTILINE))
@@ -45,6 +46,7 @@ def test_the_manual_has_the_blocks_that_set_drbd_up():
     assert "script run drbd" in drbd.BLOCKS[-1]
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("words", sorted(set(commands())), ids=" ".join)
 def test_the_commands_exist(words: tuple[str, ...]):
     run_program("hashell", "help", *words).ok()

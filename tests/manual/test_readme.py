@@ -17,8 +17,9 @@ def test_the_readme_starts_the_demo_and_the_checks():
     assert check.endswith("-m tests.check")
 
 
-def test_ci_runs_the_command_of_the_readme_and_then_all_tests():
+def test_ci_runs_the_command_of_the_readme_and_then_the_gate():
     lines = (ROOT / ".ci" / "run").read_text(encoding="utf-8").splitlines()
     bare, here = lines.index(".ci/bare >&2 || code=$?"), lines.index(f"    {starts()[1]} || exit")
-    assert bare < here < lines.index(".venv/bin/python -m tests.check --all --only-tests")
+    assert bare < here < len(lines) - 1
+    assert lines[-1].startswith(".venv/bin/python -m pytest --tier gate ")
     assert r"grep -m 1 'python -m tests\.check$' README.md" in (ROOT / ".ci" / "bare").read_text(encoding="utf-8")

@@ -119,6 +119,7 @@ def test_masking_twice_changes_nothing() -> None:
         assert masked_text(masked_text(text)) == masked_text(text), text
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     "piece",
     [

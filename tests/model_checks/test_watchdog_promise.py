@@ -12,7 +12,7 @@ from tests.model_checks.verifier import MODEL, NEEDS, Verdict, Verifier, result_
 
 SAFE_WITHIN = (MAINTENANCE_ON_AND_OFF, MIGRATION)
 
-pytestmark = [pytest.mark.seeds, pytest.mark.needs(*NEEDS)]
+pytestmark = [pytest.mark.gate, pytest.mark.needs(*NEEDS)]
 
 
 @pytest.fixture(scope="module")

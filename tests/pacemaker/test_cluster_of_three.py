@@ -126,6 +126,7 @@ def test_both_sides_of_a_conflict_are_shown(cluster: PacemakerCluster):
     assert [pair.get("value") for pair in cluster.cib().iterfind(".//nvpair[@name='fake']")] == ["theirs"]
 
 
+@pytest.mark.gate
 def test_a_move_leaves_nothing_behind(cluster: PacemakerCluster):
     cluster.shell("node1", "--wait", "configure", "rsc_defaults", "resource-stickiness=100").ok()
     target = next(name for name in NAMES if cluster.places("web") != [name])

@@ -27,6 +27,7 @@ def said(schema: str, text: str) -> str:
     return repr(refusal)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("schema", "tag", "ids"), [("3.9", "master", ["l"]), ("4.0", "clone", ["l-part-1", "l-part-2"])]
 )

@@ -13,7 +13,6 @@ from tempfile import TemporaryDirectory
 
 from tests.parsers.search import Fault, confine, damaged, tried
 from tests.parsers.table import PARSERS
-from tests.searches import tries
 
 
 def main() -> int:
@@ -34,8 +33,6 @@ def _search(name: str, first: int, seeds: int | None, cpu_s: float) -> int:
     parser, counts, kinds, began = PARSERS[name], Counter[object](), set[str](), time.process_time()
     samples = parser.samples()
     for seed in range(first, first + (seeds or parser.seeds)):
-        if not seeds and seed - first >= tries(parser.seeds) and counts[True]:
-            break  # A short search goes on until a text has passed the parser's first checks.
         data, sample = damaged(samples, seed)
         result = tried(parser, data, sample, cpu_s)
         counts[Fault if isinstance(result, Fault) else result] += 1

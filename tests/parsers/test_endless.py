@@ -51,7 +51,7 @@ def programs_without_end() -> tuple[object, ...]:
     return errors.code, errors.err, Reading(["yes"]).ended(600).code
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 def test_a_program_that_prints_without_end_is_ended():
     assert capped(programs_without_end) == (None, "sh printed more than 67108864 bytes", None)
 

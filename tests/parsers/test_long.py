@@ -31,7 +31,7 @@ def is_judged(case: str, folder: Path) -> bool:
         return PARSERS[name].take(text.encode(), sample) in (True, False)
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @pytest.mark.parametrize("case", CASES)
 def test_a_long_run_is_accepted_or_refused_under_the_cap(case: str, tmp_path: Path):
     assert capped(is_judged, case, tmp_path)

@@ -17,7 +17,7 @@ from tests.parsers.table import PARSERS, Parser
 from tests.tidy.sources import ROOT
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 def test_damaged_samples_are_accepted_or_refused():
     command = [sys.executable, "-m", "tests.parsers", "--cpu-s", "60"]
     ended = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
@@ -44,7 +44,7 @@ def first_fault(take: Callable[[bytes, Sample], bool]) -> str:
     return next(result.kind.split()[0] for result in results if isinstance(result, Fault))
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("take", "kind"), [(trusts_digits, "ValueError"), (recurses, "RecursionError"), (backtracks, "TooSlow")]
 )

@@ -82,6 +82,7 @@ def test_every_day_is_read_back(moment: datetime, form: int):
     assert parse_date(f"{texts[form]}T{moment:%H:%M:%S}") == at(moment.isoformat())
 
 
+@pytest.mark.gate
 @given(st.text(max_size=40))
 def test_any_text_can_be_parsed(text: str):
     parse_date(text)
@@ -237,6 +238,7 @@ def test_specs_that_never_change_again():
 FIELDS = {"hours": 23, "monthdays": 31, "weekdays": 7, "yeardays": 366, "months": 12, "weeks": 53, "minutes": 59}
 
 
+@pytest.mark.gate
 @given(st.data(), st.integers(0, 2_000_000_000))
 def test_nothing_changes_before_the_predicted_time(data: st.DataObject, now: int):
     names = data.draw(st.lists(st.sampled_from(sorted(FIELDS)), min_size=1, max_size=3, unique=True))

@@ -9,7 +9,7 @@ from hashelld.policy.plan import plan
 from tests.build import cluster
 
 
-pytestmark = pytest.mark.seeds
+pytestmark = pytest.mark.gate
 
 
 def primitives(count: int) -> list[str]:

@@ -17,7 +17,6 @@ from hashelld.policy.graph import Transition
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from tests.build import cluster
-from tests.searches import tries
 
 
 NODES = ("n1", "n2", "n3")
@@ -35,7 +34,7 @@ METAS = st.sampled_from(
         " meta priority=5",
     ]
 )
-QUICK = settings(max_examples=tries(40), deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
+QUICK = settings(max_examples=40, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow])
 
 
 @st.composite

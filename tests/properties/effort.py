@@ -6,16 +6,14 @@ import os
 
 from hypothesis import HealthCheck, settings
 
-from tests.searches import tries
-
 
 FRESH = int(os.environ.get("EXAMPLES", "0"))
 
 
 def few(examples: int) -> settings:
-    """The same few examples in every run, or EXAMPLES new ones. A long search has all `examples`."""
+    """The same few examples in every run, or EXAMPLES new ones."""
     return settings(
-        max_examples=FRESH or tries(examples),
+        max_examples=FRESH or examples,
         derandomize=not FRESH,
         deadline=None,
         database=None,

@@ -29,10 +29,12 @@ from tests.properties.statements import (
     templates,
     tickets,
 )
-from tests.searches import tries
 
 
-quick = settings(max_examples=tries(40), deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
+pytestmark = pytest.mark.gate
+
+
+quick = settings(max_examples=40, deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
 
 
 @quick

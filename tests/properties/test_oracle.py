@@ -22,7 +22,7 @@ from tests.properties.pacemaker import Placement, ask
 from tests.properties.shapes import Cluster
 
 
-pytestmark = [pytest.mark.needs("crm_simulate"), pytest.mark.seeds]
+pytestmark = [pytest.mark.needs("crm_simulate"), pytest.mark.gate]
 
 FEW = few(75)
 DEED = re.compile(r"(?<!_notify)_(start|stop|promote|demote|migrate_to|migrate_from)_0@|\Astonith-")

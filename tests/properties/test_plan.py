@@ -61,6 +61,7 @@ def assert_acyclic(transition: Transition) -> None:
         assert all(0 <= first < at for first in action.after), action.label
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_actions_wait_for_earlier_ones_only(cluster: Cluster, whose: str):
@@ -91,6 +92,7 @@ def test_plans_of_recorded_clusters_are_acyclic_and_leave_nothing_to_do():
     assert never_idle == []
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme, is_healthy=True), WHOSE)
 def test_a_healthy_cluster_has_nothing_to_do_after_its_plans(cluster: Cluster, whose: str):
@@ -100,6 +102,7 @@ def test_a_healthy_cluster_has_nothing_to_do_after_its_plans(cluster: Cluster, w
     assert labels(plan(view)) == []
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_every_cluster_becomes_idle(cluster: Cluster, whose: str):
@@ -107,12 +110,14 @@ def test_every_cluster_becomes_idle(cluster: Cluster, whose: str):
     assert becomes_idle(view_of(cluster, whose))
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_equal_views_give_equal_plans(cluster: Cluster, whose: str):
     assert plan(view_of(cluster, whose)) == plan(view_of(cluster, whose))
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_names_matter_only_by_their_order(cluster: Cluster, whose: str):
@@ -122,6 +127,7 @@ def test_names_matter_only_by_their_order(cluster: Cluster, whose: str):
     assert len(edges(one)) == len(edges(other))
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE, st.data())
 def test_the_order_of_constraints_of_different_resources_does_not_matter(
@@ -136,6 +142,7 @@ def test_the_order_of_constraints_of_different_resources_does_not_matter(
     assert edges(one) == edges(other)
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_an_unrelated_stopped_resource_changes_nothing(cluster: Cluster, whose: str):
@@ -148,6 +155,7 @@ def test_an_unrelated_stopped_resource_changes_nothing(cluster: Cluster, whose: 
     assert [label for label in labels(mine) if not label.startswith("stranger_")] == labels(theirs)
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_actions_run_only_on_online_nodes(cluster: Cluster, whose: str):
@@ -157,6 +165,7 @@ def test_actions_run_only_on_online_nodes(cluster: Cluster, whose: str):
         assert action.kind in {ActionKind.FENCE, ActionKind.PSEUDO} or action.node in online
 
 
+@pytest.mark.gate
 @FEW
 @given(clusters(*Theme), WHOSE)
 def test_a_resource_stops_before_it_starts_elsewhere(cluster: Cluster, whose: str):

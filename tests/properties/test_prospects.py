@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import assume, given
 from msgspec.structs import replace
 
@@ -31,6 +32,7 @@ def running(view: ClusterView, service: str, least: Stage) -> set[str]:
     return {part.base_id for part in parts if part.home is not None and part.next >= least}
 
 
+@pytest.mark.gate
 @few(60)
 @given(clusters(*Theme, is_healthy=True))
 def test_what_is_called_stranded_does_not_survive_its_node(cluster: Cluster):

@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 
 import msgspec
+import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
@@ -13,10 +14,9 @@ from hashelld.cib.xml.document import read_document, write_document
 from hashelld.cib.xml.read import XmlRefused, read_xml
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.write import write_xml
-from tests.searches import tries
 
 
-quick = settings(max_examples=tries(150), deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
+quick = settings(max_examples=150, deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
 
 FOLDER = Path(__file__).parent.parent / "cib"
 CONFIGURED = (FOLDER / "everything.xml").read_text(encoding="utf-8")
@@ -115,6 +115,7 @@ def view(text):
     return read_view(text, 0)
 
 
+@pytest.mark.gate
 @quick
 @given(mutated(CONFIGURED) | mutated(RECORDED))
 def test_a_damaged_text_is_read_or_refused(text):
@@ -132,6 +133,7 @@ def without_ids(value):
     return [without_ids(inner) for inner in value] if isinstance(value, list | tuple) else value
 
 
+@pytest.mark.gate
 @quick
 @given(mutated(CONFIGURED) | mutated(RECORDED))
 def test_a_document_that_is_read_can_be_written(text):

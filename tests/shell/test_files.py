@@ -41,7 +41,7 @@ OLD = '<cib epoch="1"><configuration><crm_config/><nodes/><resources/><constrain
 OTHER = 54321
 """A user and a group that are not ours."""
 SHADOW = SavedDraft(base=Version(NO_EPOCH, 0), original=Cib(), cib=Cib(), at_ms=0)
-as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file to another user")
+as_root = pytest.mark.needs("root")
 
 
 def command(line: str) -> Writer:

@@ -9,7 +9,6 @@ from typing import Final
 from hashelld.core.settings import PingSettings
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.log import DISK, HIGHEST, LOWEST, Electorate
-from tests.searches import some
 from tests.sim.machines.qdisk import UUID
 
 
@@ -109,9 +108,3 @@ def is_reformed(seed: int) -> bool:
 def clusters(turn: int) -> list[tuple[int, Mode]]:
     """Each mode with a number of nodes. In the turns 0 to 3, each mode gets each number."""
     return [(SIZES[(at + turn) % len(SIZES)], mode) for at, mode in enumerate(Mode)]
-
-
-def some_clusters(turn: int) -> list[tuple[int, Mode]]:
-    """Those for a random search. Each turn begins with other modes, so the turns of a short search have all modes."""
-    listed, first = clusters(turn), turn * len(Mode) // len(SIZES)
-    return some(listed[first:] + listed[:first])

@@ -9,15 +9,17 @@ import pytest
 from hashelld.config.limits import NODES_MAX
 from hashelld.core.consensus.election import Election
 from hashelld.core.consensus.replication import MemberReplication
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 CANDIDACIES = 8
 """If all nodes ask at once, there are more than thirty."""
 
 
-@pytest.mark.parametrize("seed", some([1, 2]))
+@pytest.mark.parametrize("seed", tiered([1, 2]))
 def test_few_of_many_nodes_stand_for_dc(seed: int) -> None:
     world = SimWorld(NODES_MAX, seed, stonith=False)
     world.boot()

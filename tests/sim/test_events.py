@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+import pytest
+
 from hashell.outcomes import StatusReport, Table
 from hashell.run import run_line
 from hashell.session.session import Session
@@ -14,6 +16,9 @@ from tests.sim.checks.witness import SimClient
 from tests.sim.scenarios.record_steps import crash, home
 from tests.sim.scenarios.steps import leave, other, settled
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def session_of(world: SimWorld, node: str) -> Session:

@@ -18,6 +18,8 @@ from tests.sim.scenarios.steps import pair, settled
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 FOUND_BY: Final[dict[Guard, tuple[int, int, Mode, str]]] = {
     Guard.VOTE_PERSISTENCE: (64, 2, Mode.PLAIN, "are both DC"),
     Guard.EPOCH_CHECK: (68, 4, Mode.SHRINKING, "its disk promises"),
@@ -47,7 +49,6 @@ def failure_with_all_guards(seed: int, nodes: int, mode: Mode) -> str:
         return run_seed(seed, nodes, mode, has_reforms=False).failure
 
 
-@pytest.mark.seeds
 @pytest.mark.parametrize("guard", FOUND_BY)
 def test_a_missing_guard_is_found(guard: Guard) -> None:
     """A seed fails without the guard, and passes with it."""

@@ -29,6 +29,8 @@ from tests.sim.scenarios.role_steps import add_database, promote
 from tests.sim.scenarios.steps import finish, other, pair, settled
 
 
+pytestmark = pytest.mark.gate
+
 SOON_MS = 8_000
 MONITOR_MS = 5_000
 

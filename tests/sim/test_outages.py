@@ -11,7 +11,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.incident import DOUBLE, FAILURE, LOST, OUTAGE, Incident
 from hashelld.wire.client import Acknowledge, Done, Refused, SetAttribute
 from tests.build import configuration
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.checks.witness import SimClient
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Process
@@ -20,6 +20,8 @@ from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
 from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, status_of
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 SOON_MS = 8_000
 SLACK_MS = 150
@@ -84,8 +86,7 @@ def test_every_move_is_recorded_when_a_node_of_two_stops_cleanly(stonith: bool) 
     assert services == {"alpha": "", "beta": "", "gamma": "", "disk": "stack", "service": "stack"}
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("seed", some(range(24)))
+@pytest.mark.parametrize("seed", tiered(range(24)))
 def test_every_move_is_recorded_whichever_node_stops_cleanly(seed: int) -> None:
     world = settled(2 + seed % 3 // 2, seed=seed, stonith=seed % 2 == 0, faults=LOSSY if seed % 4 > 1 else Faults())
     stop_cleanly(world, home(world, "disk"))

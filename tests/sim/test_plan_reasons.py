@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hashelld.cib.edit import Put
 from hashelld.core.dc.controller import Controller
 from hashelld.core.events import MessageHeard, Woken
@@ -12,6 +14,9 @@ from tests.sim.machines.agents import Running
 from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import pair, settled
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def controller_of(world: SimWorld) -> Controller:

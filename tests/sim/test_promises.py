@@ -24,6 +24,8 @@ from tests.sim.stack import Tie, Unit
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 N1, N2, N3 = map(NodeId, ("n1", "n2", "n3"))
 PLAIN: Final = "ocf:heartbeat:Dummy op monitor interval=5s"
 ROLES: Final = "ocf:heartbeat:Stateful op monitor interval=5s role=Promoted op monitor interval=6s role=Unpromoted"

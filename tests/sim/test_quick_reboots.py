@@ -12,6 +12,9 @@ from tests.sim.scenarios.steps import shots
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def reboots_quickly(world: SimWorld, node: str, boot_ms: Millis) -> None:
     """Boot the node so long after a device has cut its power."""
     host = world.host(node)

@@ -9,11 +9,13 @@ import re
 
 import pytest
 
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.faults.guards import Guard
 from tests.sim.modes import Mode
 from tests.sim.runs import run_seed
 
+
+pytestmark = pytest.mark.gate
 
 DISTURBED_MS = 20_000
 SEEDS_MAX = 40
@@ -28,11 +30,12 @@ def check(seed: int, nodes: int, mode: Mode = Mode.PLAIN) -> None:
     assert not failure, f"python -m tests.sim --replans --seed {seed} --nodes {nodes} --mode {mode.value}\n{failure}"
 
 
-@pytest.mark.parametrize("seed", some(range(1, 7)))
+@pytest.mark.parametrize("seed", tiered([*range(1, 7), *range(1011, 1041)]))
 def test_seeds(seed: int) -> None:
     check(seed, 2 + seed % 3)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("seed", "nodes", "mode"),
     [
@@ -49,13 +52,12 @@ def test_known_seeds(seed: int, nodes: int, mode: Mode) -> None:
     check(seed, nodes, mode)
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 @pytest.mark.parametrize(("seed", "nodes"), [(27101131, 2), (27102082, 2), (27101121, 3)])
 def test_seeds_in_which_a_cloned_group_starts_soon_after_a_daemon(seed: int, nodes: int) -> None:
     assert not run_seed(seed, nodes, Mode.PLAIN, is_replanned=True).failure
 
 
-@pytest.mark.seeds
 @pytest.mark.parametrize(
     ("guard", "words", "nodes", "first"),
     [

@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import cProfile
 
+import pytest
+
 from hashelld.cib.edit import Put
 from hashelld.core.node import Node
 from tests.sim.configuration import primitive, with_attribute
 from tests.sim.scenarios.steps import finish, leave, pair, settled
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def steps_in_a_second(world: SimWorld) -> int:

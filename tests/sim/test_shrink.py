@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.sim.faults.guards import Guard
 from tests.sim.modes import Mode
 from tests.sim.runs import Verdict, run_seed
 from tests.sim.shrink import RATES, Diet, kind_of, shrink, told
+
+
+pytestmark = pytest.mark.gate
 
 
 def test_a_failure_gets_shorter() -> None:

@@ -9,10 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.searches import some
-from tests.sim.modes import Mode, some_clusters
+from tests.searches import tiered
+from tests.sim.modes import SIZES, Mode, clusters
 from tests.sim.runs import run_seed
 
+
+pytestmark = pytest.mark.gate
 
 HERE = Path(__file__).parent
 REFORMS = "reforms"
@@ -31,32 +33,43 @@ def check(seed: int, nodes: int, mode: Mode = Mode.PLAIN, *, has_reforms: bool |
     assert not verdict.failure, f"{replay}\n{verdict.trace}\n{verdict.failure}"
 
 
+@pytest.mark.default
 @pytest.mark.parametrize("nodes", [2, 3, 5])
-@pytest.mark.parametrize("seed", some([pytest.param(1, marks=pytest.mark.short), 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes)
 
 
+@pytest.mark.release
+@pytest.mark.parametrize("nodes", SIZES)
+@pytest.mark.parametrize("seed", range(1001, 1051))
+def test_more_seeds(seed: int, nodes: int) -> None:
+    check(seed, nodes)
+
+
+@pytest.mark.release
 @pytest.mark.parametrize(("seed", "nodes", "mode", "has_reforms"), pinned())
 def test_pinned_seeds(seed: int, nodes: int, mode: Mode, has_reforms: bool) -> None:
     check(seed, nodes, mode, has_reforms=has_reforms)
 
 
-@pytest.mark.parametrize(("nodes", "mode"), some_clusters(1))
+@pytest.mark.parametrize(("nodes", "mode"), tiered(clusters(1)))
 def test_reforms(nodes: int, mode: Mode) -> None:
     check(3, nodes, mode, has_reforms=True)
 
 
-@pytest.mark.parametrize(("nodes", "mode"), some_clusters(0))
+@pytest.mark.release
+@pytest.mark.parametrize(("nodes", "mode"), clusters(0))
 def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize(("nodes", "mode"), some_clusters(3))
-def test_more_modes(nodes: int, mode: Mode) -> None:
-    """With the two tests above and the one with hostile messages, a long search runs each mode with each size."""
-    check(2001, nodes, mode)
+@pytest.mark.release
+@pytest.mark.parametrize("mode", Mode)
+@pytest.mark.parametrize("nodes", SIZES)
+@pytest.mark.parametrize("seed", [2001, 2030])
+def test_more_modes(seed: int, nodes: int, mode: Mode) -> None:
+    check(seed, nodes, mode)
 
 
 def test_same_seed_same_trace() -> None:

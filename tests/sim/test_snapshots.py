@@ -13,11 +13,15 @@ from tests.sim.snapshots import Snapshot, built_once
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def future_of(world: SimWorld) -> tuple[object, ...]:
     world.run(6_000)
     return world.timeline.trace_hash, world.timeline.steps, world.known_cib, world.checkers.starts
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("mode", Mode)
 def test_copies_have_the_future_of_the_original_under_faults(mode: Mode) -> None:
     world = make_world(3, 3, mode)

@@ -15,6 +15,9 @@ from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.fixture
 @built_once
 def world() -> SimWorld:

@@ -17,6 +17,9 @@ from tests.sim.scenarios.steps import other, resource_of, settled, starts
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.fixture
 def world() -> SimWorld:
     return settled(3)

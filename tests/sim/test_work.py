@@ -17,6 +17,8 @@ from tests.sim.scenarios.steps import confirmations, leave, other, pair, say, se
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 DELAY = {"takeover_delay_ms": 9_000}
 SLACK_MS = 400
 

@@ -61,6 +61,7 @@ def said(counter: int, **more: object) -> Sector:
     return Sector(node=NodeId("n1"), counter=counter, **more)  # type: ignore[arg-type]
 
 
+@pytest.mark.gate
 @given(SECTORS, st.integers(0, 3))
 def test_round_trip(sector: Sector, place: int) -> None:
     disk = Disk()
@@ -76,6 +77,7 @@ def test_a_new_disk() -> None:
     assert decode_image(data).sectors == (Sector(),) * 4
 
 
+@pytest.mark.gate
 @given(SECTORS, st.integers(0, BLOCK_BYTES * 8 - 1))
 def test_a_flipped_bit_is_detected(sector: Sector, bit: int) -> None:
     block = bytearray(encode_sector(2, sector))

@@ -60,11 +60,10 @@ def main(argv: list[str]) -> int:
             "-qqq",
             "-s",
             "--tb=no",
-            "-ofaulthandler_timeout=0",
             "-pno:cacheprovider",
             f"--basetemp={folder}/tests",
         )
-        if code := pytest.main([*quiet, "-m", "not slow and not seeds and not needs", *tests], [trial]):
+        if code := pytest.main([*quiet, "--tier=default", *tests], [trial]):
             return code
     survived = Counter(mutant.path for mutant in trial.survivors)
     for path, tried in sorted(Counter(mutant.path for mutant in mutants).items()):

@@ -56,7 +56,8 @@ def _conditions(node: ast.AST) -> Iterator[tuple[ast.expr, bool]]:
         case ast.Assert():
             return
         case ast.BoolOp():
-            yield from ((operand, isinstance(node.op, ast.And)) for operand in node.values)
+            operands = (one for one in node.values if not isinstance(one, ast.Constant))  # `or 0` is no condition.
+            yield from ((operand, isinstance(node.op, ast.And)) for operand in operands)
         case ast.If(test=test) | ast.IfExp(test=test) | ast.match_case(guard=ast.expr() as test):
             tests = [test]
         case ast.comprehension():

@@ -25,7 +25,6 @@ from hashelld.model.history import ActionResult, FailureCount, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent, Group, Primitive
 from tests.cib.rights.build import EVERYTHING, rights_from
-from tests.searches import tries
 
 
 BASE = """\
@@ -229,7 +228,8 @@ _PATHS = st.sampled_from(
 _RULES = st.lists(st.tuples(st.sampled_from(("read", "write", "deny")), _PATHS), max_size=5)
 
 
-@settings(max_examples=tries(120), deadline=None, database=None)
+@pytest.mark.gate
+@settings(max_examples=120, deadline=None, database=None)
 @given(_RULES)
 def test_hidden_values_are_never_visible(rules: list[tuple[str, str]]) -> None:
     rights = rights_from(rules)

@@ -18,7 +18,6 @@ from hashelld.cib.rights.writing import NotPermitted, permitted
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Clone, Group, Primitive, value_of
 from tests.cib.rights.build import EVERYTHING, rights_from
-from tests.searches import tries
 
 
 BASE = """\
@@ -180,7 +179,7 @@ _PATHS = st.sampled_from(("/cib", "//nvpair", "//resources", "//constraints", "/
 _RULES = st.lists(st.tuples(st.sampled_from(("read", "write", "deny")), _PATHS), max_size=4)
 
 
-@settings(max_examples=tries(60), deadline=None, database=None)
+@settings(max_examples=60, deadline=None, database=None)
 @given(_RULES, st.integers(0, len(EVERYTHING.objects) - 1))
 def test_writing_the_visible_part_back_changes_nothing(rules: list[tuple[str, str]], at: int) -> None:
     granted = rights_from(rules)
@@ -190,7 +189,7 @@ def test_writing_the_visible_part_back_changes_nothing(rules: list[tuple[str, st
             assert apply(EVERYTHING, permitted(EVERYTHING, (Put(found),), granted)) == EVERYTHING
 
 
-@settings(max_examples=tries(60), deadline=None, database=None)
+@settings(max_examples=60, deadline=None, database=None)
 @given(_RULES, st.integers(0, len(EVERYTHING.objects) - 1))
 def test_nothing_can_be_deleted_without_write_access(rules: list[tuple[str, str]], at: int) -> None:
     without = Cib(EVERYTHING.objects[:at] + EVERYTHING.objects[at + 1 :])

@@ -206,6 +206,7 @@ def test_values_that_xml_cannot_contain_are_refused(found):
         write_xml(Cib((found,)))
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("piece", ["<a/>", "<a>", "x", "<!---->", "&#9;", "<a b='", "<?p?>", "&"])
 def test_long_invalid_texts_are_refused_quickly(piece):
     with pytest.raises(XmlRefused):

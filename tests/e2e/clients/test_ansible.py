@@ -13,7 +13,7 @@ from tests.labs.loopback import LoopbackCluster
 from tests.needs import EXTRA_PROGRAMS
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("ansible-playbook", "fence_dummy")]
+pytestmark = [pytest.mark.release, pytest.mark.slow, pytest.mark.needs("ansible-playbook", "fence_dummy")]
 
 PLAYBOOK = Path(__file__).with_name("playbook.yml")
 TIMERS = {"warntime": "10s", "deadtime": "20s", "initdead": "30s", "restart_grace": "30s"}

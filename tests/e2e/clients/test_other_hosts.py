@@ -30,6 +30,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[HashelldLab]:
         yield made
 
 
+@pytest.mark.gate
 def test_a_command_and_files_of_the_laptop(lab: HashelldLab):
     laptop = lab.laptop
     laptop.write("/root/site/db.crm", SHOP.replace("shop", "db"))

@@ -10,7 +10,7 @@ import pytest
 from tests.labs.loopback import Daemon, LoopbackCluster, Ran, run_program
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.release, pytest.mark.slow]
 CALM = {"keepalive": "1s", "warntime": "15s", "deadtime": "30s", "initdead": "30s", "restart_grace": "30s"}
 REFUSED = "the control character U+001B"
 RED = "\x1b[31m"

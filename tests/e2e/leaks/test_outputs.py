@@ -36,7 +36,7 @@ from tests.labs.loopback import ROOT
 from tests.labs.waiting import wait_until
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.release, pytest.mark.slow]
 APART: Final = {"mon", "web", "configure edit", "demo"}
 """The first two have tests of their own here. An editor gets the secrets, and a demo has a cluster of its own."""
 COMMANDS: Final = {one.path: one for one in all_commands() if one.path not in APART}

@@ -18,7 +18,7 @@ from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.release, pytest.mark.slow]
 
 DUMMY = Agent("ocf", "hashell", "Dummy")
 OPERATIONS = " ".join(f"op {name} interval=0 timeout=60s" for name in ("start", "stop", "reload", "migrate_to"))

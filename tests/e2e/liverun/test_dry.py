@@ -5,15 +5,17 @@ from __future__ import annotations
 import pytest
 
 from tests.e2e.liverun.dry import failure_of
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.faults.guards import Guard, without
 
 
-@pytest.mark.parametrize("seed", some(range(1, 16)))
+@pytest.mark.gate
+@pytest.mark.parametrize("seed", tiered(range(1, 41)))
 def test_seeds(seed: int) -> None:
     assert failure_of(seed) == ""
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     "seed",
     [

@@ -30,12 +30,11 @@ RELEASES = (
     "9cb7e7b1b07d3c700d69e72c280c121e238902df",
     "bba836551a3c620ca8e68d88adff9f21607d1a2a",
     "c46dc48082dd897a56ed80751664ec531b091d7a",
+    "cdab5754bf2ced4ad7a8c24a6facd54e06370446",
 )
 """The released commits, oldest first. Their clusters, stores and scripts must keep working."""
 FIRST_ROLLING = RELEASES[2]
 """Its `cluster rolling` imports modules after it has replaced its own files."""
-EARLY_RELEASES_ONLY = pytest.mark.parametrize("released", RELEASES[:2], indirect=True, ids=lambda release: release[:7])
-"""Marks a test of daemons that do not have a feature which came with the third release."""
 PACKAGES = ("hashell", "hashelld")
 PARTS = (*PACKAGES, "pyproject.toml")
 LIMIT_S = 60.0
@@ -43,6 +42,15 @@ STEP_S = 0.1
 VISIT_S = 0.05
 VISIT_LIMIT_S = 1.0
 T = TypeVar("T", bound=Answer)
+
+
+def cases_of(releases: tuple[str, ...]) -> list[object]:
+    """Parameters for the fixture `released`. The gate has only the last release."""
+    return [pytest.param(one, id=one[:7], marks=() if one == RELEASES[-1] else pytest.mark.release) for one in releases]
+
+
+EARLY_RELEASES_ONLY = pytest.mark.parametrize("released", cases_of(RELEASES[:2]), indirect=True)
+"""Marks a test of daemons that do not have a feature which came with the third release."""
 
 
 def unpack(release: str, cache: Path) -> Path:

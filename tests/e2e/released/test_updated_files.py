@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 
 from hashelld.agents import shims
-from tests.e2e.released.releases import RELEASES, install
+from tests.e2e.released.releases import RELEASES, cases_of, install
 from tests.labs.loopback import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
 
 
 pytestmark = [
     pytest.mark.needs("git"),
-    pytest.mark.parametrize("released", RELEASES[1:], indirect=True, ids=lambda release: release[:7]),
+    pytest.mark.parametrize("released", cases_of(RELEASES[1:]), indirect=True),
 ]
 
 CONFIGURATION = """\

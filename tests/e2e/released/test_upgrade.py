@@ -195,16 +195,21 @@ def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mi
 def check_versions(mixed: Mixed, old: str) -> None:
     """An upgraded node knows the version of each node. The old daemon knows only its own."""
     first, second = mixed.others(old)
+    version = "0.1.0" if mixed.released.name in RELEASES[:3] else "0.2.0"
 
     def of_peers() -> dict[str, str]:
         return {link.node: link.daemon_version for link in mixed.ask(first, GetStatus(), StatusIs).links}
 
-    wait_until(lambda: of_peers() == {old: "0.1.0", second: __version__}, LIMIT_S, "the versions are known")
+    wait_until(lambda: of_peers() == {old: version, second: __version__}, LIMIT_S, "the versions are known")
     shown = json.loads(mixed.shell(first, "--json", "status").out)
     assert {link["node"]: link["daemon_version"] for link in shown["status"]["links"]} == of_peers()
-    (found,) = (one["text"] for one in shown["findings"] if one["kind"] == "version")
-    assert found.endswith(f"0.1.0 on {old}; {__version__} on {first} and {second}")
-    assert f"{old} runs hashelld 0.1.0" in mixed.shell(old, "--json", "cluster", "health").out
+    findings = [one["text"] for one in shown["findings"] if one["kind"] == "version"]
+    if version == __version__:  # Until the next release gets its number.
+        assert findings == []
+        return
+    (found,) = findings
+    assert found.endswith(f"{version} on {old}; {__version__} on {first} and {second}")
+    assert f"{old} runs hashelld {version}" in mixed.shell(old, "--json", "cluster", "health").out
 
 
 def go_back(mixed: Mixed, home: str) -> str:
@@ -417,6 +422,7 @@ def test_an_import_that_needs_newer_agents_is_loaded_only_by_force(mixed: Mixed,
     assert (ran.code, f"on {names} ignores user and timeout, and runs the command as root" in ran.err) == (1, True)
 
 
+@pytest.mark.release
 def test_what_the_second_release_has_imported_works_as_before(tmp_path: Path, second_release: Path) -> None:
     text = imported_by(second_release, tmp_path)
     (tmp_path / "flag").touch()

@@ -17,7 +17,7 @@ from tests.labs.loopback import ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.release, pytest.mark.slow]
 
 PORT = 8080
 MOVE_MAX_S = 10.0

@@ -61,6 +61,7 @@ def main_pid(host: SystemdHost, unit: str) -> int:
     return int(host.run("systemctl", "show", "-p", "MainPID", "--value", unit).out)
 
 
+@pytest.mark.gate
 def test_a_shutdown_stops_resources_before_what_they_need_and_a_boot_starts_them(host: SystemdHost):
     """With `_netdev`, systemd takes a mount for one of NFS or iSCSI, which it unmounts early."""
     host.run("mount", "--mkdir", "-t", "tmpfs", "-o", "_netdev", "tmpfs", "/srv/share").ok()

@@ -13,12 +13,11 @@ import pytest
 from hashelld.model.regex.matching import Match, first_match, read, regex
 from hashelld.model.regex.program import BadPattern
 from hashelld.model.regex.python import PythonReader, compiled, is_python
-from tests.searches import tries
 
 
-pytestmark = pytest.mark.seeds
+pytestmark = pytest.mark.gate
 
-PATTERNS = tries(4_000)
+PATTERNS = 4_000
 COMMON = (
     *"aab1_-..**+?||(())^$[]{},\\",
     *("{2}", "{1,2}", "{,1}", "{1,}", "[a-b]", "[^a]", "(a|ab)", "(a)", "(.)", "(b+)"),

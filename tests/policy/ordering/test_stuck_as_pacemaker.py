@@ -17,7 +17,7 @@ from tests.build import cluster
 from tests.properties.pacemaker import simulate
 
 
-pytestmark = [pytest.mark.needs("crm_simulate"), pytest.mark.seeds]
+pytestmark = [pytest.mark.needs("crm_simulate"), pytest.mark.gate]
 
 KINDS = {
     "primitive": ("a",),

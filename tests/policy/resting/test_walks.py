@@ -8,7 +8,7 @@ from tests.policy.resting.comparison import Comparison, Counts
 from tests.policy.resting.configuration import COUPLING, FEATURES
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 def test_each_plan_of_a_random_walk_equals_the_whole_plan() -> None:
     counts = Counts()
     for seed in range(1, 11):

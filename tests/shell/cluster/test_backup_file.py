@@ -48,6 +48,7 @@ def test_a_file_that_is_cut_anywhere_is_refused() -> None:
             read_backup(data[:length], "it")
 
 
+@pytest.mark.gate
 def test_a_file_with_any_byte_changed_missing_or_added_is_refused() -> None:
     data = SAMPLE.read_bytes()
     for at, byte in enumerate(data):

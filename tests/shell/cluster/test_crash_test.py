@@ -187,6 +187,7 @@ def test_a_resource_that_is_lost_in_a_split() -> None:
     assert any("web (Started) has 0 active instances" in text for text in wrong(scenario.run("split", "", heal)))
 
 
+@pytest.mark.gate
 def test_a_fenced_node_comes_back() -> None:
     scenario = Scenario(FENCED)
 

@@ -66,6 +66,7 @@ class Pair(Cluster):
         return {one.owner for one in services(self.session)}
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("text", PREFERRING.values(), ids=PREFERRING)
 def test_what_failback_would_move_is_brought_home(text: str):
     for node, line in (

@@ -93,6 +93,7 @@ def whole_of(name: str) -> tuple[str, ...]:
     return next(whole for whole in WHOLES if name in whole)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("name", NAMES)
 def test_what_a_command_makes_is_cleared_by_all(name: str):
     is_movable = name in ("web", "member", "apps", "dbs")  # pcs moves no other clones, and none of their parts.

@@ -203,7 +203,7 @@ def test_the_import_loads_nothing(tmp_path):
     assert python(code, tmp_path).stdout.split() == ["hashell", "usage"]
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 def test_the_programs_of_the_manual_pass_mypy(tmp_path):
     """mypy sees the package as an installed one, which counts only with `py.typed`."""
     for at, program in enumerate((*programs(), "import hashell\nhashell.connect().run(1)\nhashell.conect()\n")):

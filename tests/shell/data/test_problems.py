@@ -97,6 +97,7 @@ def test_a_refusal_of_the_commit_has_its_diagnostic_and_place(problems, line):
     assert problems(line, text) == [("too-long", "b", "f", 2)]
 
 
+@pytest.mark.gate
 def test_of_very_many_problems_the_first_are_listed(problems):
     found = problems("configure load update f", "nonsense\n" * 5_000)
     assert 100 < len(found) < 5_000

@@ -14,6 +14,7 @@ from tests.labs.loopback import environment
 from tests.shell.data.schema import check_schema
 
 
+@pytest.mark.gate
 def test_it_needs_no_cluster_and_no_web_extra(tmp_path):
     code = "import sys; sys.modules['tornado'] = None; from hashell.main import entry; entry()"
     command = [sys.executable, "-c", code, "--socket", str(tmp_path / "none"), "schema"]

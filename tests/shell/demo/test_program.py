@@ -42,7 +42,7 @@ def test_the_programs_of_the_demo_import_nothing_from_the_current_folder(tmp_pat
     assert (done.returncode, done.stderr) == (0, "")
 
 
-@pytest.mark.short
+@pytest.mark.default
 def test_the_failover_script(tmp_path: Path) -> None:
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     done = subprocess.run(

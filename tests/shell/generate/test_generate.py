@@ -16,6 +16,7 @@ from hashell.generate.__main__ import files, main
 ROOT = Path(__file__).resolve().parents[3]
 
 
+@pytest.mark.gate
 def test_a_second_run_writes_nothing(tmp_path, capsys):
     assert main(["--check"], tmp_path) == 1
     assert "completions/hashell.bash is out of date" in capsys.readouterr().err
@@ -28,6 +29,7 @@ def test_a_wrong_option_is_a_usage_error(tmp_path):
     assert main(["--chekc"], tmp_path) == 2
 
 
+@pytest.mark.gate
 def test_without_pandoc_the_check_says_what_to_install(tmp_path):
     (tmp_path / "pypandoc").mkdir()
     (tmp_path / "pypandoc" / "__init__.py").touch()

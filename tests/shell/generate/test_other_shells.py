@@ -48,6 +48,7 @@ def offered(line: str) -> list[str]:
     return [one.text for one in program_choice(line, lambda _where: SESSION).candidates]
 
 
+@pytest.mark.gate
 def test_every_place_of_every_example_has_the_answers_of_the_prompt():
     for example in (one for command in all_commands() for one in command.examples):
         for line in (example[: word.start] for word in split(re.split(" [<>] ?", example)[0])):
@@ -91,6 +92,7 @@ def in_bash(folder: Path, line: str) -> list[str]:
     return done.stdout.split()
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("line", "replies"),
     [

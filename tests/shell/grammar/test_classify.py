@@ -48,6 +48,7 @@ def test_a_level_before_its_command():
     assert marked("configure nosuch x", "") == [("configure", "level"), ("nosuch", "error")]
 
 
+@pytest.mark.gate
 @given(st.text(max_size=40))
 def test_any_line_has_spans_in_order(line):
     at = 0

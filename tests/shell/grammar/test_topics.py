@@ -51,6 +51,7 @@ def test_a_topic_fits_one_screen_and_is_found(topic):
         assert topic.summary[:-1] in (text := text_of(f"help {word}")) or f"help topics {topic.name}" in text
 
 
+@pytest.mark.gate
 @each_topic
 def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
     # Only daemons record who has run which command.

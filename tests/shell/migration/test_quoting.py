@@ -168,6 +168,7 @@ CHECKS: Final[dict[str, Callable[[], None]]] = {
 }
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("kind", {WRITERS[name]: name for name in sorted(WRITERS, reverse=True)}.values())
 def test_a_parameter_is_read_back_or_refused(kind: str) -> None:
     CHECKS[kind]()

@@ -80,6 +80,7 @@ def test_a_dry_run_shows_passwords_only_on_request(tmp_path: Path, is_asked_for:
     assert ("s3cret" in shown.text, "******" in shown.text) == (is_asked_for, not is_asked_for)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("sample", sorted(SAMPLES.glob("*/*")), ids=lambda path: path.name)
 def test_a_sample_with_an_odd_word_can_be_loaded_or_is_refused(sample: Path, tmp_path: Path) -> None:
     folder, chance = shutil.copytree(sample, tmp_path / "copy"), random.Random(sample.name)

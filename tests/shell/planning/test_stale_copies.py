@@ -147,6 +147,7 @@ def test_home_is_ready_only_after_the_resync(more: str, score: int | str, *, is_
     assert cluster.places("app") == ["node1"]
 
 
+@pytest.mark.gate
 def test_a_rolling_run_waits_for_the_resync_even_with_force() -> None:
     site = Site(DATABASE.replace("db ocf:test:Dummy", "db ocf:linbit:drbd params drbd_resource=r0"))
     for node in NODES:

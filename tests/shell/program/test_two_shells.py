@@ -75,6 +75,7 @@ def kill_when(process: subprocess.Popen[str], is_time: Callable[[], bool]) -> No
     process.communicate(timeout=60)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("way", ["load replace", "apply", "load push"])
 def test_a_killed_shell_commits_all_or_nothing(tmp_path: Path, way: str) -> None:
     file, loaded = tmp_path / "cib.crm", tmp_path / "big.crm"
@@ -133,6 +134,7 @@ def test_a_killed_shell_keeps_its_draft(tmp_path: Path) -> None:
     assert "port=81" in file.read_text()
 
 
+@pytest.mark.gate
 def test_simultaneous_commits_lose_nothing(tmp_path: Path) -> None:
     file = tmp_path / "cib.crm"
     file.write_text(SMALL)

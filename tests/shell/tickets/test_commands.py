@@ -55,6 +55,7 @@ def test_what_would_not_run_with_the_ticket_either_is_down():
     assert [one.resource for one in site.report().findings if one.label == "DOWN"] == ["app"]
 
 
+@pytest.mark.gate
 def test_a_replica_that_waits_for_the_ticket_is_well():
     site = Site("")
     add_database(site.world, agent="Stateful")
@@ -83,6 +84,7 @@ def test_a_grant_is_previewed_made_and_shown_everywhere():
     assert "stop" in site.text("simulate --ticket-revoke T").lower()
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("case", "told"),
     [("expired", "has expired at"), ("rebooted", "is void: all nodes"), ("standby", "cluster ticket activate T")],
@@ -110,6 +112,7 @@ def test_warnings_before_a_change_by_hand():
     assert "No constraint names the ticket t" in warnings(site, "cluster ticket grant t --yes")
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("line", [GRANT, "cluster ticket standby T --dry-run"])
 def test_older_nodes_are_named(line: str):
     site = Site()
@@ -119,6 +122,7 @@ def test_older_nodes_are_named(line: str):
     assert any(one.label == "TICKET" and older in one.text for one in checked(site).findings)
 
 
+@pytest.mark.gate
 def test_no_configuration_grants_or_revokes(tmp_path: Path):
     site = Site().run(GRANT)
     version = site.report().status.version
@@ -134,6 +138,7 @@ def test_no_configuration_grants_or_revokes(tmp_path: Path):
     assert site.run(GRANT).run("resource stop beta").run(f"configure rollback {version} --yes").runs()
 
 
+@pytest.mark.gate
 def test_a_move_to_other_software_takes_tickets_along_but_not_those_of_booth():
     site = Site().run(GRANT).run("cluster ticket standby U")
     seen = read_snapshot(to_json(site.report()).decode())

@@ -66,6 +66,7 @@ def test_a_grant_that_comes_too_late_says_so():
     assert (answer.code, bool(answer.err), site.wait().runs()) == (0, True, False)
 
 
+@pytest.mark.gate
 def test_after_a_reboot_of_the_site_boothd_does_not_find_itself_as_the_owner():
     site = Site().booth("-g", lasts_s=6_000).rebooted()
     state = site.tool("crm_ticket -t T -q").out

@@ -57,6 +57,7 @@ def test_a_preview_shows_the_changed_words():
         assert "\x1b[7;32m8080\x1b[0m" in "\n".join(render(shell.run(line), COLOURS))
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("width", [50, 80])
 def test_help_in_colours_has_all_words_and_fits(width):
     theme = Theme(has_colour=True, width=width)

@@ -24,6 +24,8 @@ from tests.sim.scenarios.steps import settled, shown_by
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 REPL_INFO = "crm_attribute --type crm_config --name db_REPL_INFO -s redis_replication -v"
 
 

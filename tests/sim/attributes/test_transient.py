@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.wire.client import AgentAsk, AgentTold, Done
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import properties
 from tests.sim.faults.guards import Guard, without
 from tests.sim.faults.settings import Faults
@@ -14,6 +14,8 @@ from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, pro
 from tests.sim.scenarios.steps import confirm_off, finish, leave, other, pair, settled, status_of
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 PRIVATE = "attrd_updater --private --lifetime reboot --name"
 NOT_FOUND = 105
@@ -112,7 +114,7 @@ def test_only_attrd_updater_sees_a_value_whose_delay_is_not_over() -> None:
     assert read(world, "n1", "crm_attribute -l reboot -n pingd -N n2 -q") == "0"
 
 
-@pytest.mark.parametrize("seed", some([1, 2]))
+@pytest.mark.parametrize("seed", tiered([1, 2]))
 def test_a_write_that_has_returned_is_seen_on_every_node_even_if_messages_are_lost(seed: int) -> None:
     world = settled(3, seed=seed, faults=Faults(message_loss=0.05))
     pick = world.timeline.random.choice
@@ -207,13 +209,13 @@ def lower_a_score_while_its_daemon_is_away(seed: int) -> None:
     assert shown(world, standby) == {"master-db": "-INFINITY"}
 
 
-@pytest.mark.parametrize("seed", some([1, 2]))
+@pytest.mark.parametrize("seed", tiered([1, 2]))
 def test_a_score_that_the_primary_lowered_while_a_daemon_was_away_never_promotes(seed: int) -> None:
     lower_a_score_while_its_daemon_is_away(seed)
     with without(Guard.HELD_WRITES), pytest.raises(AssertionError, match="old data is promoted"):
         lower_a_score_while_its_daemon_is_away(seed)
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 def test_random_runs_find_a_daemon_that_forgets_its_attributes() -> None:
     assert any("A7" in run_seed(seed, 3, guard=Guard.KEPT_ATTRIBUTES).failure for seed in range(1, 20))

@@ -20,6 +20,8 @@ from tests.sim.stack import Tie, Unit
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 N1, N2 = NodeId("n1"), NodeId("n2")
 
 

@@ -18,6 +18,8 @@ from tests.sim.scenarios.steps import finish, pair, resource_of, settled
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 WATCHDOG = Watchdog(timeout_ms=2_000, stop_budget_ms=2_000)
 TAKEOVER_MS = 10_000
 

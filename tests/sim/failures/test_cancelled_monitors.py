@@ -35,7 +35,7 @@ KINDS: dict[str, Maintenance] = {
     "node": lambda world, node, value: with_attribute(cib_on(world, node), node, "maintenance", value),
     "resource": lambda world, node, value: unmanaged(NvPair("maintenance", value)),
 }
-pytestmark = pytest.mark.parametrize("maintenance", KINDS.values(), ids=KINDS)
+pytestmark = [pytest.mark.gate, pytest.mark.parametrize("maintenance", KINDS.values(), ids=KINDS)]
 
 
 def change(world: SimWorld, edit: Put) -> None:

@@ -12,6 +12,9 @@ from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import DATABASE, REST_MS, WATCHED, Trial, web
 
 
+pytestmark = pytest.mark.gate
+
+
 def cleaned_up(text: str, resource: str, node: str, meanwhile: str = "") -> Trial:
     """The plan waits for the answer of n3, which is paused until a monitor on the node has reported."""
     trial = Trial(text)

@@ -16,6 +16,8 @@ from tests.sim.scenarios.steps import leave, say, status_of
 from tests.sim.snapshots import built_once
 
 
+pytestmark = pytest.mark.gate
+
 PROMPT_MS: Final = 2_000
 """A recovery that does not pause takes less."""
 LONG_MS: Final = 16_000

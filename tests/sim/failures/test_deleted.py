@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hashell.outcomes import Instance
 from hashell.session.session import Session
 from hashell.status.overview import instances
@@ -9,6 +11,9 @@ from hashelld.cib.edit import Delete
 from hashelld.model.ids import NodeId
 from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import WATCHED, Trial, web
+
+
+pytestmark = pytest.mark.gate
 
 
 def shown(trial: Trial) -> list[Instance]:

@@ -8,7 +8,7 @@ import pytest
 
 from hashell.outcomes import Listing, StatusReport
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
-from tests.searches import some
+from tests.searches import tiered
 from tests.shell.status.findings.situations import DUMMY, Scene, ignored_failure
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.witness import runs_on
@@ -17,6 +17,9 @@ from tests.sim.scenarios.record_steps import told_by_all
 from tests.sim.scenarios.role_steps import add_database, promoted_on
 from tests.sim.scenarios.steps import shots, starts, status_of
 from tests.sim.snapshots import built_once
+
+
+pytestmark = pytest.mark.gate
 
 
 @built_once
@@ -65,7 +68,7 @@ def test_one_crash_is_one_failure_however_long_the_recovery_waits() -> None:
     assert scene.crash("db", 15_000).home("db") != "n1"
 
 
-@pytest.mark.parametrize("seed", some(range(3)))
+@pytest.mark.parametrize("seed", tiered(range(3)))
 def test_the_fail_count_is_the_number_of_crashes(seed: int) -> None:
     scene, random = database().run("resource meta db set migration-threshold 100"), Random(seed)
     watch, crashes = FailCounts(scene.world), random.randint(2, 5)

@@ -17,6 +17,9 @@ from tests.sim.snapshots import built_once
 from tests.web.pages.scene import ADMIN
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.fixture
 @built_once
 def scene() -> Scene:

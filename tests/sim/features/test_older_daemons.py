@@ -17,6 +17,8 @@ from tests.sim.scenarios.steps import finish, mark_commit, other, settled, shots
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 USING: Final[dict[str, Callable[[], SimWorld]]] = {TICKETS: owner, REMOTE_NODES: lambda: Site(3).world}
 ROUNDS: Final = 8
 

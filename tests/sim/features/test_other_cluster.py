@@ -12,6 +12,9 @@ from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def store_of_another_cluster(name: str) -> Content:
     """It has had more elections than the cluster that it meets."""
     world = settled(3, seed=2)

@@ -23,6 +23,8 @@ from tests.sim.scenarios.steps import pair, say, settled
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 DEVICE = Lack(kind=AGENT, name="stonith:fence_sim", resources=("fencing",))
 STOPPED = "primitive db ocf:heartbeat:Dummy meta target-role=Stopped"
 

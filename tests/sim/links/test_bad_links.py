@@ -7,10 +7,13 @@ import pytest
 from hashelld.core.dc.handover import OFFERS_TOLERATED
 from hashelld.model.ids import NodeId
 from hashelld.wire.peer import PreVote, Vote
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.links.walk import Case, await_rest, both_ways, drawn, graphs, play
 from tests.sim.machines.network import BEATS, MESSAGES, PLANES
 from tests.sim.scenarios.steps import finish, other, pair, settled, shots
+
+
+pytestmark = pytest.mark.gate
 
 
 def test_with_two_bad_links_among_four_nodes_the_dc_stays_and_fences_one_node_once() -> None:
@@ -58,13 +61,12 @@ def test_a_successor_that_is_never_elected_is_given_up() -> None:
     assert len(shots(world)) == 1
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 @pytest.mark.parametrize("case", [*graphs(3), *graphs(4)], ids=str)
 def test_every_set_of_bad_links_comes_to_rest(case: Case) -> None:
     play(case)
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("seed", some(range(10)))
+@pytest.mark.parametrize("seed", tiered(range(10)))
 def test_links_that_fail_in_one_direction_or_for_one_plane_come_to_rest(seed: int) -> None:
     play(drawn(seed))

@@ -16,6 +16,9 @@ from tests.sim.scenarios.steps import leave, switch_off_all_but
 from tests.sim.snapshots import built_once
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.fixture
 @built_once
 def site() -> Site:

@@ -16,6 +16,8 @@ from tests.sim.scenarios.steps import pair, settled, status_of
 from tests.sim.scenarios.watchdog_steps import made
 
 
+pytestmark = pytest.mark.gate
+
 CLUSTERS = {"device": lambda: settled(3), "watchdog": made, "takeover_delay": lambda: settled(3, stonith=False)}
 
 

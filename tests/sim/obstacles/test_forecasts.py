@@ -27,6 +27,8 @@ from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 RESOURCES = ("store", "disk", "web", "shop", "proxy", "lone", "dbs")
 LINES = (
     "resource failcount web set {node} 2",

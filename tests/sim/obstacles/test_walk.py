@@ -55,7 +55,7 @@ def answer(site: Site, line: str) -> tuple[int, list[str]]:
     return code, [one.rpartition(": ")[2] for one in named]
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 @pytest.mark.parametrize(("row", "obstacle"), PAIRS)
 def test_a_command_has_its_effect_or_names_what_brings_it_about(row: Row, obstacle: str, recipes: Path) -> None:
     line = row.line.format(folder=recipes)

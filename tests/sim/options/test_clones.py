@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.sim.options.trial import DATABASE, WATCHED, Trial, outcomes
+
+
+pytestmark = pytest.mark.gate
 
 
 def cloned(setting: str) -> Trial:

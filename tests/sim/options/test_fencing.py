@@ -9,6 +9,9 @@ from tests.sim.options.trial import DATABASE, FENCED_MS, WATCHDOG, Trial, outcom
 from tests.sim.waits.steps import restart_with_other_timings
 
 
+pytestmark = pytest.mark.gate
+
+
 def lose(trial: Trial, *nodes: str, rest_ms: int = FENCED_MS) -> None:
     for node in nodes:
         trial.world.host(node).power_cut()

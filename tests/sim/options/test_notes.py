@@ -9,6 +9,9 @@ from tests.sim.options.trial import FENCED_MS, WATCHDOG, WATCHED, Trial, web
 from tests.sim.scenarios.steps import shown_by
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.mark.option("cluster-infrastructure", "dc-version", "last-lrm-refresh")
 @pytest.mark.option("meta description", "meta resource-type", "op description")
 def test_notes_reach_every_node_and_interrupt_nothing() -> None:

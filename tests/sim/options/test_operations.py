@@ -11,6 +11,9 @@ from tests.sim.options.trial import DATABASE, FENCED_MS, WATCHED, Trial, outcome
 from tests.sim.scenarios.steps import leave, status_of
 
 
+pytestmark = pytest.mark.gate
+
+
 def is_idle(trial: Trial) -> bool:
     return status_of(trial.world, "n1").phase == "idle"
 

@@ -8,6 +8,8 @@ from tests.sim.options.trial import WATCHED, Trial, most_at_once, outcomes, serv
 from tests.sim.scenarios.steps import status_of
 
 
+pytestmark = pytest.mark.gate
+
 LIMITS = {"batch-limit=0 node-action-limit=0": 6, "batch-limit=2": 2, "node-action-limit=1": 3}
 
 

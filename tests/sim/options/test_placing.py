@@ -12,6 +12,9 @@ from tests.sim.options.trial import WATCHED, Trial, outcomes, services, web
 from tests.sim.scenarios.steps import status_of
 
 
+pytestmark = pytest.mark.gate
+
+
 @outcomes("property", {"maintenance-mode=false": ("stop n2, start n2", True), "maintenance-mode=true": ("", False)})
 def test_maintenance_mode(setting: str, expected: tuple[str, bool]) -> None:
     trial = Trial(web(WATCHED))

@@ -10,6 +10,9 @@ from tests.sim.options.trial import REST_MS, WATCHED, Trial, most_at_once, outco
 from tests.sim.scenarios.steps import leave
 
 
+pytestmark = pytest.mark.gate
+
+
 def with_setting(setting: str, rest: str = "") -> str:
     """The resource `web` with a meta attribute, or with the old property that gives its default."""
     return f"{web(rest)}property {setting}" if "default" in setting else web(f"meta {setting} {rest}")

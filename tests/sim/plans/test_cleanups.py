@@ -8,6 +8,9 @@ from tests.sim.plans.steps import Calls, put, rest
 from tests.sim.scenarios.steps import say, settled
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.mark.parametrize("number", [0, 1])
 def test_a_group_stays_on_its_best_node_when_a_member_that_failed_everywhere_is_cleaned_up(number: int) -> None:
     world = settled(3)

@@ -11,6 +11,8 @@ from tests.sim.scenarios.steps import finish, mark_commit, other, pair, resource
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 SLOW_MS = 400
 
 

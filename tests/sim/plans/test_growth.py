@@ -5,6 +5,8 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
+import pytest
+
 from hashelld.cib.edit import Put
 from hashelld.core.effects import Effect
 from hashelld.core.events import AgentEnded, Event, MessageHeard
@@ -19,6 +21,8 @@ from tests.sim.plans.steps import rest
 from tests.sim.scenarios.steps import pair, settled, starts
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 FEW, MANY = 16, 96
 

@@ -14,6 +14,8 @@ from tests.sim.scenarios.steps import other, settled
 from tests.sim.stack import Unit
 
 
+pytestmark = pytest.mark.gate
+
 MOVED = "location best dbs rule $role=Promoted 100: #uname eq n2"
 
 

@@ -10,6 +10,8 @@ from tests.sim.scenarios.steps import leave
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 ADDRESS = """
 primitive vip ocf:heartbeat:Dummy op monitor interval=30s
 colocation with inf: vip dbs:Promoted

@@ -18,6 +18,9 @@ from tests.sim.options.trial import CHANGES, DATABASE, FENCED_MS, REST_MS, Trial
 from tests.sim.scenarios.steps import leave, say, status_of
 
 
+pytestmark = pytest.mark.gate
+
+
 def service(name: str, node: str = "", *, of: str = "ip", agent: str = "Dummy", rest: str = "") -> str:
     """A resource without a monitor, so that nothing fixes a loss."""
     location = f"location at-{name} {name} 100: {node}\n" if node else ""

@@ -8,6 +8,9 @@ from tests.sim.configuration import mark
 from tests.sim.plans.steps import Calls, cluster, during, put, rest
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.mark.parametrize("base", ["", "clone bases base meta clone-max=1 notify=true"], ids=["primitive", "clone"])
 def test_what_needs_a_resource_restarts_after_its_takeover_although_the_plan_is_replaced(base: str) -> None:
     first = "bases" if base else "base"

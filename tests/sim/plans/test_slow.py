@@ -20,6 +20,8 @@ from tests.sim.unplannable import ENDLESS, Slow, Troubled
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 PLAN_MS = 1_800
 NAMES = [f"r{number}" for number in range(12)]
 GROUPS = "".join(

@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.sim.checks.witness import Witness
 from tests.sim.plans.steps import DATABASE, cluster, during, put, rest
+
+
+pytestmark = pytest.mark.gate
 
 
 def test_an_instance_that_was_found_stopped_is_not_running_during_its_demote() -> None:

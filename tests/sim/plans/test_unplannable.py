@@ -21,6 +21,8 @@ from tests.sim.unplannable import BOUND_MS, ENDLESS, RAISES, SLOW, SLOW_MS, Trou
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 RESOURCES = ("alpha", "beta", "gamma", "disk", "service")
 WATCHDOG = Watchdog(timeout_ms=2_000, stop_budget_ms=5_000)
 EITHER = pytest.mark.parametrize("trouble", [RAISES, ENDLESS])

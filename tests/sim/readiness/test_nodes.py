@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 
 from hashell.outcomes.readiness import Survival
-from tests.searches import some, tries
 from tests.sim.readiness.trial import lose_a_node
 
 
-CLUSTERS = tries(100)
+pytestmark = pytest.mark.release
+
+CLUSTERS = 100
 
 
-@pytest.mark.seeds
 def test_what_readiness_said_of_the_loss_of_a_node_happens() -> None:
     trials = {}
     seed = 0
@@ -29,10 +29,7 @@ def test_what_readiness_said_of_the_loss_of_a_node_happens() -> None:
     assert all(0.5 <= (trial.took_ms or 0) / (trial.loss.after_ms or 1) <= 2 for trial in timed)
 
 
-@pytest.mark.seeds
 def test_it_also_happens_if_a_node_lacks_an_agent() -> None:
-    """In seed 14, the lack keeps a service down."""
-    seeds = sorted({14, *some(range(50))})
-    trials = {seed: trial for seed in seeds if (trial := lose_a_node(seed, with_lack=True))}
+    trials = {seed: trial for seed in range(50) if (trial := lose_a_node(seed, with_lack=True))}
     assert [seed for seed, trial in trials.items() if trial.said != trial.happened] == []
     assert any(trial.loss.cause == "lack" for trial in trials.values())

@@ -12,6 +12,9 @@ from tests.sim.readiness.trial import Trial, foreseen, loss_of, readiness_of, re
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def cluster(nodes: int, mode: Mode = Mode.PLAIN, more: str = "", *, stonith: bool = True) -> SimWorld:
     """With web on n1, and one device for all nodes."""
     world = SimWorld(nodes, mode=mode, stonith=stonith)

@@ -14,13 +14,15 @@ from hashelld.core.settings import Watchdog
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import LOST
 from hashelld.model.node import Node
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.checks.convergence import calm
 from tests.sim.configuration import primitive, with_attribute
 from tests.sim.scenarios.steps import commit_many, finish, leave, other, say, settled, shots, starts, status_of
 from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 LONG_MS = 40_000
 """Far longer than a lost node is waited for."""
@@ -185,8 +187,7 @@ def disturb(world: SimWorld, random: Random) -> None:
         world.heal()
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("seed", [size + 3 * turn for turn in some(range(2)) for size in range(3)])
+@pytest.mark.parametrize("seed", [0, 1, *tiered(range(2, 6))])
 def test_nothing_runs_twice_while_daemons_end_in_maintenance(seed: int) -> None:
     """The simulator checks this after every step."""
     random, world = Random(seed), settled((2, 3, 5)[seed % 3], seed=seed)

@@ -11,7 +11,7 @@ from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
 from hashelld.wire.client import Cleanup, MakeCommit
 from hashelld.wire.peer import Envelope, LeaveGranted, Order
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.machines.agents import Running
 from tests.sim.machines.disk import Trouble
@@ -29,6 +29,8 @@ from tests.sim.scenarios.steps import (
 )
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 SLOW_MS = 5_000
 FINISH_MS = 30_000
@@ -360,7 +362,7 @@ def test_the_copy_on_the_target_is_found(*, is_dc: bool) -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 @pytest.mark.parametrize("is_dc", [True, False])
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_the_copy_is_found_when_the_daemon_that_sent_it_restarts(nodes: int, seed: int, *, is_dc: bool) -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import FenceNode, Refused
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import with_attribute
 from tests.sim.modes import WINDOW_MS, Mode
 from tests.sim.scenarios.quorum_steps import power_off, power_on
@@ -24,6 +24,8 @@ from tests.sim.scenarios.steps import (
 )
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 ARBITER = "n3"
 """The arbiter of a cluster with two other nodes."""
@@ -58,7 +60,7 @@ def test_net_arbiter_supplies_log(seed: int, *, stonith: bool) -> None:
     assert "mark-with-the-arbiter" in ids_of(finish(world))
 
 
-@pytest.mark.parametrize("seed", some(range(1, 4)))
+@pytest.mark.parametrize("seed", tiered(range(1, 4)))
 def test_the_arbiter_becomes_dc_only_when_no_node_can(seed: int) -> None:
     """A node becomes DC when the cluster is founded, and after every loss."""
     world = settled(3, seed=seed, mode=Mode.ARBITER)
@@ -110,7 +112,7 @@ def test_a_new_dc_starts_resources_without_the_arbiter() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some(range(1, 4)))
+@pytest.mark.parametrize("seed", tiered(range(1, 4)))
 def test_the_arbiter_is_dc_when_the_two_nodes_do_not_hear_each_other(seed: int) -> None:
     """It hears both nodes, so neither is fenced for the broken link between them; the arbiter orders for both."""
     world = settled(3, seed=seed, mode=Mode.ARBITER)

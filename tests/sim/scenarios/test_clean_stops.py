@@ -25,6 +25,8 @@ from tests.sim.scenarios.watchdog_steps import made
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 CLUSTERS: dict[str, Callable[[], SimWorld]] = {
     "pair": lambda: settled(2),
     "unfenced pair": lambda: settled(2, stonith=False),

@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Committed, Done, ForceStart
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import mark
 from tests.sim.machines.clients import Commission
 from tests.sim.machines.disk import Content, Trouble
@@ -28,6 +28,8 @@ from tests.sim.scenarios.steps import (
 )
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 NAMES = ("alpha", "beta", "gamma", "service", "disk")
 EITHER_LOSS = pytest.mark.parametrize("is_emptied", [True, False])
@@ -131,7 +133,7 @@ def test_a_dc_with_only_a_node_that_lost_its_store_steps_down() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some(range(4)))
+@pytest.mark.parametrize("seed", tiered(range(4)))
 def test_add_node_during_election(seed: int) -> None:
     """The DC dies when only its own log adds a node again: the next DC counts votes by its own log."""
     world = settled(5, seed=seed + 1)
@@ -169,7 +171,7 @@ def test_full_disk(is_dc: bool) -> None:
     assert "mark-meanwhile" in ids_of(finish(world))
 
 
-@pytest.mark.parametrize("seed", some(range(4)))
+@pytest.mark.parametrize("seed", tiered(range(4)))
 @pytest.mark.parametrize("is_dc", [True, False])
 def test_fsync_eio(is_dc: bool, seed: int) -> None:
     """After a failed fsync the contents of the disk are unknown: the daemon ends, and restarts from what it reads."""

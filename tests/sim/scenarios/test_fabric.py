@@ -12,7 +12,7 @@ from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import FenceNode
 from hashelld.wire.log import PathChange, PathState
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.steps import (
@@ -28,6 +28,8 @@ from tests.sim.scenarios.steps import (
 )
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 PRIMITIVES = ("alpha", "beta", "gamma", "disk", "service")
 
@@ -63,7 +65,7 @@ def paths(world: SimWorld, name: str) -> list[tuple[str, PathState | None]]:
     return [(change.node, change.state) for change in changes if isinstance(change, PathChange)]
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_every_node_gets_access_before_resources_start_there(seed: int) -> None:
     """Each node calls the device for itself, and calls it again after a boot."""
     world = settled(3, seed=seed, device_agent="fence_scsi")
@@ -101,7 +103,7 @@ def test_a_node_without_access_does_not_run_resources_that_need_it() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3, 4]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3, 4]))
 def test_resources_keep_running_while_access_is_confirmed(seed: int) -> None:
     """A device is configured for running resources, and a daemon is restarted: neither stops a resource."""
     world = settled(3, seed=seed)
@@ -117,7 +119,7 @@ def test_resources_keep_running_while_access_is_confirmed(seed: int) -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3, 4]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3, 4]))
 @pytest.mark.option("meta fencing-device")
 def test_a_lost_node_is_cut_off_and_not_fenced(seed: int) -> None:
     """Its resources start elsewhere; it rejoins without a reboot, and gets its access back."""
@@ -142,7 +144,7 @@ def test_a_lost_node_is_cut_off_and_not_fenced(seed: int) -> None:
     assert paths(world, dc)[-1] == (target, None)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3, 4]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3, 4]))
 def test_resources_on_a_cut_off_node_stop_before_it_gets_access(seed: int) -> None:
     """It kept its resources while it was cut off; the checker notices if they get access too early."""
     world = settled(3, seed=seed)
@@ -158,7 +160,7 @@ def test_resources_on_a_cut_off_node_stop_before_it_gets_access(seed: int) -> No
     assert world.cut == set()
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3, 4]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3, 4]))
 def test_a_restarted_daemon_probes_resources_before_its_node_gets_access(seed: int) -> None:
     """The daemon of a node that is cut off restarts, and does not know what runs there."""
     world = settled(3, seed=seed)
@@ -176,7 +178,7 @@ def test_a_restarted_daemon_probes_resources_before_its_node_gets_access(seed: i
     assert world.cut == set()
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_a_node_is_fenced_when_its_switch_fails(seed: int) -> None:
     world = settled(3, seed=seed)
     protected(world)
@@ -207,7 +209,7 @@ def test_resources_without_a_switch_wait_until_the_node_is_fenced() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_the_next_dc_knows_which_node_is_cut_off(seed: int) -> None:
     """It does not cut the node off again, and gives it its access back later."""
     world = settled(5, seed=seed)

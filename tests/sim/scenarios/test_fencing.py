@@ -10,11 +10,14 @@ from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Primitive
 from hashelld.wire.client import Done, FenceNode, Refused
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import device, primitive, properties, with_attribute
 from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import confirmations, finish, pair, settled, shots, stand_alone, status_of
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def slow_devices(world: SimWorld, target: str, span_ms: int) -> None:
@@ -44,7 +47,7 @@ def test_a_node_whose_daemon_is_restarted_in_time_is_not_fenced(restart_ms: int)
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3, 4]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3, 4]))
 def test_fence_device_called_then_daemon_restarts(seed: int) -> None:
     """A slow device was called for a lost daemon, which restarts: the call is cancelled before it takes effect."""
     world = settled(3, seed=seed)
@@ -76,7 +79,7 @@ def test_fence_device_called_then_target_returns() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_both_power_supplies_are_off_before_either_is_switched_on(seed: int) -> None:
     """A reboot with two devices: both switch the node off, then both switch it on, and it boots."""
     world = settled(3, seed=seed)
@@ -219,7 +222,7 @@ def test_a_node_that_is_back_before_it_was_missed_is_fenced_once() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_a_node_that_returned_does_not_count_as_off_after_all_daemons_restart(seed: int) -> None:
     """The other daemons restart while it hangs: the old confirmation that it was off is for an earlier incarnation."""
     world = settled(3, seed=seed)

@@ -7,7 +7,7 @@ import pytest
 from hashelld.core.log import COMPACT_AT, KEPT_ENTRIES
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, Done, ForceStart, Refused
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.modes import Mode
 from tests.sim.scenarios.quorum_steps import electorate, history, power_off, power_on, refusal_text, shrinks_to, voters
 from tests.sim.scenarios.steps import (
@@ -27,6 +27,9 @@ from tests.sim.scenarios.steps import (
     was_acknowledged,
 )
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def force(world: SimWorld, by: str) -> Answer:
@@ -100,7 +103,7 @@ def test_force_start_loses_nothing_when_the_peer_had_no_newer_commits() -> None:
     shrinks_to(world, *world.names)
 
 
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_force_start_of_one_in_three_while_the_others_live(seed: int) -> None:
     """The operator was wrong: the others went on. After healing, one history is kept, and status reports it."""
     world = settled(3, seed=seed, stonith=False)

@@ -11,11 +11,14 @@ from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.model.ids import NUMBER_HIGHEST, Epoch, NodeId
 from hashelld.wire.codec import ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope, Handover, LeaveGranted, PreVoteAnswer, Refusal
-from tests.sim.modes import SIZES, Mode, some_clusters
+from tests.searches import tiered
+from tests.sim.modes import SIZES, Mode, clusters
 from tests.sim.runs import run_seed
 from tests.sim.scenarios.steps import finish, pair, settled, starts
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 NAMES: Final = ("alpha", "beta", "gamma", "service", "disk")
 
@@ -26,11 +29,19 @@ def check(seed: int, nodes: int, mode: Mode) -> None:
     assert not verdict.failure, f"{replay}\n{verdict.trace}\n{verdict.failure}"
 
 
-@pytest.mark.parametrize(("nodes", "mode"), some_clusters(2))
+@pytest.mark.parametrize(("nodes", "mode"), tiered(clusters(2)))
 def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
 
+@pytest.mark.release
+@pytest.mark.parametrize("nodes", SIZES)
+@pytest.mark.parametrize("seed", range(4001, 4006))
+def test_more_seeds(seed: int, nodes: int) -> None:
+    check(seed, nodes, Mode.PLAIN)
+
+
+@pytest.mark.release
 @pytest.mark.parametrize(("seed", "nodes"), [(3, 5), (4, 2), (6, 4), (32, 2), (47, 5)])
 def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes, tuple(Mode)[seed // len(SIZES) % len(Mode)])

@@ -11,12 +11,13 @@ from hashelld.cib.edit import Put
 from hashelld.model.ids import Millis, Version
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import Committed, MakeCommit
-from tests.searches import tries
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.clients import PATIENCE_MS, Asked
 from tests.sim.scenarios.steps import finish, settled
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 CLIENTS: Final = 4
 REST_MS: Final[Millis] = 100
@@ -74,7 +75,7 @@ def until_one_more(world: SimWorld, clients: list[Client]) -> None:
     world.until(lambda: sum(len(c.acknowledged) for c in clients) > before, 60_000, "commits go on")
 
 
-@pytest.mark.parametrize("kills", [20, pytest.param(tries(200), marks=pytest.mark.seeds)])
+@pytest.mark.parametrize("kills", [20, pytest.param(200, marks=pytest.mark.release)])
 def test_every_acknowledged_commit_survives_the_dc(kills: int) -> None:
     """Writes are slow, so that every kill finds some that are not on disk yet."""
     world = settled(3, faults=Faults(disk_latency_max_ms=40, loss=0.01, latency_max_ms=10))

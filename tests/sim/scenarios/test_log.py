@@ -12,7 +12,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.ids import NO_VERSION, ConstraintId, NodeId, ResourceId, Version
 from hashelld.wire.client import AskCommit, Committed, Refused
 from hashelld.wire.peer import Append, Appended, Envelope
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import mark, primitive
 from tests.sim.machines.clients import Commission
 from tests.sim.scenarios.steps import (
@@ -28,6 +28,9 @@ from tests.sim.scenarios.steps import (
     was_acknowledged,
 )
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def newest(world: SimWorld, name: str) -> Version:
@@ -50,7 +53,7 @@ def lose_majority_with_a_tail(world: SimWorld, dc: str, *company: str) -> tuple[
     return rest
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_figure_eight(seed: int) -> None:
     """An entry of an older epoch may be replaced even if a majority holds it: a DC acknowledges only its own epoch."""
 

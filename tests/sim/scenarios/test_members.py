@@ -39,6 +39,9 @@ from tests.sim.scenarios.steps import (
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def deletion(name: str) -> Delete:
     return Delete(f"node:{name}")
 

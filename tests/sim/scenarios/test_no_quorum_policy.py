@@ -14,6 +14,9 @@ from tests.sim.scenarios.steps import finish, leave, settled, shots, starts, swi
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def cut_in_halves(policy: str, broken: tuple[str, ...] = ()) -> SimWorld:
     """Split four nodes in halves, with a promoted instance on the DC, and wait until both have applied the policy."""
     world = settled(4)

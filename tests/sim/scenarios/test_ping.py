@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.core.settings import Watchdog
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.modes import Mode
 from tests.sim.scenarios.steps import (
     confirm_off,
@@ -25,11 +25,14 @@ from tests.sim.scenarios.steps import (
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def running(world: SimWorld, name: str) -> list[str]:
     return world.host(name).agents.active()
 
 
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_ping_both_sides_see(seed: int) -> None:
     """Only the link between the nodes fails: both reach the ping node, and fencing decides. The log is complete."""
     world = settled(2, seed=seed, mode=Mode.PING)
@@ -116,7 +119,7 @@ def test_the_gateway_answers_a_moment_before_the_peer_is_heard(*, stonith: bool)
     assert shots(world, began) == []
 
 
-@pytest.mark.parametrize("seed", some(range(1, 4)))
+@pytest.mark.parametrize("seed", tiered(range(1, 4)))
 def test_ping_lost_after_claim(seed: int) -> None:
     """A DC whose peer is off stays DC when the gateway is silent, and is elected again after a crash."""
     world = settled(2, seed=seed, mode=Mode.PING)

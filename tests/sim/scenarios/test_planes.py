@@ -30,6 +30,8 @@ from tests.sim.scenarios.steps import (
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 NAMES = ("alpha", "beta", "gamma", "service", "disk")
 
 

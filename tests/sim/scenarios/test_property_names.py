@@ -11,6 +11,9 @@ from tests.sim.scenarios.steps import pair, settled, shots, shown_by, stand_alon
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def commit_set(world: SimWorld, by: str, text: str) -> None:
     world.committed(by, *map(Put, configuration(f"property more-options: {text}").objects))
 

@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.model.ids import NO_VERSION, Epoch, NodeId
 from hashelld.wire.log import DISK
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.machines.qdisk import INTERVAL_MS, UUID, Path
 from tests.sim.modes import WINDOW_MS, Mode
 from tests.sim.scenarios.qdisk_steps import LATER_MS, acknowledged, disk_of, elected, with_disk
@@ -25,6 +25,9 @@ from tests.sim.scenarios.steps import (
 )
 from tests.sim.world import SimWorld
 from tests.takeover.matrix import DISK_SCHEME, Row, rows
+
+
+pytestmark = pytest.mark.gate
 
 
 def disk_rows() -> list[Row]:
@@ -92,7 +95,7 @@ def test_after_a_clean_leave_the_other_node_goes_on_without_fencing() -> None:
         assert "mark-left" in ids_of(finish(world))
 
 
-@pytest.mark.parametrize("seed", some(range(1, 4)))
+@pytest.mark.parametrize("seed", tiered(range(1, 4)))
 def test_disk_commit_then_other_node(seed: int) -> None:
     """A commit that one node and the disk acknowledged is not lost when that node dies and the other starts."""
     world = with_disk(2, seed=seed)
@@ -139,7 +142,7 @@ def test_disk_bid_crosses_vouch(seed: int) -> None:
     assert kept <= ids_of(finish(world))
 
 
-@pytest.mark.parametrize("seed", some(range(1, 9)))
+@pytest.mark.parametrize("seed", tiered(range(1, 9)))
 def test_disk_both_bid_same_number(seed: int) -> None:
     """Two nodes that cannot hear each other bid with the same number: at most one wins, and one of them goes on."""
     world = with_disk(2, seed=seed)
@@ -207,7 +210,7 @@ def test_disk_local_store_first() -> None:
     del member
 
 
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_four_halves_with_disk(seed: int) -> None:
     """Two and two: the DC's half goes on; when it loses the disk, the other half may take over."""
     world = with_disk(4, seed=seed, stonith=False)

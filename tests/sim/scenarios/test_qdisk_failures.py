@@ -19,6 +19,9 @@ from tests.sim.scenarios.steps import (
 )
 
 
+pytestmark = pytest.mark.gate
+
+
 def test_disk_torn_sector() -> None:
     """An unreadable sector may have vouched for any entry: no node gets the disk's vote."""
     world = with_disk(2)

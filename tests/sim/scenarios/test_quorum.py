@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.modes import WINDOW_MS, Mode
 from tests.sim.scenarios.quorum_steps import electorate, power_off, power_on, shrinks_to, voters
 from tests.sim.scenarios.steps import (
@@ -24,6 +24,8 @@ from tests.sim.scenarios.steps import (
 )
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 MATRIX = Path(__file__).parents[2] / "cases" / "arbitration" / "matrix.tsv"
 SCHEMES = {"majority": Mode.WAIT_FOR_ALL, "auto_tie_breaker lowest": Mode.TIE_BREAKER}
@@ -117,7 +119,7 @@ def test_last_man_standing_without_a_tie_breaker_stops_at_two_nodes() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_lms_stale_pair_meets(seed: int) -> None:
     """Two nodes that were lost one after another are not a quorum by any electorate that they know."""
     world = settled(4, seed=seed, mode=Mode.SHRINKING, stonith=False)
@@ -138,7 +140,7 @@ def test_lms_stale_pair_meets(seed: int) -> None:
     assert "mark-pair" in ids_of(finish(world))
 
 
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_a_dc_that_is_cut_off_does_not_remove_nodes(seed: int) -> None:
     """It loses the others one after another, but has no quorum of the electorate that still includes them."""
     world = settled(5, seed=seed, mode=Mode.SHRINKING, stonith=False)
@@ -321,7 +323,7 @@ def test_a_node_that_left_and_lost_its_store_is_added_again(mode: Mode) -> None:
         assert world.host(name).disk.content.may_vote
 
 
-@pytest.mark.parametrize("seed", some(range(1, 7)))
+@pytest.mark.parametrize("seed", tiered(range(1, 7)))
 def test_the_successor_of_a_dc_that_leaves_is_the_only_candidate(seed: int) -> None:
     """It is elected with the next epoch number, so resources are not without a DC for long."""
     world = settled(3, seed=seed)

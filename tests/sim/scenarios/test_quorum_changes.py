@@ -20,6 +20,9 @@ from tests.sim.scenarios.steps import (
 )
 
 
+pytestmark = pytest.mark.gate
+
+
 @pytest.mark.parametrize("seed", range(1, 9))
 def test_votes_changed_and_cut(seed: int) -> None:
     """Votes move from one half to the other during a partition: there are never two quorums, whatever was stored."""

@@ -9,13 +9,15 @@ import pytest
 from hashelld.core.events import Terminate
 from hashelld.model.ids import Millis
 from hashelld.wire.client import ChangeQuorum, Cleanup
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import properties, wanted, with_attribute, with_target_role
 from tests.sim.modes import Mode
 from tests.sim.scenarios.quorum_steps import changes
 from tests.sim.scenarios.steps import HEARTBEAT, finish, leave, other, pair, settled, shots, status_of
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 DEFAULT: Final[dict[str, Millis]] = {}
 TIMERS: Final = pytest.mark.parametrize("timers", [DEFAULT, HEARTBEAT], ids=["default timers", "heartbeat's timers"])
@@ -27,7 +29,7 @@ RUNS_WITHIN_MS: Final[Millis] = 2_000
 
 @TIMERS
 @pytest.mark.parametrize("has_fencing", [True, False])
-@pytest.mark.parametrize("seed", some(range(1, 4)))
+@pytest.mark.parametrize("seed", tiered(range(1, 4)))
 def test_restarting_one_of_two_daemons_interrupts_nothing(
     timers: dict[str, Millis], has_fencing: bool, seed: int
 ) -> None:
@@ -112,7 +114,7 @@ def test_in_maintenance_the_whole_cluster_ends_and_everything_runs_on(
 
 
 @TIMERS
-@pytest.mark.parametrize("seed", some(range(1, 21)))
+@pytest.mark.parametrize("seed", tiered(range(1, 21)))
 def test_a_dc_that_leaves_hands_over_at_once_while_a_node_is_off(timers: dict[str, Millis], seed: int) -> None:
     """The successor is a candidate because the DC asked it to be, not because it missed a node."""
     world = settled(3, seed=seed, timers=timers)
@@ -130,7 +132,7 @@ def test_a_dc_that_leaves_hands_over_at_once_while_a_node_is_off(timers: dict[st
 
 @TIMERS
 @pytest.mark.parametrize(("nodes", "mode"), [(2, Mode.PLAIN), (3, Mode.PLAIN), (3, Mode.WAIT_FOR_ALL), (2, Mode.DISK)])
-@pytest.mark.parametrize("seed", some(range(1, 4)))
+@pytest.mark.parametrize("seed", tiered(range(1, 4)))
 def test_a_cold_start_with_all_nodes_does_not_wait(
     timers: dict[str, Millis], nodes: int, mode: Mode, seed: int
 ) -> None:
@@ -204,7 +206,7 @@ def refusal_text(world: SimWorld, name: str) -> str:
 @TIMERS
 @pytest.mark.parametrize("has_fencing", [True, False])
 @pytest.mark.parametrize("is_dc_lost", [True, False])
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_with_a_quorum_disk_losing_one_of_two_nodes_does_not_interrupt_the_other(
     timers: dict[str, Millis], has_fencing: bool, is_dc_lost: bool, seed: int
 ) -> None:

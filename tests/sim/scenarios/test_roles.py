@@ -7,7 +7,7 @@ import pytest
 from hashelld.cib.document import Properties
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire.client import AgentTold, Cleanup, Committed, Done, Refused, SetAttribute
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.checks.convergence import calm, tidy_up
 from tests.sim.faults.nemesis import Nemesis
 from tests.sim.machines.agents import Running
@@ -15,6 +15,9 @@ from tests.sim.runs import configure, make_world
 from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import leave, other, pair, settled, shown_by, status_of
 from tests.sim.world import TURN_MS, SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def told(world: SimWorld, node: str, line: str) -> AgentTold:
@@ -210,7 +213,7 @@ def test_a_promoted_node_leaves_and_another_takes_over() -> None:
     assert promoted_on(world) != [first]
 
 
-@pytest.mark.parametrize("seed", some(range(1, 7)))
+@pytest.mark.parametrize("seed", tiered(range(1, 7)))
 def test_one_instance_is_promoted_after_any_faults(seed: int) -> None:
     """After crashes, partitions, fencing and failing agents, one instance is promoted, and the cluster is idle."""
     world = make_world(seed, 3)

@@ -18,6 +18,8 @@ from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, 
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 SOON_MS = 1_500
 """Later than `deadtime`, earlier than most fencing."""
 LATER_MS = 8_000

@@ -10,7 +10,7 @@ from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Committed, FenceNode, GetCib
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.checks.witness import SimClient
 from tests.sim.configuration import properties
 from tests.sim.scenarios.steps import (
@@ -31,6 +31,9 @@ from tests.sim.scenarios.steps import (
     status_of,
     was_acknowledged,
 )
+
+
+pytestmark = pytest.mark.gate
 
 
 def test_two_commit_then_peer_claims() -> None:
@@ -121,7 +124,7 @@ def test_two_both_cold_one_boots() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some(range(1, 9)))
+@pytest.mark.parametrize("seed", tiered(range(1, 9)))
 def test_two_mutual_fence_race(seed: int) -> None:
     """Both nodes lose each other and fence: the survivor has all acknowledged commits."""
     world = settled(2, seed=seed)

@@ -18,6 +18,9 @@ from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, 
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
+
 def prefer(world: SimWorld, node: str, operations: str = "") -> None:
     text = f"primitive vm ocf:heartbeat:Dummy {operations} meta allow-migrate=true\nlocation at vm 100: {node}"
     world.committed(world.dc(), *map(Put, configuration(text).objects))

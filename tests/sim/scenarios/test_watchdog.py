@@ -7,11 +7,14 @@ import pytest
 from hashelld.cib.edit import Put
 from hashelld.model.ids import Millis
 from hashelld.wire.client import AgentAsk, FenceNode
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import primitive, properties, watched
 from tests.sim.scenarios.steps import confirmations, finish, other, shots, starts, status_of
 from tests.sim.scenarios.watchdog_steps import ENDED_MS, LIMIT_MS, WATCHDOG, home, made, resets
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def restarted(world: SimWorld, *elsewhere_than: str) -> Millis:
@@ -241,7 +244,7 @@ def test_a_new_dc_waits_as_long_as_the_old_one_for_a_lost_node() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some(range(1, 5)))
+@pytest.mark.parametrize("seed", tiered(range(1, 5)))
 def test_two_halves_of_four_stop_everything_without_a_reset(seed: int) -> None:
     """Neither half has a quorum: everything stops, and no node has to be reset for it."""
     world = made(4, seed=seed)

@@ -32,6 +32,8 @@ from tests.sim.scenarios.watchdog_steps import ENDED_MS, LIMIT_MS, home, made, r
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 LONG_MS = 3 * ENDED_MS
 FENCING = pytest.mark.parametrize("stonith", [True, False])
 

@@ -6,12 +6,15 @@ import pytest
 
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, Committed, Done
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.configuration import mark
 from tests.sim.machines.clients import Commission
 from tests.sim.scenarios.quorum_steps import electorate, power_off, power_on
 from tests.sim.scenarios.steps import finish, ids_of, other, pair, settled, stand_alone
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def heavier_when_dead(world: SimWorld) -> tuple[str, str, NodeId]:
@@ -62,7 +65,7 @@ def dies_while_it_acknowledges(world: SimWorld, steps: int, *, is_synced: bool) 
     return was_told, is_withdrawn
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 @pytest.mark.parametrize("is_synced", [True, False])
 def test_an_acknowledged_change_is_never_withdrawn(is_synced: bool, seed: int) -> None:
     """The DC notes on its disk that a change is acknowledged before it answers: it is killed at every step."""
@@ -133,7 +136,7 @@ def test_votes_for_a_node_that_lost_its_store_are_withdrawn() -> None:
     finish(world)
 
 
-@pytest.mark.parametrize("seed", some([1, 2, 3]))
+@pytest.mark.parametrize("seed", tiered([1, 2, 3]))
 def test_peer_dies_while_it_is_added_again(seed: int) -> None:
     """One of a pair votes alone: it still does when the peer returns and dies before it stored that it votes."""
     world = settled(2, seed=seed)

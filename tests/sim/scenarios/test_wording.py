@@ -14,6 +14,9 @@ from tests.sim.modes import Mode
 from tests.sim.scenarios.steps import say, settled
 
 
+pytestmark = pytest.mark.gate
+
+
 def test_the_cut_off_node_of_a_pair_tells_each_cause_once() -> None:
     world = settled(2, mode=Mode.PING, stonith=False)
     world.lose_gateway("n1")

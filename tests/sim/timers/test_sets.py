@@ -18,6 +18,8 @@ from tests.sim.timers.steps import settings_of, timers_of
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 PAUSES_MS = {"lan": 400, "vm": 5_000, "cloud": 30_000}
 CLUSTERS = [(3, Mode.PLAIN), (2, Mode.PLAIN), (3, Mode.ARBITER), (2, Mode.DISK), (4, Mode.SHRINKING_TIE_BREAKER)]
 FENCED = [
@@ -100,6 +102,7 @@ def restart_all(world: SimWorld, name: str, *, apart_ms: int) -> None:
         world.run(apart_ms)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("nodes", "mode", "fencing"), FENCED)
 def test_other_timers_interrupt_nothing(nodes: int, mode: Mode, fencing: str) -> None:
     """Also if the nodes are cut off from each other in between, as by a file with wrong addresses."""

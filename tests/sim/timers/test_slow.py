@@ -13,6 +13,8 @@ from tests.sim.timers.steps import timers_of
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 LIVES = [
     (nodes, mode, SETS[(at + at // 4) % 3], tuple(Slow)[at % len(Slow)]) for at, (nodes, mode) in enumerate(clusters(0))
 ]
@@ -20,6 +22,7 @@ LIVES = [
 LIVES += [(2, Mode.PLAIN, "cloud", Slow.DISKS), (3, Mode.ARBITER, "cloud", Slow.LOOPS)]
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("nodes", "mode", "timers", "what"), LIVES)
 def test_a_third_of_deadtime_costs_no_quorum_and_no_node(nodes: int, mode: Mode, timers: str, what: Slow) -> None:
     live(nodes, mode, timers, what, seed=1)

@@ -16,6 +16,8 @@ from tests.sim.together.rest import come_to_rest
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 WITHIN_MS: Millis = 10_000
 
 

@@ -16,6 +16,8 @@ from tests.sim.together.search import replay
 from tests.sim.together.summary import Summary
 
 
+pytestmark = pytest.mark.gate
+
 SEEDS = (1, 2, 5, 71008)
 """In 71008, a monitor fails just before maintenance cancels it."""
 DRAWS = 500

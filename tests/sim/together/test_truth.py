@@ -12,6 +12,8 @@ from tests.sim.scenarios.steps import leave, pair, resource_of, settled
 from tests.sim.together.truth import StatusTruth
 
 
+pytestmark = pytest.mark.gate
+
 LATER_MS = 10_000
 
 

@@ -18,6 +18,8 @@ from tests.sim.options.trial import REST_MS, WATCHED, Trial, web
 from tests.sim.unsupported.rows import INSIDE, examples, force, session_on, told
 
 
+pytestmark = pytest.mark.gate
+
 MINUTE_MS = 60_000
 REMOTE = "primitive it ocf:pacemaker:remote params server=192.0.2.9"
 GFS2 = "primitive it Filesystem params device=/dev/a directory=/a fstype=gfs2"
@@ -35,6 +37,7 @@ def bringing(text: str, others: str = "") -> Trial:
     return trial
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("row", "text"), EXAMPLES)
 def test_every_row_is_harmless_and_explained(row: Unsupported, text: str) -> None:
     trial = Trial(web(WATCHED))

@@ -11,6 +11,8 @@ from tests.sim.waits.steps import await_notice, notices
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 RESTART_MS = 200
 """`RestartSec` of the daemon's unit."""
 BRIEF = pytest.mark.parametrize("lifetime_ms", [60, 500, 2_000])

@@ -18,6 +18,8 @@ from tests.sim.waits.steps import await_notice, notices, restart_with_other_timi
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 SLOW = {
     "keepalive_ms": 1_000,
     "warntime_ms": 5_000,

@@ -31,6 +31,8 @@ from tests.sim.waits.steps import await_notice, notices, restart_with_other_timi
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 MANUAL: Final = Path(__file__).parents[3] / "man" / "hashelld-safety.7.md"
 INITDEAD_MS: Final = 10_000
 Scenario = Callable[[], None]

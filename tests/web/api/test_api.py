@@ -59,6 +59,7 @@ def test_answers_are_as_described(program: Browser, address: str) -> None:
     check(program, f"resources/{{name}}/{words[2]}" if len(words) == 3 else address, answer)
 
 
+@pytest.mark.gate
 def test_the_description_is_valid_and_open(program: Browser) -> None:
     description = program.get("/api/v1/openapi.json").json
     assert description["openapi"] == "3.1.0"

@@ -22,7 +22,7 @@ from tests.web.pages.scene import PAGES
 from tests.web.server.site import Site
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.slow, pytest.mark.needs("chromium")]
 
 EVIL = "<img src=x onerror=document.title='hacked'>"
 LIVE_S = 1.0
@@ -119,6 +119,7 @@ def test_an_action_is_foretold_done_and_seen(window: Window, address: str, steps
         page.locator(".piece", has_text=seen).first.wait_for()
 
 
+@pytest.mark.gate
 def test_what_was_done_can_be_undone(window: Window) -> None:
     window.open("/node/node1")
     window.click("Standby node1")

@@ -20,7 +20,7 @@ from tests.web.browser.accessibility import check_for_everybody
 from tests.web.browser.conftest import Window
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.slow, pytest.mark.needs("chromium")]
 PATIENCE_MS = 120_000
 
 

@@ -17,7 +17,7 @@ from tests.web.pages.scene import PAGES
 from tests.web.server.site import Site
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("chromium")]
+pytestmark = [pytest.mark.release, pytest.mark.slow, pytest.mark.needs("chromium")]
 
 DEVICES = "".join(
     f"primitive management-board-{node} stonith:fence_ipmilan pcmk_host_list={node}\n"

@@ -80,6 +80,7 @@ def lines_of(command: str) -> list[str]:
     return [join(out.split("\0")[:-1])] if "\0" in out else [f"configure {one}" for one in out.splitlines()[1:-1]]
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("address", "answers", "command"),
     [
@@ -143,6 +144,7 @@ def test_a_form_does_what_its_command_does_in_a_shell(
     assert SECRET not in form.seen
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("address", "key", "answer", "told"),
     [
@@ -214,6 +216,7 @@ def test_what_a_form_has_no_field_for_stays(site: Site) -> None:
     assert format_cib(site.cluster.cib) == before.replace("=anna", "=ben").replace("interval=5s", "interval=6s")
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("more", [{}, {"description": "x"}])
 @pytest.mark.parametrize(
     "text", ["a b", "$HOME `id` !x", 'it\'s "so" \\', "--force", "x; y | z > f", "<b>#ü", "op", "$'a'"]
@@ -227,6 +230,7 @@ def test_a_value_stays_text(site: Site, text: str, more: dict[str, str]) -> None
     assert Filling(form.browser, "/edit/web").fields["params.page"] == text
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("more", [{}, {"description": "x"}])
 @pytest.mark.parametrize("typed", ["zebra", " zebra 'and\" zebra\\ ", "-zebra", "$zebra=#1"])
 def test_a_typed_secret_is_stored_and_never_sent_back(site: Site, typed: str, more: dict[str, str]) -> None:
@@ -261,6 +265,7 @@ def test_a_secret_is_removed_only_by_its_checkbox(site: Site) -> None:
     assert value_of(site.cluster.cib.find("pdu").params, "password") is None
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("was_previewed", [False, True])
 @pytest.mark.parametrize(
     ("address", "answers", "theirs", "told"),
@@ -309,6 +314,7 @@ def test_a_form_of_another_site_is_refused(site: Site, step: str) -> None:
     assert form.browser.post(f"/form/{step}", {"Origin": "http://other.example"}, **form.fields).status == 403
 
 
+@pytest.mark.gate
 def test_every_link_to_a_form_opens(site: Site) -> None:
     browser = site.browser()
     pages = ("/add", "/add/resource", "/add/resource?q=systemd:vpn@office", "/resource/web")

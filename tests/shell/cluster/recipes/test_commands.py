@@ -115,6 +115,7 @@ def test_a_file_has_no_machines_to_check(tmp_path: Path) -> None:
     assert "nothing was checked on a and b: this shell works on a file" in subprocess.check_output(words, text=True)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("page", ["$(touch ran)", "`touch ran`", "a'; touch ran; '", 'a" b', "{id} or {0}", "*", "-n"])
 def test_values_stay_text(shell: Shell, nodes: Nodes, page: str) -> None:
     nodes.profile = f"cd {nodes.folder}\n"

@@ -51,7 +51,8 @@ class Login(LocalPrograms):
 
     def become_ops(self, *, has_sudo: bool) -> None:
         """Let `id` name another user than root, until `sudo` is called."""
-        self.install("id", '[ -n "$SUDO_UID" ] && echo 0 || { [ "$1" = -u ] && echo 1000 || echo ops; }')
+        own = '[ -n "$SUDO_UID" ] && echo 0 || { [ "$1" = -u ] && echo 1000 || echo ops; }'
+        self.install("id", f'[ "$2" != -- ] || exec /usr/bin/id "$@"\n{own}')
         allowed = '[ "$1" = -n ] && shift && SUDO_UID=1000 exec "$@"'
         refused = "echo 'sudo: a password is required' >&2; exit 1"
         self.install("sudo", f"echo 'sudo: unable to resolve host' >&2\n{allowed if has_sudo else refused}")

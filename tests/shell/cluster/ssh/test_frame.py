@@ -69,6 +69,7 @@ def test_a_command_cannot_read_the_rest_of_the_script(tmp_path: Path) -> None:
     assert Login(tmp_path).sh(f"cat\n{'#' * 20_000}\necho after").out == "after\n"
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("has_attachment", [False, True])
 def test_a_script_that_is_cut_short_does_nothing(has_attachment: bool, tmp_path: Path) -> None:
     login = Login(tmp_path)

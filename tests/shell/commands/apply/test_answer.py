@@ -150,6 +150,7 @@ tag t a b
 """.replace("a Dummy", "a ocf:hashell:Dummy")
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("prune", [(), ("--prune",)])
 @pytest.mark.parametrize("name", ["cib.xml", "cib.crm"])
 @pytest.mark.parametrize(

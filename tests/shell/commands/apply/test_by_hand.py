@@ -39,6 +39,7 @@ BY_HAND = {
 }
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("prune", ["", "--prune", "--prune '*'"])
 @pytest.mark.parametrize("line", BY_HAND)
 def test_it_stays_and_is_no_change(line: str, prune: str, tmp_path: Path) -> None:

@@ -18,7 +18,7 @@ from tests.shell.configuration.gate.lines import CHANGING, PROMOTABLE
 from tests.sim.snapshots import built_once
 
 
-pytestmark = pytest.mark.seeds
+pytestmark = pytest.mark.gate
 
 
 def _of(level: str, names: str) -> set[str]:

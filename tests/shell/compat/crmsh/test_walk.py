@@ -178,7 +178,7 @@ def is_offered(path: str) -> bool:
     return not any(f" {name} " in f" {path.replace('-', '_')} " for name in INSTEAD)
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @pytest.mark.needs("crm")
 def test_every_command_with_every_word(crmsh: dict, tmp_path: Path):
     wrong, folder = [], tmp_path / "walk"
@@ -199,7 +199,7 @@ def test_every_command_with_every_word(crmsh: dict, tmp_path: Path):
     assert not wrong, "\n".join(wrong)
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @pytest.mark.needs("crm")
 def test_every_option_of_the_program(crmsh: dict):
     harmless = {"-R", "--regression-tests", "-D", "--display"}

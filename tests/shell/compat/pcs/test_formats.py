@@ -76,6 +76,7 @@ def content(file: Path, *parts: str) -> list[object]:
     return [without_ids(json.loads(pcs(file, f"{part} --output-format=json").ok().out)) for part in parts]
 
 
+@pytest.mark.gate
 def test_the_commands_make_the_same_configuration(tmp_path: Path):
     original, copy = configured(tmp_path), configured(tmp_path, NODES, "copy.xml")
     lines = script(original, *PARTS).replace("\\\n", "").splitlines()

@@ -31,6 +31,7 @@ def check(name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], *, rewr
     assert found == (CASES / name).read_text(encoding="utf-8")
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("name", ["resources.txt", "constraints.txt", "others.txt", "words.txt"])
 def test_lines(name: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], rewrite: bool):
     check(name, tmp_path, capsys, rewrite=rewrite)

@@ -17,6 +17,7 @@ def test_the_number_fits_the_form_of_properties(tmp_path: Path, capsys: pytest.C
     assert " no-quorum-policy: freeze\n" in pcs(configured(tmp_path), "property config").ok().out
 
 
+@pytest.mark.gate
 def test_each_capability_is_there(tmp_path: Path):
     file = configured(tmp_path)
     lines = dict(one.split(": ") for one in (SHOWN / "capabilities.txt").read_text(encoding="utf-8").splitlines())

@@ -37,6 +37,7 @@ def editor() -> Iterator[None]:
     del os.environ["EDITOR"]
 
 
+@pytest.mark.gate
 def test_what_is_not_declared_is_refused_before_the_cluster_is_asked():
     shell = Shell()
     for row, examples in BY_ROW.items():

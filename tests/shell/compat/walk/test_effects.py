@@ -114,6 +114,7 @@ def test_a_start_by_hand_makes_no_second_copy(scene: Scene):
     assert {"OCF_RESKEY_word=template", "OCF_RESKEY_extra=a b"} < set(called.files["called"].splitlines())
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(("words", "operation"), [("--fence", "off"), ("--reboot", "reboot")])
 def test_fencing_does_what_the_command_says(scene: Scene, words: str, operation: str):
     assert done(scene, "stonith_admin --last n3") == "Node n3 has never been fenced\n"
@@ -128,7 +129,7 @@ def test_a_node_that_was_just_rebooted_is_switched_off_by_its_device(scene: Scen
     assert (answer.code, answer.err) == (1, "stonith_admin: fencing: /usr/sbin/fence_sim: No such file or directory\n")
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 def test_fencing_begins_after_its_delay(scene: Scene):
     began = time.monotonic()
     assert scene.call("stonith_admin --reboot n3 --delay 1") == Answer()

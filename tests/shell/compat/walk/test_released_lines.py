@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+import pytest
+
 from hashell.compat.run import Answer
 from hashelld.core.settings import Watchdog
 from tests.shell.compat.walk.scene import HERE, Scene
@@ -42,6 +44,7 @@ def test_queries(folder: Path):
         assert (plain.code, scene.call(f"{line} {more}")) == (0, plain), line
 
 
+@pytest.mark.gate
 def test_changes(folder: Path):
     for line, more in CHANGES:
         plain = Scene(folder).outcome(line.format(""))

@@ -31,6 +31,7 @@ def test_the_declaration_names_only_options_that_exist(program: str):
         assert all((*command.harmless.values(), *known.harmless.values())), "each harmless option has its reason"
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("program", EXAMPLES)
 def test_what_a_command_does_not_declare_is_refused(folder: Path, program: str):
     known = declaration_of(program)
@@ -38,7 +39,7 @@ def test_what_a_command_does_not_declare_is_refused(folder: Path, program: str):
     assert [fault for command in known.commands for fault in walk.not_refused(command)] == []
 
 
-@pytest.mark.seeds
+@pytest.mark.gate
 @pytest.mark.parametrize("program", EXAMPLES)
 def test_what_a_command_declares_has_an_effect_or_is_harmless(folder: Path, program: str):
     known, elsewhere = declaration_of(program), SHOWN_ELSEWHERE.get(program, {})

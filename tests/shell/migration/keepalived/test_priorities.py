@@ -6,7 +6,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.searches import tries
 from tests.shell.migration.keepalived.files import block, imported, instance, params, place, script, told
 
 
@@ -146,7 +145,8 @@ def test_an_agent_adds_up_what_rules_cannot():
         assert place(made, f"one-state-points={points}", "one-state-points=0", holder="n1") == node
 
 
-@settings(max_examples=tries(60), deadline=None)
+@pytest.mark.gate
+@settings(max_examples=60, deadline=None)
 @given(
     priorities=st.lists(st.sampled_from([1, 90, 100, 101, 110, 250, 254]), min_size=3, max_size=3),
     weights=st.lists(st.sampled_from([-253, -100, -10, -1, 0, 1, 10, 150]), min_size=1, max_size=4),

@@ -16,7 +16,6 @@ from hashell.outcomes import Planned
 from hashelld.cib.view import ClusterView
 from hashelld.policy.plan import plan
 from hashelld.policy.rules import Facts, holds, next_change_ms
-from tests.searches import tries
 from tests.shell.conftest import Run
 from tests.shell.planning.failback.scene import APPS, BASE, DB, WEB, Cluster
 
@@ -135,7 +134,8 @@ def test_pacemaker_reads_local_hours_and_is_made_to_look_often_enough():
         cluster.run("resource failback web auto --between 02:00 02:10")
 
 
-@settings(max_examples=tries(50), deadline=None)
+@pytest.mark.gate
+@settings(max_examples=50, deadline=None)
 @given(st.integers(0, DAY_MINUTES - 1), st.integers(1, DAY_MINUTES - 1))
 def test_the_rule_holds_in_exactly_these_minutes(begin: int, length: int):
     rule = Hours(begin, (begin + length) % DAY_MINUTES).rule()

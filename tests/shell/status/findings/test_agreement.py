@@ -74,6 +74,7 @@ def is_really_broken(scene: Scene) -> bool:
     return any(len(nodes) != 1 for nodes in places)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("name", SITUATIONS)
 def test_all_agree_and_none_says_ok_where_a_service_is_down_doubled_or_unprotected(name: str) -> None:
     make, exit_code, labels = SITUATIONS[name]

@@ -50,6 +50,7 @@ def test_a_restart_is_refused_with_the_right_reason() -> None:
         situations.seems_to_run_after_failed_stop().ask("resource restart alpha")
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("line", "label"),
     [("resource unmanage alpha", "DOWN"), ("maintenance on", "DOWN"), ("node maintenance n1 n2 n3", "BLOCKED")],

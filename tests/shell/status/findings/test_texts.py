@@ -77,6 +77,7 @@ def test_a_used_up_node_is_a_warning_until_the_cleanup() -> None:
     assert checked(scene.cleanup()).state is CheckState.OK
 
 
+@pytest.mark.gate
 def test_a_limit_that_expires_says_when() -> None:
     scene = Scene().run("resource meta alpha set migration-threshold 1")
     scene.run("resource meta alpha set failure-timeout 60s").crash()
@@ -85,6 +86,7 @@ def test_a_limit_that_expires_says_when() -> None:
     assert not lines_of(scene.wait(70_000), "LIMIT")
 
 
+@pytest.mark.gate
 def test_a_waiting_takeover_says_how_long_it_still_waits() -> None:
     scene = situations.waiting_takeover()
 
@@ -134,6 +136,7 @@ def test_a_failure_to_plan_is_told_once_also_through_an_older_daemon() -> None:
         ]
 
 
+@pytest.mark.gate
 def test_plans_that_keep_being_replaced_say_what_changed() -> None:
     scene = situations.replanning()
     (line,) = lines_of(scene, "UNSTABLE")
@@ -229,6 +232,7 @@ def test_only_hashelld_knows_that_an_absent_node_has_left(feature_set: str, told
     assert [one.text for one in found if one.label == "OFFLINE"] == [told]
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("way", ["one of three nodes has left", "one of five nodes was lost and fenced"])
 def test_nobody_is_told_to_start_a_node_that_was_removed(way: str) -> None:
     scene = situations.SITUATIONS[way].make()

@@ -19,6 +19,7 @@ def screen(scene: Scene, line: str) -> str:
     return "\n".join(render(scene.ask(line), Theme(width=1_000)))
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("stonith", [True, False])
 def test_each_command_tells_why_a_node_that_was_lost_in_maintenance_is_not_taken_over(stonith: bool) -> None:
     scene = Scene(world=made(stonith=stonith))

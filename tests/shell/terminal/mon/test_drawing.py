@@ -118,6 +118,7 @@ def test_without_an_answer_the_old_state_is_marked_until_the_daemon_is_back():
     assert desk.text().startswith("test · quorum")
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("keys", ["", "?", "p", "s", "jjjm", "jjjd", "jjjw", "sy", "n", "E"])
 @pytest.mark.parametrize("is_fancy", [True, False])
 def test_every_screen_fits_every_size(keys, is_fancy):

@@ -17,6 +17,7 @@ from tests.shell.memory import NOON_MS, WEB
 from tests.shell.terminal.mon.desk import Desk, many
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("name", "key", "line"),
     [

@@ -119,6 +119,7 @@ def test_leaving_answers_an_open_question_with_no(followed):
     assert followed.client.entries == []
 
 
+@pytest.mark.gate
 def test_a_daemon_that_goes_away_without_an_event_is_missed_and_found_again(followed):
     followed.client.is_gone = True
     assert followed.until(Lost).trouble == "No hashelld answers."

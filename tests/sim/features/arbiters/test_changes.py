@@ -36,6 +36,9 @@ from tests.sim.scenarios.quorum_steps import power_off, power_on, refusal_text
 from tests.sim.scenarios.steps import commit_many, finish, ids_of, leave, shots, stand_alone, status_of
 
 
+pytestmark = pytest.mark.gate
+
+
 def commit_often(world: ChangingWorld, until_ms: int) -> None:
     """A commit every 500 ms. `finish` looks for those that were acknowledged."""
     if world.timeline.now < until_ms:

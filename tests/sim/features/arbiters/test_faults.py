@@ -22,6 +22,8 @@ from tests.sim.scenarios.quorum_steps import power_off, power_on
 from tests.sim.scenarios.steps import finish, mark_commit
 
 
+pytestmark = pytest.mark.gate
+
 FAULTS = ("dc", "member", "cut", "third")
 """The DC or the other node loses power, the DC is cut off, or the arbiter or the disk breaks."""
 
@@ -84,6 +86,7 @@ def has_third(world: ChangingWorld) -> bool:
     return bool(world.electorate.arbiter or world.electorate.network_arbiter)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("is_added", [True, False])
 @pytest.mark.parametrize("kind", Kind)
@@ -119,7 +122,7 @@ def test_a_removal_that_needs_a_dead_node_is_withdrawn(kind: Kind) -> None:
     finish(world)
 
 
-@pytest.mark.seeds
+@pytest.mark.release
 @pytest.mark.parametrize("seed", [2, 6, 7, 26, 20162])
 def test_random_runs(seed: int) -> None:
     """In 20162, the arbiter's machine was replaced at the moment of the request."""

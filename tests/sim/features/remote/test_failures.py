@@ -8,7 +8,7 @@ from hashell.planning.readiness.takeover import Cluster
 from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.wire.client import ForceStart, Refused
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.faults.guards import Guard, without
 from tests.sim.features.remote.runs import REMOTE
 from tests.sim.features.remote.steps import APP, REST_MS, Site
@@ -18,6 +18,8 @@ from tests.sim.runs import configure
 from tests.sim.scenarios.steps import confirm_off, finish, leave, shots, stand_alone, status_of, switch_off_all_but
 from tests.sim.world import SimWorld
 
+
+pytestmark = pytest.mark.gate
 
 WATCHDOG = Watchdog(timeout_ms=2_000, stop_budget_ms=5_000)
 LONG_MS = 30_000
@@ -210,14 +212,13 @@ def test_after_a_shutdown_of_all_full_nodes_it_stops_or_says_that_it_does_not(po
     assert ("hears no full node" in site.notices(site.remote)) == is_running
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*some([1, 2, 3]), 40191])
+@pytest.mark.release
+@pytest.mark.parametrize("seed", [*tiered([1, 2, 3]), 40191])
 def test_random_runs(seed: int) -> None:
     verdict = REMOTE.run(seed)
     assert not verdict.failure, verdict.trace
 
 
-@pytest.mark.seeds
 @pytest.mark.parametrize(
     ("guard", "found", "first"), [(Guard.REMOTE_NEVER_DC, "acts as DC", 4), (Guard.REMOTE_ACCOUNTED, "starts ", 3)]
 )

@@ -21,6 +21,8 @@ from tests.sim.scenarios.steps import finish, leave, shots, shown_by, stand_alon
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 N3 = NodeId("n3")
 
 

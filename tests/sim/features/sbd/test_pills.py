@@ -16,7 +16,7 @@ from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import AgentAsk, AgentTold, Committed, FenceNode, ForceStart, GetCib, Refused
 from hashelld.wire.features import SBD
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.checks.convergence import converge
 from tests.sim.checks.violation import Violation
 from tests.sim.checks.witness import SimClient
@@ -29,6 +29,8 @@ from tests.sim.runs import configure
 from tests.sim.scenarios.steps import START_MS, confirmations, finish, other, pair, resource_of, say, shots, status_of
 from tests.sim.snapshots import built_once
 
+
+pytestmark = pytest.mark.gate
 
 LONG_MS = 30_000
 
@@ -324,14 +326,13 @@ def test_the_plugin_is_refused_until_all_nodes_can_run_it() -> None:
     assert not isinstance(asked.answer, Committed)
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*some(range(1, 6)), 10210])
+@pytest.mark.release
+@pytest.mark.parametrize("seed", [*tiered(range(1, 6)), 10210])
 def test_random_runs_are_clean(seed: int) -> None:
     """In 10210, a node whose disk was full showed commits that its next daemon did not have."""
     verdict = PILLS.run(seed)
     assert not verdict.failure, verdict.trace
 
 
-@pytest.mark.seeds
 def test_random_runs_find_that_the_guard_is_missing() -> None:
     assert any("and it runs" in PILLS.run(seed, guard=Guard.PILL_READER).failure for seed in range(1, 40))

@@ -28,6 +28,8 @@ from tests.sim.scenarios.steps import ids_of, other, say, shots, shown_by, start
 from tests.sim.world import SimWorld
 
 
+pytestmark = pytest.mark.gate
+
 REVOKE = SetTicket(ticket=TICKET, is_granted=False)
 
 
@@ -151,6 +153,7 @@ def renew(world: SimWorld, times: int, *, is_granted: bool = True) -> None:
         ask(world, written(wall_s(world, "n1") + 20 + term, term, is_granted=is_granted), "n1")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("is_granted", [True, False])
 def test_renewals_leave_no_trace_and_push_nothing_out(*, is_granted: bool) -> None:
     world = site()

@@ -11,7 +11,7 @@ from hashelld.cib.view import EXPIRED, REBOOTED, UNCONFIRMED
 from hashelld.model.constraint import Order
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.wire.client import SetTicket
-from tests.searches import some
+from tests.searches import tiered
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
 from tests.sim.faults.guards import Guard, without
@@ -39,6 +39,9 @@ from tests.sim.scenarios.quorum_steps import power_off
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import leave, other, shots, starts, switch_off_all_but
 from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
 
 
 def set_clocks(world: SimWorld, by_ms: int) -> None:
@@ -295,8 +298,8 @@ def test_a_missing_guard_is_found(guard: Guard, script: Callable[[SimWorld, Tick
         script(world, TicketWatch(world, (GUARDED,)))
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*some(range(6)), 20143, 30145, 40132])
+@pytest.mark.release
+@pytest.mark.parametrize("seed", [*tiered(range(6)), 20143, 30145, 40132])
 def test_random_runs(seed: int) -> None:
     """In 20143 and 30145, the grant expired while a new DC waited. In 40132, three grants ended in fencing."""
     verdict = PLAY.run(seed)
