@@ -102,13 +102,17 @@ def test_without_the_program_ping_there_is_no_answer() -> None:
     assert (list(echo.answers()), echo.fileno()) == ([], -1)
 
 
+@pytest.mark.needs("root", "ip")
 def test_a_pinger_reports_only_addresses_that_answered() -> None:
-    pinger = Pinger()
-    heard: list[PingAnswered] = []
-    try:
-        pinger.ask(3, ("127.0.0.1", "240.0.0.1"))
-        pinger.ask(4, ("127.0.0.1", "240.0.0.1"))
-        until(lambda: bool(heard.extend(pinger.on_ready()) or len(heard) == 2))
-    finally:
-        pinger.close()
-    assert heard == [PingAnswered("127.0.0.1", 3), PingAnswered("127.0.0.1", 4)]
+    def check() -> None:
+        pinger = Pinger()
+        heard: list[PingAnswered] = []
+        try:
+            pinger.ask(3, ("127.0.0.1", "240.0.0.1"))
+            pinger.ask(4, ("127.0.0.1", "240.0.0.1"))
+            until(lambda: bool(heard.extend(pinger.on_ready()) or len(heard) == 2))
+        finally:
+            pinger.close()
+        assert heard == [PingAnswered("127.0.0.1", 3), PingAnswered("127.0.0.1", 4)]
+
+    in_own_network(check)
