@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
+from hashelld.core.backoff import backoff_ms
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.statuses.table import operation_of
 from hashelld.model.action import Action
@@ -23,8 +24,6 @@ PROVEN_MS: Final[Millis] = 30_000
 """A resource that has worked for so long since its start is in no loop. That depends on services, not on timers."""
 FIRST_PAUSE_MS: Final[Millis] = 1_000
 """The pause after the second failure in a row; each further one doubles it. It spares the machine, not the network."""
-PAUSE_MAX_MS: Final[Millis] = 30_000
-"""No pause is longer, so a service returns by itself this soon after the cause of its failures is gone."""
 
 _RISING: Final = ("start", "migrate_from", "promote")
 
@@ -105,7 +104,7 @@ class CrashLoops:
 
 def pause_after(times: int) -> Millis:
     """How long the next start waits after so many failures in a row. The first recovery does not wait."""
-    return 0 if times < 2 else min(FIRST_PAUSE_MS << min(times - 2, PAUSE_MAX_MS.bit_length()), PAUSE_MAX_MS)
+    return 0 if times < 2 else backoff_ms(FIRST_PAUSE_MS, times - 2)
 
 
 def _last_good_ms(action: Action, result: ActionResult) -> int:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from hashelld.core.lrm.crash_loops import PAUSE_MAX_MS, PROVEN_MS, pause_after
+from hashelld.core.backoff import PAUSE_MAX_MS
+from hashelld.core.lrm.crash_loops import PROVEN_MS, pause_after
 from tests.core.lrm.lrm_rig import Rig, act, watch
 
 

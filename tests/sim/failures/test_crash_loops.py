@@ -8,7 +8,8 @@ from typing import Final
 import pytest
 
 from hashell.outcomes import Checked, Finding, StatusReport
-from hashelld.core.lrm.crash_loops import PAUSE_MAX_MS, PROVEN_MS
+from hashelld.core.backoff import PAUSE_MAX_MS
+from hashelld.core.lrm.crash_loops import PROVEN_MS
 from hashelld.model.ids import Millis, NodeId
 from tests.sim.machines.agents import Process
 from tests.sim.options.trial import DATABASE, WATCHED, Trial, web

@@ -10,8 +10,8 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.status.overview import report
+from hashelld.core.backoff import PAUSE_MAX_MS
 from hashelld.core.events import Terminate
-from hashelld.core.lrm.crash_loops import PAUSE_MAX_MS
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.plan import Made
