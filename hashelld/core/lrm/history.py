@@ -9,6 +9,7 @@ from typing import Final
 import msgspec
 
 from hashelld.core.lrm.results import RELOADS
+from hashelld.core.lrm.started import Started
 from hashelld.core.statuses.table import StatusTable, operation_of
 from hashelld.model.action import Action
 from hashelld.model.history import (
@@ -33,14 +34,15 @@ _PROMOTED: Final = frozenset({OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
 class OperationHistory:
     """The status of this node. Every change raises the serial."""
 
-    __slots__ = ("_failures", "_last_failed", "_results", "promoted", "running", "table")
+    __slots__ = ("_failures", "_last_failed", "_results", "promoted", "running", "started", "table")
 
     def __init__(self, node: NodeId) -> None:
         self.table = StatusTable(NodeStatus(node=node))
         """What is reported; results in the order in which they came. Others only read it."""
         self._results, self._failures = self.table.results, self.table.failures
         self._last_failed: dict[ResourceId, ActionResult] = {}
-        self.running: dict[ResourceId, Action] = {}
+        self.started = Started()
+        self.running = self.started.actions
         """What is running, or may be, with the start (or probe) that says so."""
         self.promoted: set[ResourceId] = set()
         """What of it is promoted, or may be."""

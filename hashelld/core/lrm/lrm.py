@@ -81,6 +81,7 @@ class Lrm:
         self._history = OperationHistory(settings.node)
         self.table = self._history.table
         """The status of this node, to be read in parts."""
+        self.started = self._history.started
         self._devices = StartedDevices(devices)
         self.transient = Attributes(self._history)
         self._queues: dict[ResourceId, Queue] = {}
