@@ -90,6 +90,8 @@ class AgentEnded(msgspec.Struct, frozen=True, kw_only=True):
     stderr: str = ""
     error: str = ""
     """Why it could not be started (no such file, not executable)."""
+    is_shortage: bool = False
+    """The `error` is no fault of a file: the machine lacks processes, memory or handles, or the file is busy."""
     duration_ms: Millis = 0
 
 
