@@ -15,7 +15,7 @@ from hashelld.core.events import SbdSeen
 from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
-from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, GetCib, MakeCommit, Request
+from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, FenceNode, GetCib, MakeCommit, Request
 from hashelld.wire.features import DIFFERENCES, FEATURES
 from hashelld.wire.log import Author, Electorate
 from hashelld.wire.peer import Envelope
@@ -332,6 +332,8 @@ class SimWorld:
         asked = Asked(node, request, self.timeline.now)
         if isinstance(request, MakeCommit):
             self.promises.on_asked(request.id)
+        elif isinstance(request, FenceNode):
+            self.checkers.causes.requested.add(request.node)
         daemon = self.hosts[node].daemon
         if daemon is not None:
             self._ticket += 1

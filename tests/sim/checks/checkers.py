@@ -12,6 +12,7 @@ from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.wire.client import CibIs
 from hashelld.wire.log import ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Append, Appended, BeatContent, Envelope, Install, Join, JoinRequest, Order, VoteAnswer
+from tests.sim.checks.causes import HEALTHY_FOR_MS, Causes
 from tests.sim.checks.copies import Copies
 from tests.sim.checks.protection import DEADTIMES_OF_GRACE
 from tests.sim.checks.violation import Violation
@@ -24,8 +25,6 @@ if TYPE_CHECKING:
     from tests.sim.machines.host import Host
     from tests.sim.world import SimWorld
 
-HEALTHY_FOR_MS: Final = 5_000
-"""A node that was connected for this long no longer needs fencing for an earlier loss."""
 SILENT_FOR_MS: Final = 2_500
 """An answer of a ping node counts for this long."""
 OFFICE_ONLY: Final = (Append, Install, JoinRequest, Order)
@@ -51,8 +50,9 @@ class Checkers:
         """(when, by, target, action) of every call of a device."""
         self.starts: list[tuple[Millis, NodeId, str, str]] = []
         """(when, where, instance, operation)."""
+        self.causes = Causes(world)
         self.excused: set[NodeId] = set()
-        """Nodes that may be fenced: an administrator asked for it, or their disks failed."""
+        """Nodes that may be fenced for a cause that the test has set up, and `causes` does not see."""
 
     # -- 1: one DC in an epoch
 
@@ -260,16 +260,15 @@ class Checkers:
             raise Violation(6, f"{machine} fences the arbiter")
         if self._is_cut_off(machine, target):
             raise Violation(6, f"{machine} fences {target}, and is cut off from the ping node as well")
-        if victim is None or action == "on" or target in self.excused or victim.agents.has_failed_stop:
+        if victim is None or action == "on" or self.causes.has_own(victim):
             return
         daemon, electorate = victim.daemon, fencer.disk.content.electorate
-        if daemon is None or electorate is None or now - daemon.began_ms < HEALTHY_FOR_MS:
+        if daemon is None or electorate is None:
             return
         if victim.settings.timings_digest != fencer.settings.timings_digest and daemon.node.machines.member.dc is None:
             return  # It cannot join, which is its own fault.
+        self.causes.on_fencing(machine, victim)
         ground = world.ground
-        if ground.throughout(now, machine, target, HEALTHY_FOR_MS):
-            raise Violation(6, f"{machine} fences {target}, with which it was connected all the time")
         seen = [
             node
             for node in world.names

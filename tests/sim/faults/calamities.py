@@ -129,7 +129,7 @@ class Calamities:
 
     def _trouble(self, host: Host, trouble: Trouble, span_ms: Millis) -> None:
         self._world.timeline.record(host.name, f"store {trouble.value}")
-        self._world.checkers.excused.add(host.name)
+        self._world.checkers.causes.on_bad_disk(host.name, span_ms)
         host.disk.trouble = trouble
         self._world.timeline.after(span_ms, host.disk.mend)
 
@@ -138,7 +138,7 @@ class Calamities:
         host = self._any_host()
         host.disk.slow_ms = self._world.timeline.between(50, 900)
         self._world.timeline.record(host.name, f"disk slow {host.disk.slow_ms}")
-        self._world.checkers.excused.add(host.name)
+        self._world.checkers.causes.on_bad_disk(host.name, 10_000)
         self._world.timeline.after(self._world.timeline.between(1_000, 10_000), host.disk.mend)
 
     def damage_store(self) -> None:

@@ -68,5 +68,6 @@ class SimWatchdog:
         if self._world.timeline.now < self._petted_ms + self._timeout_ms:
             self._look_later()
         else:
+            self._world.checkers.causes.on_reset(self._host)
             self._world.resets.append((self._world.timeline.now, self._host.name))
             self._host.reset()
