@@ -19,6 +19,7 @@ from hashell.files import install_file, make_folder, replace_file
 from hashell.settings import SOCKET_DEFAULT
 from hashell.views.layout import one_line
 from hashelld.config.limits import SOCKET_PATH_LENGTH_MAX
+from hashelld.config.timers import DEFAULT_TIMERS, TIMER_KEYS, TIMER_SETS, TimerSet
 from hashelld.config.toml import read_toml
 from hashelld.model.duration import format_duration
 from hashelld.model.number import is_number
@@ -91,7 +92,6 @@ def config_text(
     port: int,
     folder: Path,
     own: str,
-    timers: str | None = None,
     settings: Tables | None = None,
     imported_from: str = "",
 ) -> str:
@@ -110,7 +110,6 @@ def config_text(
                 "name": cluster,
                 "key": str(folder / KEY_NAME),
                 "port": port,
-                "timers": timers,
                 **more.pop("cluster", {}),
             },
             "nodes": [_member_table(member) for member in members],
@@ -389,6 +388,12 @@ def cluster_name_in(toml: str) -> str:
 def timers_in(toml: str) -> str:
     """The name of the set of timers from hashelld.toml; empty if it is not set."""
     return _setting(toml, "cluster", "timers")
+
+
+def timer_set_in(toml: str) -> TimerSet:
+    """The timers that apply: those of the named set, unless hashelld.toml has keys for them."""
+    named = TIMER_SETS.get(timers_in(toml), TIMER_SETS[DEFAULT_TIMERS])
+    return msgspec.structs.replace(named, **{key: own for key in TIMER_KEYS if (own := _setting(toml, "cluster", key))})
 
 
 def tables_in(toml: str) -> dict[str, Any]:

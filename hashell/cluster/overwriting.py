@@ -52,7 +52,7 @@ def write_node_files(
 
 def edit_config(session: Session, path: Path, toml: str) -> None:
     """Give hashelld.toml the text that a command has made of it. It keeps its mode."""
-    if _content(path) != toml.encode():
+    if not has_text(path, toml):
         _keep(session, path)
         replace_file(path, toml)
 
@@ -65,6 +65,11 @@ def key_to_keep(config: Path, toml: str) -> str:
     except Refused:
         return ""
     return key if _content(config) in (None, toml.encode()) else ""
+
+
+def has_text(path: Path, text: str) -> bool:
+    """Does the file exist with exactly this content?"""
+    return _content(path) == text.encode()
 
 
 def _content(path: Path) -> bytes | None:

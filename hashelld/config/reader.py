@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable
 from difflib import get_close_matches
+from math import ceil
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -119,7 +120,7 @@ class Reader:
             nodes=entries,
             founding=founding,
             takeover_delay_ms=self._takeover_delay(quorum),
-            watchdog=self._watchdog(watchdog, cluster),
+            watchdog=self._watchdog(watchdog, cluster, timers["deadtime"]),
             uses_sbd=watchdog.mode == SBD_MODE,
             ping=self._ping(quorum, entries),
             disk=disk,
@@ -334,9 +335,11 @@ class Reader:
         text = quorum.takeover_delay or ("0s" if quorum.two_node else AUTO)
         return None if text == AUTO else self._duration("quorum", "takeover_delay", text)
 
-    def _watchdog(self, table: WatchdogTable, cluster: ClusterTable) -> Watchdog | None:
+    def _watchdog(self, table: WatchdogTable, cluster: ClusterTable, deadtime_ms: Millis) -> Watchdog | None:
         usual = TIMER_SETS.get(cluster.timers, TIMER_SETS[DEFAULT_TIMERS]).watchdog_timeout
         timeout_ms = self._duration("watchdog", "timeout", usual if table.timeout is None else table.timeout)
+        if table.timeout is None:
+            timeout_ms = max(timeout_ms, 1000 * ceil(2 * deadtime_ms / 1000))
         budget_ms = self._duration("watchdog", "stop_budget", table.stop_budget)
         device, mode = self._absolute(table.device), table.mode
         watchdog = Watchdog(mode=mode, device=device, timeout_ms=timeout_ms, stop_budget_ms=budget_ms)

@@ -6,6 +6,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.model.duration import parse_duration
+
 
 class TimerSet(msgspec.Struct, frozen=True, kw_only=True):
     """Defaults for the keys of [cluster] with the same names, and for `timeout` of [watchdog]."""
@@ -17,16 +19,42 @@ class TimerSet(msgspec.Struct, frozen=True, kw_only=True):
     initdead: str = "10s"
     watchdog_timeout: str = "5s"
 
+    @property
+    def deadtime_ms(self) -> int:
+        """A silent node is lost after this time."""
+        return parse_duration(self.deadtime) or 0
+
+    @property
+    def pause_ms(self) -> int:
+        """A pause or a gap of this length never loses a node: a beat and its echo each take up to `keepalive`."""
+        return self.deadtime_ms - 2 * (parse_duration(self.keepalive) or 0)
+
+    @property
+    def written_out(self) -> dict[str, str]:
+        """The keys of [cluster] that say the same to a daemon that does not know the name of the set."""
+        return {key: getattr(self, key) for key in TIMER_KEYS}
+
 
 RESTART_GRACE_MS: Final = 3_000
 """The default of `restart_grace`, unless `deadtime` is longer."""
 DEFAULT_TIMERS: Final = "default"
+"""For a file that names no timers."""
+INIT_TIMERS: Final = "standard"
+"""What `cluster init` writes."""
 TIMER_KEYS: Final = ("keepalive", "warntime", "deadtime", "initdead")
 _LAN: Final = TimerSet(purpose="a LAN", keepalive="100ms", warntime="300ms", deadtime="600ms")
 TIMER_SETS: Final = {
     DEFAULT_TIMERS: _LAN,
     "lan": _LAN,
     "fast": TimerSet(purpose="real machines on a quiet LAN", keepalive="20ms", warntime="60ms", deadtime="120ms"),
+    INIT_TIMERS: TimerSet(
+        purpose="machines and networks that pause for up to 2 s",
+        keepalive="200ms",
+        warntime="1s",
+        deadtime="3s",
+        initdead="30s",
+        watchdog_timeout="6s",
+    ),
     "vm": TimerSet(
         purpose="virtual machines that pause for up to 5 s",
         keepalive="250ms",

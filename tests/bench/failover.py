@@ -59,6 +59,9 @@ class Contender(msgspec.Struct, frozen=True):
 
 CONTENDERS = {
     "hashell": Contender("hashell, Address", HashelldPair, Settings(agent=ADDRESS)),
+    "standard": Contender(
+        "hashell, Address, timers of cluster init", HashelldPair, Settings(agent=ADDRESS, timers={"timers": "standard"})
+    ),
     "fast": Contender("hashell, Address, fast timers", HashelldPair, Settings(agent=ADDRESS, timers=FAST)),
     "ipaddr2": Contender("hashell, IPaddr2", HashelldPair, Settings()),
     "pacemaker": Contender("Pacemaker, defaults", PacemakerPair, Settings(monitor_s=10)),

@@ -368,4 +368,7 @@ def test_a_key_overrides_its_set_of_timers() -> None:
 
 def test_an_unknown_set_of_timers_is_refused() -> None:
     ((line, text),) = problems(f'[cluster]\ntimers = "fats"\n{NODES}')
-    assert (line, text) == (2, "'fats' is not a set of timers (default, lan, fast, vm, cloud); did you mean 'fast'?")
+    assert (line, text) == (
+        2,
+        "'fats' is not a set of timers (default, lan, fast, standard, vm, cloud); did you mean 'fast'?",
+    )

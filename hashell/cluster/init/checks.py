@@ -7,10 +7,16 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in, cluster_name_in, timers_in
+from hashell.cluster.config_files import (
+    CONFIG_NAME,
+    DEFAULT_DIR,
+    addresses_in,
+    cluster_name_in,
+    timer_set_in,
+    timers_in,
+)
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
-from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 
 
 CLOCKS_APART_MS: Final = 1_000
@@ -87,8 +93,9 @@ def _other_files(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
 
 def _other_timers(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     """The files of this cluster are kept, so --timers would have no effect."""
-    timers, present = timers_in(wanted.toml), timers_in(facts.config) or DEFAULT_TIMERS
-    if timers and is_same_cluster(facts.config, wanted.toml) and TIMER_SETS.get(timers) != TIMER_SETS.get(present):
+    timers = timers_in(wanted.toml)
+    is_kept = timers and is_same_cluster(facts.config, wanted.toml)
+    if is_kept and timer_set_in(facts.config).written_out != timer_set_in(wanted.toml).written_out:
         yield Defect(
             node=node,
             text=f"{DEFAULT_DIR}/{CONFIG_NAME} exists, and has other timers",

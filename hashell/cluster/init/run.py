@@ -10,7 +10,15 @@ from typing import Final
 import msgspec
 
 from hashell.client.connect import BackEnd, connect
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, RECORD_NAME, Member, read_token, socket_of
+from hashell.cluster.config_files import (
+    CONFIG_NAME,
+    DEFAULT_DIR,
+    RECORD_NAME,
+    Member,
+    read_token,
+    socket_of,
+    timer_set_in,
+)
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import Defect
 from hashell.cluster.init.existing import exists_elsewhere, question_before_overwriting, with_files
@@ -18,6 +26,7 @@ from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.incomplete import why_incomplete
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
 from hashell.cluster.init.steps import InitPlan, Steps
+from hashell.cluster.init.timers import timers_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.prepare import Preparation, SbdRequest
@@ -87,8 +96,11 @@ def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to
     if plan.sbd is not None:
         _check_sbd(session, plan, plan.sbd, by_hand)
     token = set_up(steps, plan, facts, progress)
+    timers = timer_set_in(read_token(token).toml)
+    progress.text(f"\n{timers_text(timers)}")
     data: dict[str, object] = {"config": str(plan.folder / CONFIG_NAME), "node": plan.own, "token": token}
     data |= {"nodes": [member.name for member in plan.members], "by_hand": list(by_hand)}
+    data["timers"] = timers.written_out
     if plan.sbd is not None and (plan.folder / RECORD_NAME).exists():
         # The set-up of SBD was cut short, so the files may differ. It starts the daemons when it goes on.
         workers = [member.name for member in plan.members if not member.is_arbiter]

@@ -16,6 +16,7 @@ from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import Defect, Wanted, defects, is_same_cluster
 from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
 from hashell.cluster.init.packages import can_install, install
+from hashell.cluster.init.timers import timer_settings
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import key_to_keep, write_node_files
 from hashell.cluster.sbd.one_node import shared_disks
@@ -79,7 +80,7 @@ class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
             port=self.port,
             folder=self.folder,
             own=self.own,
-            timers=self.timers,
+            settings=timer_settings(self.timers),
         )
 
 

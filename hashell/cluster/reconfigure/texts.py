@@ -7,11 +7,11 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import Key, tables_in, timers_in, with_values
+from hashell.cluster.config_files import Key, tables_in, timer_set_in, timers_in, with_values
 from hashell.errors import Refused
 from hashelld.config.file import DEFAULT_PATH, parse, to_settings
 from hashelld.config.problems import ConfigError
-from hashelld.config.timers import DEFAULT_TIMERS, RESTART_GRACE_MS, TIMER_KEYS, TIMER_SETS
+from hashelld.config.timers import RESTART_GRACE_MS, TIMER_KEYS, TIMER_SETS
 from hashelld.config.values import DaemonConfig
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.wording import listed
@@ -97,8 +97,7 @@ def with_timers(text: str, name: str) -> str:
     chosen, tables = TIMER_SETS[name], tables_in(text)
     values: dict[Key, object] = {("cluster", "timers"): name}
     values |= {("cluster", key): getattr(chosen, key) for key in TIMER_KEYS if _at(tables, ("cluster", key))}
-    before = TIMER_SETS.get(timers_in(text), TIMER_SETS[DEFAULT_TIMERS])
-    old_ms, new_ms = _ms(_at(tables, ("cluster", "deadtime")) or before.deadtime), _ms(chosen.deadtime)
+    old_ms, new_ms = timer_set_in(text).deadtime_ms, chosen.deadtime_ms
     grace = format_duration(max(RESTART_GRACE_MS, new_ms))
     for key, factor, usual in ((_GRACE, 1, grace), (_TIMEOUT, 2, chosen.watchdog_timeout)):
         own_ms = _ms(_at(tables, key))
@@ -112,7 +111,7 @@ def written_out(text: str) -> str:
     chosen, tables = TIMER_SETS.get(timers_in(text)), tables_in(text)
     if chosen is None:
         return text
-    values: dict[Key, object] = {("cluster", key): getattr(chosen, key) for key in TIMER_KEYS}
+    values: dict[Key, object] = {("cluster", key): value for key, value in chosen.written_out.items()}
     if "watchdog" in tables:
         values[_TIMEOUT] = chosen.watchdog_timeout
     missing = {key: value for key, value in values.items() if _at(tables, key) is None}

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import os
 from contextlib import nullcontext
+from functools import partial
 from pathlib import Path as FilePath
 from typing import Annotated
 
 from msgspec.structs import replace
 
 from hashell.cluster import config_files
+from hashell.cluster.init.timers import timer_settings, timers_text
 from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
-from hashell.cluster.overwriting import key_to_keep, write_node_files
+from hashell.cluster.overwriting import has_text, key_to_keep, write_node_files
 from hashell.cluster.secrets import missing_secrets, secrets_folder, secrets_in
 from hashell.commands.cluster.sbd import SbdDisks, SbdTimeout, SbdWatchdog, request_for_init
 from hashell.errors import Incomplete, Refused, Usage
@@ -96,7 +98,7 @@ def cluster_init(
     for `cluster join`. The token contains the key: keep it secret. Files with different content are replaced only with
     --force. With --dir, the daemon also keeps its state and socket in that directory.
 
-    See hashell-nodes(7).
+    Without --timers, the cluster gets the set `standard`: a silent node is lost after 3 s. See hashell-nodes(7).
     """
     if not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
@@ -122,20 +124,25 @@ def cluster_init(
         with repeatable(session):
             made = init_cluster(session, name=name, members=members, own=here, port=port, timers=timers, sbd=sbd)
             return made if sbd is None else after_init(session, made, sbd)
-    toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here, timers=timers)
-    config = folder / config_files.CONFIG_NAME
+    text_with = partial(config_files.config_text, cluster=name, members=members, port=port, folder=folder, own=here)
+    config, toml = folder / config_files.CONFIG_NAME, text_with(settings=timer_settings(timers))
+    if timers is None and has_text(config, text_with()):
+        toml = text_with()  # Releases up to 0.2.0 wrote no timers, and the other nodes have that file, too.
+    chosen = config_files.timer_set_in(toml)
     key = ("" if session.options.force else key_to_keep(config, toml)) or config_files.new_key()
     kept = write_node_files(session, config, toml, key)
     token = config_files.make_token(toml, key, None, secrets_in(secrets_folder(toml, folder)))
     others = [m.name for m in members if m.name != here]
     join = f"\nOn {', '.join(others)} (the token is a secret: it contains the key):\n\n  hashell cluster join {token}\n"
     text = (
-        f"Wrote {folder / config_files.CONFIG_NAME} and {folder / config_files.KEY_NAME} for {here}.\n"
+        f"Wrote {folder / config_files.CONFIG_NAME} and {folder / config_files.KEY_NAME} for {here}.\n\n"
+        f"{timers_text(chosen)}\n"
         f"{join if others else ''}\n"
         f"Then start the daemon on every node:\n\n{_start(folder, 'run')}"
         f"{f' (on {arbiter}: hashelld arbiter)' if arbiter else ''}"
     )
-    return Message(text=text, data={"config": str(config), "node": here, "token": token}, warnings=kept)
+    data: dict[str, object] = {"config": str(config), "node": here, "token": token, "timers": chosen.written_out}
+    return Message(text=text, data=data, warnings=kept)
 
 
 def _start(folder: FilePath, verb: str) -> str:

@@ -39,6 +39,24 @@ def test_init_writes_a_configuration_that_the_daemon_reads(tmp_path: Path) -> No
     assert (tmp_path / "cluster.key").stat().st_mode & 0o777 == 0o600
 
 
+def test_a_new_cluster_gets_a_deadtime_of_three_seconds_and_is_told_what_that_means(tmp_path: Path) -> None:
+    made = said(Shell(), f"cluster init {THREE} --own node1 --dir {tmp_path}")
+    file = tmp_path / "hashelld.toml"
+    file.write_text(f'{file.read_text()}[watchdog]\nmode = "device"\n')
+    config = load(str(file))
+    assert (config.deadtime_ms, config.initdead_ms, config.watchdog.timeout_ms) == (3_000, 30_000, 6_000)
+    assert "tolerated for 2.6 s.\nA failover takes 3 s" in made.text
+    assert "Quicker timers: fast (0.12 s), lan (0.6 s). Slower timers: vm (6 s), cloud (35 s)." in made.text
+
+
+def test_init_keeps_the_file_of_an_earlier_release_without_timers(tmp_path: Path) -> None:
+    line, file = f"cluster init {THREE} --own node1 --dir {tmp_path}", tmp_path / "hashelld.toml"
+    said(Shell(), f"{line} --timers lan")
+    file.write_text(file.read_text().replace('timers = "lan"\n', ""))
+    assert "tolerated for 0.4 s" in said(Shell(), line).text
+    assert load(str(file)).deadtime_ms == 600
+
+
 def test_init_gives_its_timers_to_the_nodes_that_join(tmp_path: Path) -> None:
     made = said(Shell(), f"cluster init {THREE} --own node1 --dir {tmp_path}/1 --timers fast")
     said(Shell(), f"cluster join {made.data['token']} --own node2 --dir {tmp_path}/2")

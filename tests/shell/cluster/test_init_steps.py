@@ -47,14 +47,14 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixtu
 
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
     first = carry_out(shell_with().session, plan_in(tmp_path), None)
-    config = (tmp_path / "hashelld.toml").read_text().replace("port = 5409\n", 'port = 5409\ndeadtime = "1s"\n')
+    config = (tmp_path / "hashelld.toml").read_text().replace('deadtime = "3s"', 'deadtime = "2s"')
     facts = FACTS + fact("config", config)
     second = carry_out(shell_with(here=facts, there=facts).session, plan_in(tmp_path), None)
     assert isinstance(first, Message)
     assert isinstance(second, Message)
     tokens = [config_files.read_token(str(one.data["token"])) for one in (first, second)]
     assert tokens[0].key == tokens[1].key
-    assert 'deadtime = "1s"' in tokens[1].toml, "what was edited since then stays"
+    assert 'deadtime = "2s"' in tokens[1].toml, "what was edited since then stays"
 
 
 def test_a_node_that_ssh_cannot_reach_joins_with_the_token(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
