@@ -11,7 +11,7 @@ from hashelld.cib.verify.environments import DEVICE_BYTES_MAX
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis
 from hashelld.wire.client import ASK_BYTES_MAX
-from hashelld.wire.codec import BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES, FRAMES
+from hashelld.wire.codec import BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES, FRAMES, LARGE_PACKET_BYTES
 
 
 # Configuration.
@@ -38,7 +38,7 @@ KEEPALIVE_MS_MIN: Final = 10
 # Beats.
 BEAT_TAG_BYTES: Final = 16
 BEAT_MARK_BYTES: Final = 4
-DATAGRAM_ROOM_BYTES: Final = 1 + BEAT_MARK_BYTES + BEAT_TAG_BYTES + BEAT_ROOM_BYTES
+DATAGRAM_ROOM_BYTES: Final = 1 + BEAT_MARK_BYTES + BEAT_TAG_BYTES + LARGE_PACKET_BYTES
 DATAGRAMS_BUFFER_BYTES: Final = 4 << 20
 DATAGRAMS_PER_TURN_MAX: Final = 256
 """How many are read from one socket before the thread sends again, so that a flood cannot stop it from sending."""

@@ -8,6 +8,7 @@ from hashelld.core.events import MessageHeard
 from hashelld.core.state import NodeState
 from hashelld.model.ids import LONG_AGO_MS, Incarnation, Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
+from hashelld.wire.codec import LARGE_PACKET_BYTES
 from hashelld.wire.drops import Dropped
 from hashelld.wire.peer import Envelope, PreVote, PreVoteAnswer, Pulse, Refusal, Vote, VoteAnswer
 
@@ -18,6 +19,7 @@ MESSAGE_DEADLINE_FACTOR: Final = 2
 
 AHEAD_TOLERATED: Final = 1 << 32
 """No cluster has so many elections: a number so far ahead is not believed, because numbers would run out."""
+_PADDING: Final = bytes(LARGE_PACKET_BYTES)
 
 
 class MessageChecks:
@@ -34,11 +36,13 @@ class MessageChecks:
     def ask(self, now: Millis, peer: NodeId) -> None:
         """Ask a peer whether messages arrive."""
         self._pulsed_ms[peer] = now
-        self._state.send(peer, Pulse())
+        self._state.send(peer, Pulse(_PADDING) if self._state.membership.needs_large_pulse(peer) else Pulse())
 
-    def answer(self, now: Millis, peer: NodeId) -> None:
+    def answer(self, now: Millis, peer: NodeId, pulse: Pulse) -> None:
         """Show a peer that its messages arrive. The answer is a question, too: send one a deadtime at most."""
-        if now - self._pulsed_ms.get(peer, LONG_AGO_MS) >= self._state.settings.deadtime_ms:
+        if pulse.padding and not pulse.is_answer:
+            self._state.send(peer, Pulse(_PADDING, is_answer=True))
+        elif now - self._pulsed_ms.get(peer, LONG_AGO_MS) >= self._state.settings.deadtime_ms:
             self.ask(now, peer)
 
     def refusal(self, now: Millis, event: MessageHeard) -> str | None:
@@ -46,7 +50,7 @@ class MessageChecks:
         reason = self._reason(now, event)
         envelope = event.envelope
         if reason is None and isinstance(envelope.body, Pulse):
-            self._state.membership.on_message(now, envelope.sender)
+            self._state.membership.on_message(now, envelope.sender, answers_large_pulse=envelope.body.is_answer)
             return None
         if reason is None:
             self._newest[envelope.sender] = (envelope.sender_incarnation, envelope.sequence)

@@ -83,7 +83,7 @@ class Messages:
             case VoteAnswer():
                 self._machines.election.on_vote_answer(peer, body)
             case Pulse():
-                self._machines.message_checks.answer(now, peer)
+                self._machines.message_checks.answer(now, peer, body)
             case Refusal():
                 self._role.on_higher_epoch(now, envelope.epoch)
                 if body.reason == NOT_JOINED and self._role.dc is not None:

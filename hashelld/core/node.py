@@ -43,6 +43,7 @@ from hashelld.core.events import (
     Woken,
     WorkEnded,
 )
+from hashelld.core.fencing.pills import mark_of
 from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
 from hashelld.core.lrm.member import Goodbye
 from hashelld.core.lrm.queues import OrderDone, StatusChanged
@@ -272,7 +273,7 @@ class Node:
                 for peer, address in state.membership.foreign_keys().items():
                     state.note("peer.foreign-key", peer=peer, address=address)
             case LinksHeard(links=links):
-                state.membership.links = links
+                state.membership.on_links(links)
             case ClockSet(offset_ms=offset_ms):
                 state.wall_offset_ms = offset_ms
             case Terminate():
@@ -534,6 +535,7 @@ class Node:
             is_arbiter=state.is_marked_arbiter(state.node),
             disk_trial=self.machines.disk.trial,
             slow_write_ms=self.machines.slowness.write_ms,
+            narrow=tuple(sorted(map(mark_of, state.membership.narrow))),
         )
         if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content

@@ -10,6 +10,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.config.limits import (
     BEAT_MARK_BYTES,
     BEAT_TAG_BYTES,
@@ -20,8 +22,9 @@ from hashelld.config.limits import (
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
 from hashelld.core.membership.heartbeats import Heartbeats
+from hashelld.core.membership.large_packets import LargePackets
 from hashelld.io.clock import Clock
-from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, receiver, send, sender, try_connect
+from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, largest, receiver, send, sender, try_connect
 from hashelld.io.keys import ClusterKey
 from hashelld.io.own_addresses import OwnAddresses, Sources
 from hashelld.io.privileges import raise_priority
@@ -57,6 +60,12 @@ def pack(beat: Beat, receiver: NodeId, key: ClusterKey) -> bytes:
     """The datagram that carries a beat to one peer."""
     payload = encode_beat(beat)
     return FORMAT + key.mark + key.tag(receiver, payload) + payload
+
+
+def pack_copy(beat: Beat, receiver: NodeId, key: ClusterKey, size: int) -> bytes:
+    """The same, padded to so many bytes."""
+    room = size - _PAYLOAD - len(encode_beat(beat)) - 1  # The length of the padding takes one more byte.
+    return pack(replace(beat, padding=bytes(max(1, room))), receiver, key)
 
 
 def unpack(datagram: bytes, receiver: NodeId, keys: tuple[ClusterKey, ...]) -> tuple[Beat, int] | None:
@@ -95,7 +104,7 @@ class _Sender:
                 try_connect(self.socket, self._address, self._port)
             else:
                 self._reopen(source)
-        if error in (errno.ECONNREFUSED, errno.EDESTADDRREQ):
+        if error in (errno.ECONNREFUSED, errno.EDESTADDRREQ, errno.EMSGSIZE):
             send(self.socket, datagram)  # The error tells of the past, and the kernel has not sent this datagram.
         return error == errno.ECONNREFUSED
 
@@ -116,13 +125,15 @@ class _Peer:
         "incarnation",
         "is_heard",
         "key",
+        "large",
         "link_heard_ms",
         "senders",
         "unreported",
     )
 
-    def __init__(self, entry: NodeEntry, sources: Sources) -> None:
+    def __init__(self, entry: NodeEntry, sources: Sources, own_links: int) -> None:
         self.entry = entry
+        self.large = LargePackets(own_links)
         self.senders = [
             _Sender(sources.of_links[entry.name, link], address, entry.port)
             for link, address in enumerate(entry.addresses)
@@ -169,7 +180,7 @@ class BeatThread:
         marks = tuple(key.mark for key in keys)
         self._receivers = [receiver(address, config.own.port, marks) for address in config.own.addresses]
         self._sources = sources or OwnAddresses(config).sources
-        self._peers = {entry.name: _Peer(entry, self._sources) for entry in config.peers}
+        self._peers = {entry.name: _Peer(entry, self._sources, len(self._receivers)) for entry in config.peers}
         self._wake = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
         self._thread = threading.Thread(target=self._run, name="beats", daemon=True)
 
@@ -242,10 +253,10 @@ class BeatThread:
         return self._peers[peer].key
 
     def links_of(self, peer: NodeId) -> list[int]:
-        """The peer's links, most recently heard first."""
-        heard = self._peers[peer].link_heard_ms
+        """The peer's links, most recently heard first. A narrow one comes after those that are heard as well."""
+        heard, large = self._peers[peer].link_heard_ms, self._peers[peer].large
         step_ms = self._config.warntime_ms
-        return sorted(range(len(heard)), key=lambda link: (-(heard[link] // step_ms), link))
+        return sorted(range(len(heard)), key=lambda link: (2 * large.is_narrow(link) - heard[link] // step_ms, link))
 
     def links(self, now: Millis) -> tuple[Link, ...]:
         """This node's links. A peer is silent on one if it was heard on another, but not on this one, for deadtime."""
@@ -259,7 +270,10 @@ class BeatThread:
                 if max(moments) >= since_ms and moments[link] < max(moments) - self._config.deadtime_ms
             )
             is_missing = address in self._sources.missing
-            found.append(Link(address=address, peers=tuple(heard), silent=tuple(silent), is_missing=is_missing))
+            narrow = tuple(name for name, peer in self._peers.items() if peer.large.is_narrow(link))
+            found.append(
+                Link(address=address, peers=tuple(heard), silent=tuple(silent), is_missing=is_missing, narrow=narrow)
+            )
         return tuple(found)
 
     @property
@@ -326,12 +340,15 @@ class BeatThread:
             self._send_to(now, self._peers[name], beat)
 
     def _send_to(self, now: Millis, peer: _Peer, beat: Beat) -> None:
+        beat = replace(beat, copies_missed=tuple(peer.large.missed), has_copy=peer.large.take_turn(now))
         datagram = pack(beat, peer.entry.name, self._keys[0])
         is_refused, sources = False, self._sources
         for link, one in enumerate(peer.senders):
             source = sources.of_links[peer.entry.name, link]
             # IPv6 would send from a missing address. The peer would then choose this link for its messages.
             if source not in sources.missing:
+                if beat.has_copy:
+                    is_refused |= one.send(source, pack_copy(beat, peer.entry.name, self._keys[0], largest(one.socket)))
                 is_refused |= one.send(source, datagram)
         if is_refused:
             self._report(PortRefused(peer.entry.name, now))
@@ -360,6 +377,9 @@ class BeatThread:
             self._forged += 1
             return
         beat, key = unpacked
+        peer.large.on_beat(now, link, beat)
+        if beat.padding:
+            return
         if link < len(peer.link_heard_ms):
             peer.link_heard_ms[link] = now
         with self._lock:

@@ -18,11 +18,14 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import BEAT_MARK_BYTES, DATAGRAM_ROOM_BYTES, DATAGRAMS_BUFFER_BYTES
+from hashelld.wire.codec import LARGE_PACKET_BYTES
 
 
 FORMAT: Final = b"\x02"
 """The first byte of a datagram; mark, tag and payload follow."""
 _UDP_HEADER_BYTES: Final = 8
+_MTU: Final = {socket.AF_INET: (socket.IPPROTO_IP, 14, 20), socket.AF_INET6: (socket.IPPROTO_IPV6, 24, 40)}
+"""Level and number of the options IP_MTU and IPV6_MTU, and the bytes of the IP header."""
 _IP_FREEBIND: Final = 15
 """Lets a socket of either family bind to an address that the machine does not have yet."""
 _SO_ATTACH_FILTER: Final = 26
@@ -45,6 +48,15 @@ _SEND.restype = _RECEIVE.restype = ctypes.c_ssize_t
 def send(opened: socket.socket, datagram: bytes) -> int:
     """Send a datagram on a connected socket. Returns the number of the error, or 0."""
     return ctypes.get_errno() if _SEND(opened.fileno(), datagram, ctypes.c_size_t(len(datagram)), 0) < 0 else 0
+
+
+def largest(opened: socket.socket) -> int:
+    """The bytes of the largest datagram that a connected socket sends in one packet; 0 if it has no route."""
+    level, option, header_bytes = _MTU[opened.family]
+    try:
+        return min(opened.getsockopt(level, option), LARGE_PACKET_BYTES) - header_bytes - _UDP_HEADER_BYTES
+    except OSError:
+        return 0
 
 
 def arrived(opened: socket.socket, most: int) -> list[bytes]:

@@ -22,6 +22,8 @@ ENVELOPE_BYTES_MAX: Final = FRAME_BYTES * (FRAMES - 1)
 TELL_BYTES_MAX: Final = 64 << 20
 """What a shell takes. A configuration that an earlier release let grow past a message can still be read and fixed."""
 BEAT_ROOM_BYTES: Final = 4096
+LARGE_PACKET_BYTES: Final = 9216
+"""The largest jumbo frame of most switches. A beat is padded to this size at most."""
 
 
 class ProtocolError(Exception):
@@ -48,12 +50,12 @@ def decode_envelope(data: bytes) -> Envelope:
 
 def encode_beat(beat: Beat) -> bytes:
     """Encode a heartbeat, without its authentication tag."""
-    return _bounded(_ENCODER.encode(beat), BEAT_ROOM_BYTES)
+    return _bounded(_ENCODER.encode(beat), LARGE_PACKET_BYTES if beat.padding else BEAT_ROOM_BYTES)
 
 
 def decode_beat(data: bytes) -> Beat:
     """Decode a heartbeat. Check its authentication tag first."""
-    return _decode(_BEATS, data, BEAT_ROOM_BYTES)
+    return _decode(_BEATS, data, LARGE_PACKET_BYTES)
 
 
 def decode_ask(data: bytes) -> Ask:

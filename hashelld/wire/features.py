@@ -35,6 +35,8 @@ COMMAND_RECORDS: Final = "command-records"
 """It takes a forwarded `RecordCommand`."""
 FORECASTS: Final = "forecasts"
 """It takes a forwarded `GetForecast`."""
+LARGE_PACKETS: Final = "large-packets"
+"""It takes padded beats, and answers a padded `Pulse`."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -51,6 +53,7 @@ FEATURES: Final = frozenset(
         COMMAND_RECORDS,
         DIFFERENCES,
         FORECASTS,
+        LARGE_PACKETS,
         SELF_CHECK,
         WATCHDOG_PROMISE,
         *OF_ALL_NODES,

@@ -52,6 +52,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """Interval and tko, while the node writes and reads a quorum disk that has no vote."""
     slow_write_ms: Number = 0
     """How long its writes take, if that is too long for the timers."""
+    narrow: tuple[int, ...] = ()
+    """The peers to which all its links lose large packets, written as in `unread`."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""
@@ -81,6 +83,11 @@ class Beat(msgspec.Struct, frozen=True, array_like=True):
     wall_ms: int
     """The sender's wall clock. It affects no decision, but helps people to compare logs."""
     missed: int = 0
+    copies_missed: tuple[int, ...] = ()
+    """For each of the sender's links, how many large copies it has missed in a row (core.membership.large_packets)."""
+    has_copy: bool = False
+    padding: bytes = b""
+    """Only in the large copy."""
 
 
 class PreVote(msgspec.Struct, frozen=True, array_like=True, tag="prevote"):
@@ -347,6 +354,11 @@ class Forwarded(msgspec.Struct, frozen=True, array_like=True, tag="forwarded"):
 
 class Pulse(msgspec.Struct, frozen=True, array_like=True, tag="pulse"):
     """Shows that messages get through. It promises nothing, so it never has to wait for a slow disk."""
+
+    padding: bytes = b""
+    """Makes it fill a large packet. Such a pulse is answered with another of its size."""
+    is_answer: bool = False
+    """It answers a padded pulse, so large packets get through in both directions."""
 
 
 class Refusal(msgspec.Struct, frozen=True, array_like=True, tag="refusal"):

@@ -40,6 +40,15 @@ class SbdDisk(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     watchdog_ms: Millis = 0
 
 
+class Silence(msgspec.Struct, frozen=True, kw_only=True):
+    """A time in which a peer was not heard, although its daemon ran on."""
+
+    peer: NodeId
+    length_ms: Millis
+    ended_ms: int
+    """By the peer's wall clock."""
+
+
 class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The last result of one node."""
 
@@ -49,6 +58,10 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     sbd_disks: tuple[SbdDisk, ...] = ()
     silent: tuple[tuple[NodeId, ...], ...] = ()
     """For each of its links, the peers that it hears over another link, but not over this one."""
+    narrow: tuple[tuple[str, NodeId], ...] = ()
+    """Each of its addresses, and each peer, between which only large packets are lost."""
+    silence: Silence | None = None
+    """The longest recent one that came near `deadtime`."""
     unreached_pings: tuple[str, ...] = ()
     """The ping nodes and groups that do not answer it."""
     is_current: bool = True

@@ -38,6 +38,8 @@ class Link(msgspec.Struct, frozen=True, kw_only=True):
     """Those of them that are heard over another link, but not over this one."""
     is_missing: bool = False
     """The answering node's machine does not have `address` at the moment."""
+    narrow: tuple[NodeId, ...] = ()
+    """The peers to or from which it loses large packets, but not small ones."""
 
 
 class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -185,6 +185,6 @@ def test_pulses_are_answered_once_in_a_deadtime() -> None:
     answers = []
     for span_ms in (0, DEADTIME_MS - 1, 1):
         rig.wait(span_ms)
-        rig.checks.answer(rig.now, B)
+        rig.checks.answer(rig.now, B, Pulse())
         answers.append(rig.take().sent_to(B))
     assert answers == [[Pulse()], [], [Pulse()]]

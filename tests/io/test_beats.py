@@ -200,7 +200,7 @@ def test_forged_replayed_and_misdirected_beats_are_dropped(pair: tuple[Node, Nod
     inject(one, good)
     inject(one, pack(Beat(B, two.incarnation, 6, NO_INCARNATION, 0, content(), 0), A, KEY))
     until(lambda: one.heard() and one.heard()[-1].sequence == 6)
-    unmarked = [pack(beat, A, OTHER_KEY), b"", b"\x01" + good[1:], bytes(9_000), FORMAT + KEY.mark + bytes(9_000)]
+    unmarked = [pack(beat, A, OTHER_KEY), b"", b"\x01" + good[1:], bytes(9_000), FORMAT + KEY.mark + bytes(9_900)]
     bad = [
         good,
         pack(beat, B, KEY),

@@ -15,6 +15,7 @@ from hashelld.wire.client import PROTOCOL, Ask, Committed, GetHistory, Tell
 from hashelld.wire.codec import (
     ASK_BYTES_MAX,
     BEAT_ROOM_BYTES,
+    LARGE_PACKET_BYTES,
     ProtocolError,
     decode_ask,
     decode_beat,
@@ -113,7 +114,7 @@ def test_messages_that_are_too_long_are_refused_before_decoding() -> None:
     with pytest.raises(ProtocolError, match="the limit is"):
         decode_ask(bytes(ASK_BYTES_MAX + 1))
     with pytest.raises(ProtocolError, match="the limit is"):
-        decode_beat(bytes(BEAT_ROOM_BYTES + 1))
+        decode_beat(bytes(LARGE_PACKET_BYTES + 1))
     long = BeatContent("x" * BEAT_ROOM_BYTES, "f", NO_EPOCH, NO_VERSION, (), False, True)
     with pytest.raises(ProtocolError, match="the limit is"):
         encode_beat(Beat(NodeId("a"), ONE, 3, ONE, 2, long, 0))

@@ -66,6 +66,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     self_checks.lacks,
     self_checks.arbiters,
     self_checks.links,
+    self_checks.narrow_links,
     self_checks.sbd_disks,
     protection.used_up,
     protection.unprotected,

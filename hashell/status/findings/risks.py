@@ -9,7 +9,9 @@ from hashell.configuration.secret_references import flaws
 from hashell.outcomes import NOTE, WARNING, Finding
 from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashell.status.findings.fencing import counts_on_watchdogs
+from hashell.views.times import local_time
 from hashelld.cib.properties import properties
+from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
@@ -36,9 +38,15 @@ def secrets(facts: Facts) -> Iterator[Finding]:
 
 
 def risks(facts: Facts) -> Iterator[Finding]:
-    """Notes on votes, fencing, clocks, earlier failures and dropped messages."""
+    """Notes on votes, fencing, clocks, silences, earlier failures and dropped messages."""
     status = facts.status
-    for text, advice in (*_votes(status), *_fencing(facts), *_clocks(status), *_fail_counts(status)):
+    for text, advice in (
+        *_votes(status),
+        *_fencing(facts),
+        *_clocks(status),
+        *_silences(status),
+        *_fail_counts(status),
+    ):
         yield Finding(NOTE, "risk", "RISK", text, advice=advice)
     for one in (one for one in status.drops if one.kind not in ROUTINE):
         what = DROPS.get(one.kind, "of a kind that this shell does not know")
@@ -127,6 +135,21 @@ def _clocks(status: StatusIs) -> Iterator[tuple[str, str]]:
             side = "ahead of" if link.clock_ahead_ms > 0 else "behind"
             span = format_duration(abs(link.clock_ahead_ms))
             yield f"the clock of {link.node} is {span} {side} that of {status.node}", advice
+
+
+def _silences(status: StatusIs) -> Iterator[tuple[str, str]]:
+    """The longest silence that came near deadtime, and the quickest timers that tolerate twice as much."""
+    seen = [(node, check.silence) for node, check in sorted(status.checks.items()) if check.silence is not None]
+    if not seen or status.setup is None:
+        return
+    node, silence = max(seen, key=lambda one: one[1].length_ms)
+    text = (
+        f"{node} did not hear {silence.peer} for {silence.length_ms / 1000:.2f} s at {local_time(silence.ended_ms)}, "
+        f"and a node is lost after deadtime, {format_duration(status.setup.timers.deadtime_ms)}"
+    )
+    longer = sorted((one.deadtime_ms, name) for name, one in TIMER_SETS.items() if name != DEFAULT_TIMERS)
+    ways = [f"--timers {name}" for deadtime_ms, name in longer if deadtime_ms > 2 * silence.length_ms] or ["FILE"]
+    yield text, f"find out what paused the machine or the network, or raise deadtime: cluster reconfigure {ways[0]}"
 
 
 def _fail_counts(status: StatusIs) -> Iterator[tuple[str, str]]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts
 from hashelld.model.ids import NodeId
-from hashelld.model.wording import by_count, stated
+from hashelld.model.wording import by_count, listed, stated
 from hashelld.wire.self_check import SECRET, SelfCheck
 
 
@@ -59,6 +59,19 @@ def links(facts: Facts) -> Iterator[Finding]:
                 text = stated(silent, f"is not heard by {node} over the network of link {link.address}")
                 advice = "check cables, switches and firewalls of that network"
                 yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
+
+
+def narrow_links(facts: Facts) -> Iterator[Finding]:
+    """Links that lose only large packets. Both ends report such a link; it is named once."""
+    status = facts.status
+    told: set[NodeId] = set()
+    for node, check in sorted(status.checks.items(), key=lambda item: (-len(item[1].narrow), item[0])):
+        for address in dict(check.narrow):
+            if peers := [peer for own, peer in check.narrow if own == address and peer not in told]:
+                text = f"link {address} of {node} loses large packets to or from {listed(peers)}"
+                advice = "set the same MTU on all interfaces, switch ports and tunnels of that network"
+                yield Finding(WARNING, "link", "LINK", f"{text}: check the MTU", advice=advice)
+        told.add(node)
 
 
 def sbd_disks(facts: Facts) -> Iterator[Finding]:

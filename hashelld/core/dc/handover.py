@@ -21,6 +21,7 @@ from typing import Final
 from hashelld.core.consensus.arbiter import PATIENCE_FACTOR, rank
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
+from hashelld.core.fencing.pills import mark_of
 from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_EPOCH, Incarnation, Millis, NodeId
@@ -166,7 +167,10 @@ class Successors:
         if node == self._state.node:
             return membership.heard
         content = membership.content(node)
-        return frozenset(() if content is None else content.hears)
+        if content is None:
+            return frozenset()
+        # Where messages stand still for this DC, they would for any other with narrow links to that node.
+        return frozenset(content.hears) - {one for one in membership.still if mark_of(one) in content.narrow}
 
     def _has_log(self, peer: NodeId) -> bool:
         return self._replication.matched(peer) == self._state.log.version.serial

@@ -9,6 +9,8 @@ import msgspec
 
 from hashelld.core.events import HeardBeat
 from hashelld.core.membership.heartbeats import MISSED_TOLERATED
+from hashelld.core.membership.large_packets import narrow_peers
+from hashelld.core.membership.silences import Silences
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 from hashelld.wire.features import OF_ALL_NODES
@@ -98,6 +100,12 @@ class _Peer:
         self.wall_offsets_ms: tuple[int, ...] = ()
         """The same by each of these beats."""
 
+    @property
+    def late_since_ms(self) -> Millis | None:
+        """When it was last heard, if its beats are late although its daemon has not ended."""
+        is_late = self.presence is not Presence.ALIVE and self.refused_ms is None and not self.is_still
+        return self.heard_ms if is_late else None
+
     def read_listing(self, beat: HeardBeat, own: NodeId) -> None:
         """Note whether the peer is a DC that does not name this node among those that it hears."""
         if not beat.content.is_quorate_dc or own in beat.content.hears:
@@ -130,6 +138,9 @@ class Membership:
         """The peers that reject this node's key, with their addresses."""
         self.links: tuple[Link, ...] = ()
         """Only for the status: presence does not depend on the link over which a peer is heard."""
+        self.narrow: frozenset[NodeId] = frozenset()
+        """The peers to which all links lose large packets."""
+        self.silences = Silences(settings)
         self._quorate_dc_ms: Millis | None = None
         self._is_dc = False
         self.has_news = False
@@ -265,7 +276,8 @@ class Membership:
             return []
         is_new = beat.incarnation != peer.incarnation
         if is_new:
-            peer.incarnation, peer.message_ms, peer.is_still = beat.incarnation, now, False
+            peer.incarnation, peer.message_ms = beat.incarnation, now
+            peer.is_still = self.needs_large_pulse(beat.sender)
             peer.expected_ms = now if peer.expected_ms is not None else None
             peer.refused_ms = now  # Its daemon is back: restart_grace applies now, not the silence.
         has_turned_deaf = (is_new or peer.content != beat.content) and self._take_content(peer, beat, is_new=is_new)
@@ -284,6 +296,7 @@ class Membership:
             return self._moved(now, beat.sender, peer, Presence.SILENT, is_new=True)
         if has_turned_deaf:
             peer.deaf_ms = now  # It echoes the beats of this node, so it can only miss its messages.
+        self.silences.on_heard(beat, peer.late_since_ms)
         peer.heard_ms, peer.echoed_ms, peer.refused_ms = beat.at_ms, beat.echoed_ms, None
         peer.read_clock(beat.wall_ms - beat.at_ms)
         if beat.content.is_quorate_dc:
@@ -322,10 +335,22 @@ class Membership:
         if found.presence in _HEARD and (has_left or _is_leaving(found)):
             found.heard_ms = now - self._settings.deadtime_ms
 
-    def on_message(self, now: Millis, peer: NodeId) -> None:
+    def on_links(self, links: tuple[Link, ...]) -> None:
+        """The state of a link has changed."""
+        self.links, self.narrow = links, narrow_peers(links)
+
+    def needs_large_pulse(self, peer: NodeId) -> bool:
+        """Have the peer's messages stood still on narrow links? Then it stays lost until large ones pass both ways.
+
+        Each new connection carries small messages, up to the first large one. If they counted, the peer would come and
+        go for ever, and be fenced again after each boot.
+        """
+        return peer in self.narrow and self._peers[peer].is_still
+
+    def on_message(self, now: Millis, peer: NodeId, *, answers_large_pulse: bool = False) -> None:
         """A message of the peer was accepted."""
         found = self._peers.get(peer)
-        if found is None:
+        if found is None or (self.needs_large_pulse(peer) and not answers_large_pulse):
             return
         found.message_ms = now
         if found.is_still and found.deaf_ms is not None:

@@ -107,6 +107,8 @@ class OwnCheck:
             is_arbiter_heard=has_disk or arbiter == state.node or arbiter in state.membership.heard,
             sbd_disks=self._found.disks,
             silent=tuple(link.silent for link in state.membership.links),
+            narrow=tuple((link.address, peer) for link in state.membership.links for peer in link.narrow),
+            silence=state.membership.silences.longest(now),
             unreached_pings=tuple(name for name, does in state.ping_nodes.answering(now).items() if not does),
             keys=self.keys.fingerprints,
             new_key=self.keys.new,

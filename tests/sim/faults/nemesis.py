@@ -53,7 +53,7 @@ class Nemesis:
             world.qdisk.tears = True
             self._deeds += self._disk_deeds(world.qdisk)
         if world.faults.has_slow_ways:
-            self._deeds += ((20, self._slow_way),)
+            self._deeds += ((20, self._slow_way), (10, self._wrong_mtu))
         if world.faults.has_sick_agents:
             self._deeds += ((25, self._sicken), (25, self._uninstall))
         if world.faults.has_calamities:
@@ -137,6 +137,16 @@ class Nemesis:
         pair = (sender, self._random.choice(self._world.peers_of(sender)))
         delay_messages(self._world, pair, self._world.timeline.between(200, 3_000))
         self._world.timeline.after(self._span_ms(), lambda: network.hurry(pair))
+
+    def _wrong_mtu(self) -> None:
+        """The port of one machine loses large packets, inwards or both ways."""
+        name = self._host().name
+        pairs = [(peer, name) for peer in self._world.peers_of(name)]
+        if self._random.random() < 0.5:
+            pairs += [(name, peer) for peer in self._world.peers_of(name)]
+        self._world.timeline.record("net", f"large packets are lost {pairs}")
+        self._world.network.lose_large(pairs, self._world.deadtime_ms)
+        self._heal_later(pairs)
 
     def _lose_gateway(self) -> None:
         """Some machines cannot reach the ping node; often they are then cut off from the others."""

@@ -42,6 +42,7 @@ from hashelld.core.events import (
     Event,
     HeardBeat,
     KeysLoaded,
+    LinksHeard,
     MachineChecked,
     MessageHeard,
     Persisted,
@@ -51,6 +52,7 @@ from hashelld.core.events import (
     Woken,
 )
 from hashelld.core.membership.heartbeats import Heartbeats
+from hashelld.core.membership.large_packets import COPY_EVERY_MS, MISSED_IF_NARROW
 from hashelld.core.node import Node
 from hashelld.core.outbox import Outbox
 from hashelld.core.settings import Settings
@@ -58,6 +60,7 @@ from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.client import Request
 from hashelld.wire.log import Author
 from hashelld.wire.peer import Beat, BeatContent, Envelope, Order
+from hashelld.wire.setup import Link
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.network import SELF_CHECKS
 from tests.sim.machines.work import Worker
@@ -354,6 +357,8 @@ class Daemon:
         if host.is_stuck and now - self._last_turn > self._settings.deadtime_ms:
             return
         self._told = self.content
+        if world.network.narrow or self.node.state.membership.narrow:
+            self._report_narrow()
         wall_ms = now + host.wall_offset_ms
         for peer, honest in self.heartbeats.next_beats(now, wall_ms, self.content, self._named):
             beat = honest if world.hostile is None else world.hostile.beat(honest)
@@ -363,6 +368,15 @@ class Daemon:
                     world.network.send_beat(peer, beat, other.daemon.socket)
             elif other.is_powered and world.network.is_whole(host.name, peer):
                 self.take(PortRefused(peer, host.local_now))
+
+    def _report_narrow(self) -> None:
+        """Report the links that lose large packets, as late as the large copies of beats would show them."""
+        name, found_ms = self._host.name, COPY_EVERY_MS + MISSED_IF_NARROW * self._settings.keepalive_ms
+        ways = self._world.network.narrow.items()
+        known = [pair for pair, since_ms in ways if self._timeline.now >= max(since_ms, self.began_ms) + found_ms]
+        narrow = tuple(peer for peer in self._named if (name, peer) in known or (peer, name) in known)
+        if {*narrow} != self.node.state.membership.narrow:
+            self.take(LinksHeard((Link(address=f"{name}.lan", peers=self._named, narrow=narrow),)))
 
     def report_beats(self) -> None:
         """Read the socket, and pass the newest heartbeat of each peer to the loop."""

@@ -9,6 +9,7 @@ from typing import Final
 
 from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.model.ids import Millis, NodeId
+from hashelld.wire.codec import encode_envelope
 from hashelld.wire.peer import Beat, CheckHeard, CheckTold, Envelope
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.timeline import Timeline
@@ -20,6 +21,8 @@ QUEUED_MAX: Final = 200
 """High-water mark of a stalled stream; further messages are dropped."""
 RESENT_MS: Final = 200
 """A lost segment of a stream arrives this much later."""
+SMALL_BYTES: Final = 1_400
+"""A longer message needs a large packet."""
 
 SELF_CHECKS: Final = (CheckTold, CheckHeard)
 
@@ -38,6 +41,10 @@ class Network:
         self._changed = changed
         self._cut: dict[str, set[Pair]] = {BEATS: set(), MESSAGES: set()}
         self._stalled: dict[Pair, list[Envelope]] = {}
+        self.narrow: dict[Pair, Millis] = {}
+        """The directions that lose large packets, and since when."""
+        self._reconnect_ms: Millis = 0
+        self._jammed_until: dict[Pair, Millis] = {}
         self._last_arrival: dict[Pair, Millis] = {}
         self._lost_ms: defaultdict[Pair, deque[Millis]] = defaultdict(lambda: deque(maxlen=MISSED_TOLERATED + 1))
         """When the newest heartbeats were lost at random."""
@@ -67,12 +74,20 @@ class Network:
         self.cut(one, other, planes)
         self.cut(other, one, planes)
 
+    def lose_large(self, pairs: Iterable[Pair], deadtime_ms: Millis) -> None:
+        """In these directions, a large message holds up all later ones, until libzmq makes a new connection."""
+        self.narrow |= dict.fromkeys(pairs, self._timeline.now)
+        self._reconnect_ms = 9 * deadtime_ms
+        self._changed()
+
     def heal(self, pairs: Iterable[Pair] | None = None, planes: Iterable[str] = PLANES) -> None:
         """Repair these directions, or all; queued messages arrive now."""
-        mended = list(pairs) if pairs is not None else sorted(self._cut[BEATS] | self._cut[MESSAGES])
+        mended = list(pairs) if pairs is not None else sorted({*self._cut[BEATS], *self._cut[MESSAGES], *self.narrow})
         for plane in planes:
             self._cut[plane].difference_update(mended)
         for pair in mended:
+            self.narrow.pop(pair, None)
+            self._jammed_until.pop(pair, None)
             if pair in self._cut[MESSAGES]:
                 continue
             for envelope in self._stalled.pop(pair, []):
@@ -100,6 +115,8 @@ class Network:
     def is_whole(self, one: NodeId, other: NodeId, planes: tuple[str, ...] = PLANES) -> bool:
         """Do these planes work in both directions?"""
         pairs = ((one, other), (other, one))
+        if self.narrow and MESSAGES in planes and any(pair in self.narrow for pair in pairs):
+            return False
         return not any(pair in self._cut[plane] for plane in planes for pair in pairs)
 
     # -- beats
@@ -162,11 +179,18 @@ class Network:
         pair = (envelope.sender, envelope.receiver)
         if pair in self._cut[MESSAGES]:
             self._stall(pair, envelope)
-        else:
+        elif pair not in self.narrow or self._passes(pair, envelope):
             self._travel(envelope)
+
+    def _passes(self, pair: Pair, envelope: Envelope) -> bool:
+        now = self._timeline.now
+        if now >= self._jammed_until.get(pair, 0) and len(encode_envelope(envelope)) > SMALL_BYTES:
+            self._jammed_until[pair] = now + self._reconnect_ms
+        return now >= self._jammed_until.get(pair, 0)
 
     def forget_sender(self, node: NodeId) -> None:
         """The process ended: its queued messages are lost."""
+        self._jammed_until = {pair: until for pair, until in self._jammed_until.items() if node not in pair}
         for pair in [pair for pair in self._stalled if pair[0] == node]:
             del self._stalled[pair]
 

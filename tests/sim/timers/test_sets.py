@@ -20,7 +20,7 @@ from tests.sim.world import SimWorld
 
 pytestmark = pytest.mark.gate
 
-PAUSES_MS = {"lan": 400, "vm": 5_000, "cloud": 30_000}
+PAUSES_MS = {"lan": 400, "standard": 2_600, "vm": 5_000, "cloud": 30_000}
 CLUSTERS = [(3, Mode.PLAIN), (2, Mode.PLAIN), (3, Mode.ARBITER), (2, Mode.DISK), (4, Mode.SHRINKING_TIE_BREAKER)]
 FENCED = [
     (*one, fencing)
@@ -72,6 +72,20 @@ def test_the_promised_pause_loses_no_node(name: str, nodes: int, mode: Mode) -> 
         world.run(PAUSES_MS[name])
         world.host(node).resume()
     world.run(2 * world.deadtime_ms)
+    assert (shots(world), world.resets, done, losses(world)) == ([], [], [], [])
+    assert status_of(world, world.dc()).epoch == epoch
+
+
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_a_new_cluster_sits_out_a_gap_in_the_network_and_health_advises(nodes: int) -> None:
+    world = cluster("standard", nodes, Mode.PLAIN)
+    epoch, done = status_of(world, world.dc()).epoch, operations(world)
+    for gap_ms in (1_100, 2_000, 2_500):
+        world.partition(*([node] for node in world.names))
+        world.run(gap_ms)
+        world.heal()
+        world.run(7_070)
+        assert ("cluster reconfigure --timers vm" in str(say(world, "cluster health"))) == (gap_ms >= 2_000)
     assert (shots(world), world.resets, done, losses(world)) == ([], [], [], [])
     assert status_of(world, world.dc()).epoch == epoch
 
