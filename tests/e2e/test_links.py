@@ -89,6 +89,19 @@ def test_cutting_one_of_two_links_moves_nothing(tmp_path):
         stays(lambda: watch.changes == [], CUT_S, "the address stays where it is while frames are lost")
 
 
+def test_a_link_with_a_wrong_mtu_is_named_and_messages_take_the_other(tmp_path):
+    with running(tmp_path, {"timers": "standard"}) as (_, network):
+        shell = network["node2"].shell
+        named = f"link {network['node1'].address} of node1 loses large packets to or from node2"
+        assert "large packets" not in shell("status").ok().out
+        network.set_way_between(Way(bytes_max=1_513))
+        wait_until(lambda: named in shell("--json", "cluster", "health").out, LIMIT_S, "the link is named")
+        shell("--wait", "configure", "primitive", "mail", "ocf:hashell:Dummy", f"description={'x' * 3_000}").ok()
+        assert named in shell("--json", "status").ok().out
+        network.set_way_between(CLEAR)
+        wait_until(lambda: named not in shell("--json", "status").ok().out, LIMIT_S, "the link is repaired")
+
+
 def test_with_a_longer_deadtime_half_of_the_frames_are_enough(tmp_path):
     with running(tmp_path, {**TIMERS, "deadtime": "1200ms"}) as (_, network), Watch(network) as watch:
         lose(network, 0.5)

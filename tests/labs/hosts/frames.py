@@ -32,6 +32,8 @@ class Way(msgspec.Struct, frozen=True, kw_only=True):
     delay: float = 0.0
     jitter: float = 0.0
     """The delay varies evenly by this much. Frames keep their order unless they are reordered."""
+    bytes_max: int = 1 << 17
+    """Longer frames are lost, as at a port with a smaller MTU."""
 
 
 CLEAR: Final = Way()
@@ -105,7 +107,7 @@ class Fabric:
             self._put(now, target, frame)
             return
         draw = self._chance.random
-        if way.is_cut:
+        if way.is_cut or len(frame) > way.bytes_max:
             self.counts.cut += 1
             return
         if draw() < way.loss:
