@@ -6,12 +6,18 @@ a reload several. So they reload only if systemd keeps the unit in memory: other
 There are two drop-ins. `50-hashelld.conf` has the order at shutdown. It keeps that name because older daemons remove
 only this file, and their stop would wait for their own end if the order stayed. `~hashelld.conf` forbids restarts: of
 all drop-ins, the one whose name sorts last wins.
+
+While systemd executes itself again, as at each update of libc, systemctl loses its connection, but units and jobs go
+on. So the scripts repeat such a call.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
+
+ASKING: Final = "hashell-asks-systemd"
+"""If a script's output ends with this line, systemd has not answered, and the script has started nothing."""
 
 _COMMON: Final = r"""
 set -f
@@ -30,6 +36,28 @@ clock() {
 	read -r now _ </proc/uptime
 	now=$((${now%.*} * 1000 + 1${now#*.}0 - 1000))
 }
+clock
+asking=hashell-asks-systemd patience_ms=$((timeout_ms * 9 / 10))
+# The daemon repeats a monitor itself, and a long probe would hold up other resources.
+case $0 in start | stop) ;; *) patience_ms=$((patience_ms < 2000 ? patience_ms : 2000)) ;; esac
+patience_end=$((now + patience_ms))
+may_repeat() { clock && [ $now -lt $patience_end ] && sleep 0.1; }
+# Runs systemctl until it keeps its connection to the end. Sets `said` and `code`.
+tell() {
+	while :; do
+		said=$("$@" 2>&1)
+		code=$?
+		case $code:$said in
+		0:*) return ;;
+		*'D-Bus connection'* | *' disconnected'* | *'Transport endpoint'* | *'Failed to connect to '* | \
+		*': Connection '* | *': Broken pipe'* | *org.freedesktop.systemd1*) may_repeat && continue ;;
+		*) return ;;
+		esac
+		echo "$asking"
+		printf '%s\n' "$said" >&2
+		exit 1
+	done
+}
 # Sets `daemon` to the service that this script runs in.
 find_daemon() {
 	daemon=hashelld.service
@@ -39,7 +67,13 @@ find_daemon() {
 }
 # Asks for the properties of units, and sets a variable for each property of the first one.
 show() {
-	rest=$(systemctl show -p "$properties" -- "$@")$nl$nl || exit 1
+	echo "$asking"
+	until rest=$(systemctl show -p "$properties" -- "$@" 2>/dev/null)$nl$nl; do
+		may_repeat && continue
+		rest=$(systemctl show -p "$properties" -- "$@")$nl$nl && break # Only the last complaint is of interest.
+		exit 1
+	done
+	echo
 	next_unit
 }
 next_unit() {
@@ -114,16 +148,19 @@ if [ "$last" != "$order" ] && [ ! -s "$last" ]; then
 fi
 clock
 began=$now
+trap 'rm -f "$order" "$last"' EXIT # No stop follows a start that systemd was never told of.
 show "$unit"
 clock
 # On a machine that is slow to answer, programs are also slow to fail.
 wait_ms=$(((now - began) * 4))
 case $LoadState:$NeedDaemonReload:$DropInPaths in
 masked:no:* | loaded:no:*"/${last##*/}"*) ;;
-*) systemctl daemon-reload ;;
+*) tell systemctl daemon-reload ;;
 esac
-systemctl start -- "$unit"
-code=$?
+trap - EXIT
+asking=
+tell systemctl start -- "$unit"
+printf '%s\n' "$said" >&2
 clock
 earliest=$((now + (wait_ms > 200 ? wait_ms : 200)))
 latest=$((now + (timeout_ms < 8000 ? timeout_ms / 4 : 2000)))
@@ -169,7 +206,7 @@ survey() {
 	classify_parts
 }
 forget_dropins() {
-	case $loaded in *hashelld.conf*) systemctl daemon-reload ;; esac
+	case $loaded in *hashelld.conf*) tell systemctl daemon-reload ;; esac
 	loaded=
 }
 # Does a stop wait for something else than the daemon's end? At a shutdown, that gets half of the timeout.
@@ -192,9 +229,9 @@ waits_for_others() {
 # shutdown the targets of the early boot do, for mounts and sockets.
 stop_before_daemon() {
 	forget_dropins
-	said=$(systemctl stop --no-block -- $running 2>&1)
+	tell systemctl stop --no-block -- $running
 	while waits_for_others; do sleep 0.2; done
-	said=$(systemctl stop --job-mode=ignore-dependencies -- $running 2>&1)
+	tell systemctl stop --job-mode=ignore-dependencies -- $running
 }
 
 clock
@@ -208,7 +245,7 @@ for _ in 1 2 3; do
 		stop_before_daemon
 	else
 		# This only ends the waiting, to see whether the daemon has been told to stop meanwhile.
-		said=$(timeout --foreground $((timeout_ms / 3000 + 1)) systemctl stop -- $running 2>&1)
+		tell timeout --foreground $((timeout_ms / 3000 + 1)) systemctl stop -- $running
 	fi
 	survey
 done
@@ -216,10 +253,11 @@ while [ -z "$running" ] && [ -n "$left" ] && clock && [ $now -lt $((began + time
 	sleep 0.2
 	survey
 done
+complaint=$said
 forget_dropins
 report
 [ -z "$running$left" ] && exit 0
-printf '%s\n' "$said" >&2
+printf '%s\n' "$complaint" >&2
 exit 1
 """
 )
@@ -246,10 +284,12 @@ MONITOR: Final = (
     _COMMON
     + r"""
 if [ -e "$order" ] || [ ! -w /run/systemd/system ]; then
-	exec systemctl show -p LoadState,ActiveState,SubState,MainPID -- "$unit"
+	properties=LoadState,ActiveState,SubState,MainPID
+	show "$unit"
+else
+	show "$unit"
+	if [ "$ActiveState" = active ]; then write_order && tell systemctl daemon-reload; fi
 fi
-show "$unit"
-if [ "$ActiveState" = active ]; then write_order && systemctl daemon-reload; fi
 printf '%s\n' "$shown"
 """
 )

@@ -6,6 +6,7 @@ import re
 import shlex
 import sys
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 import pytest
@@ -287,3 +288,14 @@ def test_older_daemons_know_the_drop_in_with_the_order(make: Make):
     unit.host.run("sh", "-ec", f"rm {dropin}; systemctl daemon-reload").ok()  # So they begin a stop.
     assert "hashelld.service" not in unit.show("Before")
     unit.assert_stops()
+
+
+def test_no_operation_fails_while_systemd_executes_itself_again(make: Make):
+    unit = make("simple", "ExecStartPost=/bin/sleep 2\nExecStop=/bin/sleep 3")
+    again = "for i in $(seq 100); do [ -e /run/enough ] && break; systemctl daemon-reexec; sleep 0.4; done"
+    with ThreadPoolExecutor() as pool:
+        pool.submit(unit.host.run, "sh", "-c", again)
+        answers = [unit.start(), *(unit.monitor() for _ in range(20)), unit.probe(), unit.stop()]
+        unit.write("/run/enough", "")
+    assert set(answers) == {(0, "")}
+    assert unit.processes() == []

@@ -7,7 +7,7 @@ from pathlib import PurePath
 from typing import Final
 
 from hashelld.core.effects import CheckMachine, RunAgent
-from hashelld.core.events import MachineChecked
+from hashelld.core.events import AgentEnded, MachineChecked
 from hashelld.model.ids import Millis
 from hashelld.model.secret import referred
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, SbdDisk
@@ -16,6 +16,8 @@ from tests.sim.machines.timeline import Timeline
 
 DISK: Final = "disk"
 """Beside the kinds of lacks: an SBD disk, by its path."""
+PROCESSES: Final = "processes"
+"""Without them, no agent of a resource can be started. They have no name."""
 
 
 class Equipment:
@@ -40,6 +42,18 @@ class Equipment:
         del self.taken[kind, name]
         self._look()
 
+    def give_all(self) -> None:
+        """Put everything back."""
+        for thing in list(self.taken):
+            self.give(*thing)
+
+    def refusal(self, call: RunAgent) -> AgentEnded | None:
+        """How the call of a resource's agent ends if its process cannot even be started."""
+        for kind, name in self.taken:
+            if kind == PROCESSES or (kind in (AGENT, SECRET) and _uses(call, kind, name)):
+                return AgentEnded(run=call.run, rc=None, error=f"no {kind} {name}", is_shortage=kind == PROCESSES)
+        return None
+
     def check(self, asked: CheckMachine, report: Callable[[MachineChecked], None]) -> None:
         """Answer a daemon now, and after each change."""
         self._asked = asked, report
@@ -61,9 +75,9 @@ class Equipment:
             watchdog_ms=self.watchdog_ms,
         )
 
-    def fails(self, call: RunAgent) -> bool:
+    def fails(self, call: RunAgent, *, has_files: bool = False) -> bool:
         """Does this call need something that is gone? It is judged by the call, not by what the daemon looks for."""
-        return any(_uses(call, kind, name) for kind, name in self.taken)
+        return any(_uses(call, kind, name) for kind, name in self.taken if not (has_files and kind in (AGENT, SECRET)))
 
 
 def _uses(call: RunAgent, kind: str, name: str) -> bool:
