@@ -29,7 +29,7 @@ from hashelld.core.effects import (
     SignIn,
     Watch,
 )
-from hashelld.wire.client import Refused
+from hashelld.wire.client import AgentTold, Refused
 from hashelld.wire.peer import UNORDERED
 
 
@@ -72,11 +72,13 @@ class Outbox:
     def feed(self, effects: list[Effect]) -> list[Effect]:
         """Effects that may be carried out now."""
         free: list[Effect] = []
+        answers: list[Effect] = []
         is_unstored = False
         for effect in effects:
             is_unstored = is_unstored or (self._is_broken and isinstance(effect, Persist))
-            (free if _is_free(effect) else self._held).append(_refused(effect) if is_unstored else effect)
-        return free + self._drain()
+            line = answers if _is_for_agent(effect) else free if _is_free(effect) else self._held
+            line.append(_refused(effect) if is_unstored else effect)
+        return free + answers + self._drain()
 
     def on_persisted(self, token: int) -> list[Effect]:
         """The store has written this token; what waited for it only is released."""
@@ -110,6 +112,11 @@ class Outbox:
 
 def _refused(effect: Effect) -> Effect:
     return Reply(effect.client, effect.ticket, _UNSTORED) if isinstance(effect, Reply | SignIn) else effect
+
+
+def _is_for_agent(effect: Effect) -> bool:
+    """Queries and transient attributes need no write. If their answers waited for one, monitors would fail."""
+    return isinstance(effect, Reply) and isinstance(effect.answer, AgentTold)
 
 
 def _is_free(effect: Effect) -> bool:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import os
-import pwd
 import socket
 import stat
-from collections.abc import Iterator
+from collections import deque
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from grp import getgrgid, getgrnam
+from grp import getgrnam
 from pathlib import Path
 from typing import Final
 
@@ -22,11 +22,11 @@ from hashelld.config.limits import (
     HANDSHAKE_MS,
 )
 from hashelld.core.events import ClientAsked, ClientGone
-from hashelld.io.accounts import why_closed
-from hashelld.io.clock import Clock
+from hashelld.io.calls import Call, Calls
 from hashelld.io.handshakes import MONITORED, Handshakes
 from hashelld.io.places import SilentConnections, why_full
 from hashelld.io.sockets import Context, Opened
+from hashelld.io.users import GROUP, NO_MEMBER, START_WAIT_MS, Credentials, Identity, Users, read_credentials
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.access_tokens import TokenIs, UseToken
 from hashelld.wire.client import ASK_BYTES_MAX, PROTOCOL, Answer, Refused, Request, Tell
@@ -34,12 +34,6 @@ from hashelld.wire.codec import ProtocolError, decode_ask, encode_tell
 from hashelld.wire.log import Author
 
 
-GROUP: Final = "haclient"
-DAEMON_USER: Final = "hacluster"
-"""Pacemaker's own user. Access rights do not restrict it, just like root."""
-_NO_MEMBER: Final = f"user {{}} may not talk to hashelld; only root and members of the group {GROUP} may"
-_NAMELESS: Final = "uid "
-"""Before the number of a user who has no name."""
 _PROBE_S: Final = 1.0
 """How long a connection to an old socket may take. The kernel accepts or refuses it, not the daemon."""
 
@@ -48,61 +42,21 @@ class SocketTaken(Exception):
     """The socket for shells cannot be created. The text says why."""
 
 
-class Credentials(msgspec.Struct, frozen=True):
-    """What the kernel says about the other end of a connection."""
-
-    uid: int
-    gid: int
-    pid: int = 0
-
-
-def read_credentials(address: str) -> Credentials | None:
-    """libzmq's `Peer-Address` of an ipc connection, `localhost:UID:GID:PID`; None if it is something else."""
-    words = address.split(":")
-    if len(words) != 4 or not all(word.isdecimal() for word in words[1:]):
-        return None
-    return Credentials(int(words[1]), int(words[2]), int(words[3]))
-
-
-def is_permitted(credentials: Credentials) -> bool:
-    """root, the daemon's own user, and members of the group haclient may talk to the daemon."""
-    if credentials.uid in (0, os.geteuid()):
-        return True
-    try:
-        group = getgrnam(GROUP).gr_gid
-    except KeyError:
-        return False
-    if credentials.gid == group:
-        return True
-    return group in _groups_of(credentials)
-
-
-def author_of(credentials: Credentials | None, node: NodeId) -> Author:
-    """Who sent the request, on which node, and in which groups: access rights can be granted to groups."""
-    if credentials is None:
-        return Author(user="unknown", uid=-1, node=node)
-    user = _user_name(credentials.uid)
-    is_trusted = credentials.uid in (0, os.geteuid()) or user == DAEMON_USER
-    return Author(
-        user=user,
-        uid=credentials.uid,
-        node=node,
-        pid=credentials.pid,
-        groups=() if is_trusted else tuple(_group_names(_groups_of(credentials))),
-        is_trusted=is_trusted,
-    )
-
-
 class _Client:
     """The connection of one shell."""
 
-    __slots__ = ("author", "credentials", "handle", "is_permitted", "owner")
+    __slots__ = ("author", "credentials", "handle", "lookup", "own", "owner", "waiting")
 
-    def __init__(self, handle: int, credentials: Credentials | None, node: NodeId) -> None:
+    def __init__(self, handle: int, credentials: Credentials | None) -> None:
         self.handle = handle
         self.credentials = credentials
-        self.is_permitted = credentials is not None and is_permitted(credentials)
-        self.author = author_of(credentials, node)
+        self.own: Identity | None = None
+        """The user of its process; None until it is admitted."""
+        self.author: Author | None = None
+        """The user whose place it takes."""
+        self.waiting: deque[tuple[int, Request | TokenIs]] = deque()
+        """Requests and a sign-in, with their tickets. The first waits for `lookup`."""
+        self.lookup: Call[Identity] | None = None
         self.owner = ""
         """The owner of the access token that it has presented."""
 
@@ -110,19 +64,29 @@ class _Client:
 class ClientSocket:
     """Receives the requests of shells and sends the answers."""
 
-    def __init__(self, context: Context, path: str, node: NodeId, handshake_ms: Millis = HANDSHAKE_MS) -> None:
-        """Without a path, no shell can connect."""
+    def __init__(
+        self,
+        context: Context,
+        path: str,
+        node: NodeId,
+        handshake_ms: Millis = HANDSHAKE_MS,
+        wake: Callable[[], None] = lambda: None,
+    ) -> None:
+        """Without a path, no shell can connect. Another thread calls `wake` when it `has_news`."""
         self.dropped = 0
         self.unread = 0
         self.refused = 0
-        self._node = node
+        self._calls = Calls(wake)
+        self._late: dict[bytes, _Client] = {}
+        """The connections on which something waits."""
         self._clients: dict[bytes, _Client] = {}
         self._by_handle: dict[int, bytes] = {}
         self._open: set[int] = set()
         self._silent = SilentConnections(path)
         self._path = path
         if path:
-            _prepare(path)
+            self._is_folder_new = _prepare(path)
+        self._users = Users(self._calls, node)
         self._router = context.socket(zmq.ROUTER)
         self._router.set(zmq.LINGER, 0)
         self._router.set(zmq.MAXMSGSIZE, ASK_BYTES_MAX)
@@ -145,7 +109,7 @@ class ClientSocket:
             raise SocketTaken(f"{path}: {failure.strerror}") from failure
         finally:
             os.umask(mask)
-        _give_to_group(path)
+        self._calls.begin(lambda: _give_to_group(path, with_folder=self._is_folder_new)).wait(START_WAIT_MS)
 
     @property
     def socket(self) -> Opened:
@@ -162,10 +126,17 @@ class ClientSocket:
         """The number of connections that sent nothing for too long, or did not speak ZeroMQ."""
         return self._handshakes.broken
 
+    @property
+    def has_news(self) -> bool:
+        """Has a lookup ended for which a connection has waited? Then call `receive`."""
+        return any(one.lookup is None or one.lookup.has_ended for one in self._late.values())
+
     def receive(self, now: Millis = 0) -> Iterator[ClientAsked | ClientGone]:
         """Yield requests and closed connections, a limited number at a time."""
         self._now = now
         yield from self._ended()
+        for name, client in list(self._late.items()):
+            yield from self._serve(name, client)
         for _ in range(CLIENT_REQUESTS_PER_TURN_MAX):
             try:
                 frames = self._router.recv_multipart(zmq.NOBLOCK, copy=False)
@@ -189,18 +160,16 @@ class ClientSocket:
     def sign_in(self, client: bytes, ticket: int, answer: TokenIs) -> None:
         """From now on, this connection belongs to the owner of this token, if the owner may talk to the daemon."""
         known = self._clients.get(client)
-        if known is None:
+        if known is None or known.own is None:
             return
-        known.owner = answer.about.user
-        refused = self._as_owner(known)
-        others = [one.author for one in self._clients.values() if one is not known]
-        if full := why_full(known.author, others):
-            # It must neither take a place of the owner, nor go on as the user of its process.
-            known.is_permitted, known.owner, known.author = False, "", author_of(known.credentials, self._node)
-        self.send(client, ticket, refused or (Refused("busy", full) if full else answer))
+        known.owner, known.lookup = answer.about.user, None
+        known.waiting.appendleft((ticket, answer))
+        self._late[client] = known
+        self._go_on(client, known)
 
     def close(self, linger_ms: int = 0) -> None:
         """Give queued answers a moment to leave, close the socket, and remove its file."""
+        self._calls.close()
         self._router.disable_monitor()
         self._monitor.close()
         is_bound = bool(self._router.get(zmq.LAST_ENDPOINT))
@@ -217,10 +186,8 @@ class ClientSocket:
                 continue
             self._silent.discard(handle)
             self._open.discard(handle)
-            client = self._by_handle.pop(handle, None)
-            if client is not None:
-                del self._clients[client]
-                yield ClientGone(client)
+            if handle in self._by_handle:
+                yield from self._forget(self._by_handle[handle])
 
     def _on_frames(self, frames: list[zmq.Frame]) -> Iterator[ClientAsked | ClientGone]:
         if len(frames) != 2:
@@ -242,49 +209,78 @@ class ClientSocket:
         holder = self._by_handle.get(handle, name)
         if holder != name:
             yield from self._forget(holder)  # The other connection with this handle has already ended.
-        client = known or _Client(handle, credentials, self._node)
-        refused = (None if known else self._welcome(name, client)) or self._refusal(client, ask.request)
+        client = self._clients[name] = known or _Client(handle, credentials)
+        self._by_handle[handle] = name
+        if len(client.waiting) >= CLIENT_RECEIVE_QUEUE_MAX:
+            self.send(name, ask.ticket, Refused("busy", "the name service has not said yet who you are: try again"))
+            return
+        client.waiting.append((ask.ticket, ask.request))
+        self._late[name] = client
+        yield from self._serve(name, client)
+        if handle not in self._open:
+            yield from self._forget(name)
+
+    def _serve(self, name: bytes, client: _Client) -> Iterator[ClientAsked]:
+        while client.waiting and (client.lookup is None or client.lookup.has_ended):
+            if (asked := self._go_on(name, client)) is not None:
+                yield asked
+
+    def _go_on(self, name: bytes, client: _Client) -> ClientAsked | None:
+        """Handle the first that waits on a connection, if it is known by now whose it is."""
+        lookup = client.lookup = client.lookup or self._look_up(client)
+        if not lookup.has_ended:
+            return None
+        (ticket, request), client.lookup = client.waiting.popleft(), None
+        if not client.waiting:
+            del self._late[name]
+        try:
+            refused = self._refusal(client, lookup.result(), request)
+        except OSError as failure:
+            refused = Refused("busy", f"hashelld cannot look up who you are ({failure.strerror}): try again")
         if refused is not None:
-            self.send(name, ask.ticket, refused)
+            self.send(name, ticket, refused)
+        elif isinstance(request, TokenIs):
+            self.send(name, ticket, request)
         else:
-            yield ClientAsked(name, ask.ticket, client.author, ask.request)
-            if handle not in self._open:
-                yield from self._forget(name)
-
-    def _refusal(self, client: _Client, request: Request) -> Refused | None:
-        if client.owner:
-            return self._as_owner(client)
-        if client.is_permitted or isinstance(request, UseToken):
-            return None
-        self.refused += 1
-        return Refused("permission", _NO_MEMBER.format(client.author.user))
-
-    def _as_owner(self, client: _Client) -> Refused | None:
-        """Give a connection the rights that the owner of its token has at this moment, or say why there are none."""
-        owner = _credentials_of_user(client.owner, 0 if client.credentials is None else client.credentials.pid)
-        client.author = author_of(owner, self._node)
-        if owner is None or not is_permitted(owner):
-            why = _NO_MEMBER.format(client.owner)
-        # Many machines lock root's password, and leave root all its rights.
-        elif owner.uid != 0 and (closed := why_closed(client.owner, Clock().wall_ms())):
-            why = f"the account of {client.owner} is {closed}"
-        else:
-            return None
-        self.refused += 1
-        return Refused("token", why)
-
-    def _welcome(self, name: bytes, client: _Client) -> Refused | None:
-        if full := why_full(client.author, [one.author for one in self._clients.values()]):
-            return Refused("busy", full)
-        self._clients[name] = client
-        self._by_handle[client.handle] = name
-        self._silent.discard(client.handle)
+            pid = 0 if client.credentials is None else client.credentials.pid
+            return ClientAsked(name, ticket, msgspec.structs.replace(lookup.result().author, pid=pid), request)
         return None
+
+    def _look_up(self, client: _Client) -> Call[Identity]:
+        if client.owner:
+            return self._users.of_owner(client.owner)
+        return Call.ended(client.own) if client.own else self._users.of_process(client.credentials)
+
+    def _refusal(self, client: _Client, found: Identity, request: Request | TokenIs) -> Refused | None:
+        is_token_refused = bool(client.owner and found.objection)
+        full = self._give_place(client, found) if client.own is None or isinstance(request, TokenIs) else ""
+        if full and not is_token_refused:
+            return Refused("busy", full)
+        if is_token_refused or (found.objection and not isinstance(request, UseToken)):
+            self.refused += 1
+            return Refused("token" if is_token_refused else "permission", found.objection)
+        return None
+
+    def _give_place(self, client: _Client, found: Identity) -> str:
+        """Count a connection for this user, or say why there is no room."""
+        full = why_full(
+            found.author, [one.author for one in self._clients.values() if one.author and one is not client]
+        )
+        if not full:
+            client.own, client.author = client.own or found, found.author
+            self._silent.discard(client.handle)
+        elif client.own is not None:
+            # It must neither take a place of the token's owner, nor go on as the user of its process.
+            client.owner, client.author = "", client.own.author
+            client.own = Identity(client.author, NO_MEMBER.format(client.author.user))
+        return full
 
     def _forget(self, name: bytes) -> Iterator[ClientGone]:
         client = self._clients.pop(name)
         self._by_handle.pop(client.handle, None)
-        yield ClientGone(name)
+        self._late.pop(name, None)
+        if client.own is not None:
+            yield ClientGone(name)
 
 
 def _credentials_of(frame: zmq.Frame) -> Credentials | None:
@@ -295,54 +291,18 @@ def _credentials_of(frame: zmq.Frame) -> Credentials | None:
     return read_credentials(address) if isinstance(address, str) else None
 
 
-def _groups_of(credentials: Credentials) -> frozenset[int]:
-    """The process's own group, and all groups of its user."""
-    try:
-        user = pwd.getpwuid(credentials.uid)
-    except (KeyError, OverflowError):
-        return frozenset({credentials.gid})
-    return frozenset({credentials.gid, *os.getgrouplist(user.pw_name, user.pw_gid)})
-
-
-def _group_names(groups: frozenset[int]) -> Iterator[str]:
-    for group in sorted(groups):
-        try:
-            yield getgrgid(group).gr_name
-        except (KeyError, OverflowError):
-            continue
-
-
-def _user_name(uid: int) -> str:
-    try:
-        return pwd.getpwuid(uid).pw_name
-    except (KeyError, OverflowError):
-        return f"{_NAMELESS}{uid}"
-
-
-def _credentials_of_user(name: str, pid: int) -> Credentials | None:
-    """What the kernel would say about a process of this user; None if there is no such user any more."""
-    number = name.removeprefix(_NAMELESS)
-    if number != name and number.isdecimal():
-        return Credentials(int(number), int(number), pid)
-    try:
-        user = pwd.getpwnam(name)
-    except (KeyError, ValueError):
-        return None
-    return Credentials(user.pw_uid, user.pw_gid, pid)
-
-
-def _prepare(path: str) -> None:
-    """Create the directory, and remove a socket that a dead daemon left behind."""
+def _prepare(path: str) -> bool:
+    """Create the directory, and remove a socket that a dead daemon left behind. Returns whether the former is new."""
     directory = Path(path).parent
     try:
-        if not directory.exists():
+        if is_new := not directory.exists():
             directory.mkdir(mode=0o700, parents=True, exist_ok=True)  # Another instance may start at this moment.
-            _give_to_group(str(directory))
         _check_directory(directory)
         if os.path.lexists(path):
             _remove_stale(path)
     except OSError as failure:
         raise SocketTaken(f"{path}: {failure.strerror} (choose another path with [node] socket)") from failure
+    return is_new
 
 
 def _check_directory(directory: Path) -> None:
@@ -369,7 +329,7 @@ def _remove_stale(path: str) -> None:
     )
 
 
-def _give_to_group(path: str) -> None:
+def _give_to_group(path: str, *, with_folder: bool) -> None:
     """Give the group haclient access, if the group exists and the daemon runs as root."""
     if os.geteuid() != 0:
         return
@@ -377,7 +337,7 @@ def _give_to_group(path: str) -> None:
         group = getgrnam(GROUP).gr_gid
     except KeyError:
         return
-    is_directory = stat.S_ISDIR(os.lstat(path).st_mode)
+    if with_folder:
+        os.chown(Path(path).parent, -1, group, follow_symlinks=False)
+        Path(path).parent.chmod(0o750)
     os.chown(path, -1, group, follow_symlinks=False)
-    if is_directory:
-        Path(path).chmod(0o750)

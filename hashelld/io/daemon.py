@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import stat
 from functools import partial
 from typing import Final
 
@@ -13,7 +14,8 @@ from hashelld.core.effects import Level
 from hashelld.core.node import Node
 from hashelld.core.settings import DEVICE
 from hashelld.io import preload  # noqa: F401 - see there
-from hashelld.io.agents.files import read_file
+from hashelld.io.agents.files import AgentFiles
+from hashelld.io.calls import file_wait_ms
 from hashelld.io.clients import SocketTaken
 from hashelld.io.clock import Clock
 from hashelld.io.journald import Journald, leads_to_journal
@@ -44,15 +46,32 @@ def run_node(
 
     def begin(watchdog: Watchdog) -> int:
         file = LogFile(config.log_file) if config.log_file else None
-        log = Log(clock.wall_ms, form=Form(form), least=Level(level), journald=journald, file=file, node=config.node)
+        stream = LogFile("stderr", STDERR) if _is_file(STDERR) else None
+        read = AgentFiles(file_wait_ms(config.deadtime_ms)).read
+        log = Log(
+            clock.wall_ms,
+            form=Form(form),
+            least=Level(level),
+            journald=journald,
+            file=file,
+            node=config.node,
+            stream=stream,
+        )
         try:
-            return run(config, partial(Node, read=read_file, planning=planning), log, watchdog, planning.report_to)
+            return run(config, partial(Node, read=read, planning=planning), log, watchdog, planning.report_to)
         finally:
-            if file is not None:
-                file.close()
+            for opened in filter(None, (stream, file)):
+                opened.close()
 
     if found is None:
         return begin(NO_WATCHDOG)
     if found.mode == DEVICE:
         return begin(DeviceWatchdog(found.device, found.timeout_ms, has_nowayout=found.has_nowayout))
     return supervised(found.timeout_ms, clock, config.state, begin, realtime=config.realtime)
+
+
+def _is_file(handle: int) -> bool:
+    try:
+        return stat.S_ISREG(os.fstat(handle).st_mode)
+    except OSError:
+        return False

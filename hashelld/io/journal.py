@@ -18,6 +18,7 @@ from hashelld.config.marks import JOURNAL_NAME
 from hashelld.config.reading import content_of, text_in
 from hashelld.io.clock import Clock
 from hashelld.io.stored.disk_errors import is_disk_error
+from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis
 
 
@@ -28,7 +29,7 @@ _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _PROC: Final = Path("/proc")
 _POLL_MS: Final = 20
 """How often the agents of an earlier daemon are looked for. It only sets a pace."""
-_FLAGS: Final = os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC | os.O_NOFOLLOW
+_FLAGS: Final = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW
 _WORDS_SIGNED: Final = 2
 """How many words at the end of an agent's command line its token names. An interpreter adds words at the front."""
 
@@ -53,10 +54,10 @@ class Noted(msgspec.Struct):
 
 
 class Journal:
-    """One line for each event of a run. The file is empty while no agent is running.
+    """The lines of the agents that are running. A thread writes them, and so notices a disk that stalls.
 
-    It is written without fsync, because it has to survive the daemon, not the machine. If it cannot be written, agents
-    run all the same, or nothing could be stopped on a full disk. Their tokens then give them away (`_unnoted`).
+    It is written without fsync, because it has to survive the daemon, not the machine. If it cannot be written in time,
+    agents run all the same, or nothing could be stopped on a full disk. Their tokens then give them away (`_unnoted`).
     """
 
     def __init__(self, directory: str, clock: Clock) -> None:
@@ -67,6 +68,7 @@ class Journal:
         self._tokens: dict[int, str] = {}
         self._lines: dict[int, str] = {}
         """What the file has to say about each run."""
+        self._size = 0
         self.failure = ""
         """Why the file is not up to date; empty if it is."""
         self._handle: int | None = None
@@ -76,27 +78,30 @@ class Journal:
             if not is_disk_error(failure):
                 raise
             self.failure = f"{self._path}: {failure.strerror}"
+        self.writer = Writer(clock, "journal")
 
     def begin(self, run: int, argv: Sequence[str] = ()) -> str:
         """Note that an agent is about to start. The returned token goes into its environment."""
         token = self._clock.token() + _signature([word.encode(errors="replace") for word in argv])
         self._tokens[run] = token
         self._lines[run] = f"begin {token} {self._boot}\n"
-        self._write(self._lines[run])
+        self.renew()
         return token
 
     def started(self, run: int, pid: int) -> None:
         """Note the run's process group."""
         found = read_stat(pid)
-        line = f"group {self._tokens[run]} {pid} {0 if found is None else found.start}\n"
-        self._lines[run] += line
-        self._write(line)
+        self._lines[run] += f"group {self._tokens[run]} {pid} {0 if found is None else found.start}\n"
+        self.renew()
 
     def ended(self, run: int) -> None:
         """Note that the run has ended."""
-        token = self._tokens.pop(run)
-        del self._lines[run]
-        self._write(f"end {token}\n" if self._tokens else "")
+        del self._tokens[run], self._lines[run]
+        self.renew()
+
+    def renew(self) -> None:
+        """Have the file written."""
+        self.writer.put("write", self._write)
 
     def left_over(self) -> list[Noted]:
         """Agents that an earlier daemon started since the machine booted, and whose end it did not note."""
@@ -110,7 +115,7 @@ class Journal:
                     noted[token] = Noted(token)
                 case ["group", token, group, start] if token in noted and group.isdecimal() and start.isdecimal():
                     noted[token] = Noted(token, int(group), int(start))
-                case ["end", token]:
+                case ["end", token]:  # Daemons up to 0.2.0 only appended.
                     noted.pop(token, None)
                 case _:
                     continue  # From an earlier boot, or incomplete: there is nothing to end.
@@ -125,11 +130,15 @@ class Journal:
             self._wait(groups, deadline_ms)
         remaining = [found.pid for found in members(groups)]
         if not remaining:
-            self._write("")
+            self._write()
         return remaining
 
     def close(self) -> None:
         """Close the file. It stays on disk for the next daemon."""
+        self.writer.put("close", self._close)
+        self.writer.close()
+
+    def _close(self) -> None:
         if self._handle is not None:
             with suppress(OSError):  # The disk is gone.
                 os.close(self._handle)
@@ -140,18 +149,18 @@ class Journal:
         while any(members(groups)) and self._clock.now() < deadline:
             idle.poll(_POLL_MS)
 
-    def _write(self, line: str) -> None:
-        """Append a line. Without one, or after a failure, write the whole file anew: it may lack the end of a run."""
-        is_anew = not line or bool(self.failure)
-        data = ("".join(self._lines.values()) if is_anew else line).encode()
+    def _write(self) -> None:
+        """Overwrite the file. Empty lines cover the rest of it, in case the daemon is killed before that is cut off."""
+        data = "".join(self._lines.copy().values()).encode()
+        padded, written = data.ljust(self._size, b"\n") if data else b"", 0
         try:
             if self._handle is None:
                 self._handle = os.open(self._path, _FLAGS, 0o600)
-            if is_anew:
-                os.ftruncate(self._handle, 0)
-            rest = data
-            while rest:
-                rest = rest[os.write(self._handle, rest) :]
+            while written < len(padded):
+                written += os.pwrite(self._handle, padded[written:], written)
+            if len(data) < self._size or not data or self.failure:
+                os.ftruncate(self._handle, len(data))
+            self._size = len(data)
         except OSError as failure:
             self.failure = f"{self._path}: {failure.strerror}"
         else:

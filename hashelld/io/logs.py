@@ -101,7 +101,11 @@ class Log:
         journald: Journald | None = None,
         file: LogFile | None = None,
         node: str = "",
+        stream: LogFile | None = None,
     ) -> None:
+        """`stream` writes to `handle`, if that is a file on a disk."""
+        self._stream = stream
+        self._lost_by_stream = 0
         self._file = file
         self._file_failure = ""
         self._origin = f"{node} hashelld[{os.getpid()}]".lstrip()
@@ -140,18 +144,28 @@ class Log:
         if self._journald is None and not self._room.poll(0):
             self._lost += 1
             return
+        if self._stream is not None and (lost := self._stream.lost - self._lost_by_stream):
+            self._lost = lost
+            self._lost_by_stream += 0 if self._stream.failure else lost  # This line may be lost, too.
         if self._lost:
             note = Note(note.event, {**note.fields, "lines_lost": self._lost}, note.level)
             line = format_note(note, self._wall_ms(), self._form, self._origin)
         try:
             if self._journald is not None:
                 self._journald.send(note, line[:LINE_BYTES_MAX])
+            elif self._stream is not None:
+                self._stream.add(line.encode(errors="replace")[:LINE_BYTES_MAX] + b"\n")
             else:
                 os.write(self._handle, line.encode(errors="replace")[:LINE_BYTES_MAX] + b"\n")
         except OSError:
             self._lost += 1
         else:
             self._lost = 0
+
+    def flush(self, span_ms: int) -> None:
+        """Wait at most so long until stderr has the lines."""
+        if self._stream is not None:
+            self._stream.flush(span_ms)
 
     def recent(self, limit: int) -> tuple[str, ...]:
         """The newest lines, newest last, including those that stderr did not take."""

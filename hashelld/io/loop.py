@@ -122,6 +122,7 @@ class Loop:
         if self._has_new_keys:
             self._has_new_keys = False
             world.read_keys()
+        world.take_keys()
         if (keys := changes.take()) is not None:
             for source in (world.peers.socket, world.peers.monitor):
                 self._poller.unregister(source)
@@ -201,7 +202,7 @@ class Loop:
         yield from self._share_of("peers")
         if world.peers.monitor in ready:
             world.peers.watch(now)
-        if world.clients.socket in ready or world.clients.monitor in ready:
+        if world.clients.socket in ready or world.clients.monitor in ready or world.clients.has_news:
             self._backlog.setdefault("clients", world.clients.receive(now))
         yield from self._share_of("clients")
 
@@ -252,7 +253,7 @@ class Loop:
     def _look_after(self, now: Millis) -> None:
         """The checks of every turn."""
         world = self._world
-        if self._has_new_keys or world.key_changes.is_waiting:
+        if self._has_new_keys or world.new_keys or world.key_changes.is_waiting:
             self._change_keys(now)
         if (checked := world.checker.news(now)) is not None:
             self._step(checked)
@@ -260,9 +261,7 @@ class Loop:
         world.watchdog.pet(self._clock.now())
         world.tell_unwritten()
         world.follow_addresses(now)
-        silent_ms = world.store.silent_ms(now)
-        if silent_ms > world.config.initdead_ms and not self._is_store_lost:
-            self._on_event(StoreFailed(f"the disk has not answered for {silent_ms} ms"))
+        self._judge_disk(now)
         offset_ms = self._clock.offset_ms()
         if abs(offset_ms - self._offset_ms) > WALL_JUMP_MS:
             self._offset_ms = offset_ms
@@ -273,6 +272,15 @@ class Loop:
             self._report_links(now)
         elif not self._links:
             self._report_links(now)
+
+    def _judge_disk(self, now: Millis) -> None:
+        """A node whose disk hangs stops its resources. Their stops may hang with it, so it soon falls silent, too."""
+        world, config = self._world, self._world.config
+        silent_ms = world.disk_silent_ms(now)
+        if silent_ms > config.initdead_ms and not self._is_store_lost:
+            self._on_event(StoreFailed(f"the disk has not answered for {silent_ms} ms"))
+        if silent_ms > config.initdead_ms + config.deadtime_ms:
+            world.fall_silent()
 
     def _report_links(self, now: Millis) -> None:
         links = self._world.beats.links(now)

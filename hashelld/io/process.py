@@ -2,37 +2,35 @@
 
 from __future__ import annotations
 
-import errno
-import fcntl
 import math
 import os
 import select
 import signal
-import stat
 import time
 from contextlib import suppress
 from heapq import heappop, heappush
 from typing import Final
 
-from hashelld.agents.kinds import BASE_ENVIRONMENT
-from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
-from hashelld.config.marks import mark_of, mark_variables
-from hashelld.core.effects import RunAgent
+from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX
+from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.launching import Launch, Launcher
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
-from hashelld.io.agents.spawning import open_mark
-from hashelld.io.agents.unprivileged import Account, Accounts, launcher_input
+from hashelld.io.agents.unprivileged import Accounts
 from hashelld.io.agents.waiting import Waiting
 from hashelld.io.agents.watching import watch
-from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, members, signal_group
+from hashelld.io.calls import Calls
+from hashelld.io.journal import Journal, members, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
-from hashelld.model.secret import SECRETS_DIR, SecretRefused, Told
+from hashelld.model.secret import SECRETS_DIR, Told
 
 
-_F_SETPIPE_SZ: Final = 1031
-"""Portable builds of Python lack this constant."""
+_PROBE_MS: Final = 500
+"""While agents run, the journal is written this often, so that a stall of its disk is noticed. It only sets a pace."""
+_CROWDED: Final = "it was not started, because too many agents were running"
+_UNLOADED: Final = "it was not started, because its file, a secret or a user could not be read in time"
 _READS_PER_TURN_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
 
@@ -43,6 +41,7 @@ class _Output:
     __slots__ = ("handle", "kept")
 
     def __init__(self, handle: int) -> None:
+        os.set_blocking(handle, False)
         self.handle = handle
         self.kept = bytearray()
 
@@ -65,26 +64,21 @@ class _Output:
 
 
 class _Run:
-    """One running agent."""
+    """One agent. It has a process when `Processes` no longer has its `Launch`."""
 
-    __slots__ = ("awaited", "begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "resolved")
+    __slots__ = ("awaited", "begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "resolved", "stalled_ms")
 
-    def __init__(
-        self,
-        effect: RunAgent,
-        resolved: Told,
-        pid: int,
-        awaited: int,
-        outputs: tuple[_Output, _Output],
-        begun_ms: Millis,
-    ) -> None:
+    resolved: Told
+    pid: int
+    awaited: int
+    """The process whose end is awaited: the agent, and after it was killed each of its children."""
+    outputs: tuple[_Output, _Output]
+
+    def __init__(self, effect: RunAgent, begun_ms: Millis, stalled_ms: Millis) -> None:
         self.effect = effect
-        self.resolved = resolved
-        self.pid = pid
-        self.awaited = awaited
-        """The process whose end is awaited: the agent, and after it was killed each of its children."""
-        self.outputs = outputs
         self.begun_ms = begun_ms
+        self.stalled_ms = stalled_ms
+        """The sum of the disk's stalls before it began."""
         self.is_killed = False
         self.gone_by_ms: Millis | None = None
         """The children of a killed agent are awaited until then: one that hangs in the kernel may never end."""
@@ -100,11 +94,12 @@ class Processes:
         files: OpenFiles | None = None,
         room: int = AGENTS_MAX,
         share_ms: float = math.inf,
+        grace_ms: Millis = 0,
     ) -> None:
         """`room` is the number of agents that may run at once.
 
-        When starts have taken `share_ms`, further agents wait for the next `on_time` and `on_ready`. Each start blocks
-        until the new process has had a processor: on a busy machine, thirty in a row can take longer than deadtime.
+        The loop waits at most `share_ms` for a start. When starts have taken that time, further agents wait for the
+        next `on_time` and `on_ready`. A stall of the journal's disk extends a timeout by up to `grace_ms`.
         """
         self._share_s = self._left_s = share_ms / 1000
         self._files = OpenFiles() if files is None else files
@@ -112,14 +107,18 @@ class Processes:
         self._waiting = Waiting(room)
         self._journal = journal
         self._secrets = Secrets(SECRETS_DIR) if secrets is None else secrets
-        self._accounts = Accounts()
+        self._grace_ms = grace_ms
+        self._probed_ms: Millis = 0
+        calls = Calls(self._ring)
+        self._launcher = Launcher(calls, journal, self._secrets, Accounts(calls), self._files, self.oom_score)
+        self._launches: dict[int, Launch] = {}
         self._epoll = select.epoll()
         self._runs: dict[int, _Run] = {}
         self._by_handle: dict[int, int] = {}
         self._deadlines: list[tuple[Millis, int, int]] = []
         self._given_up: list[AgentEnded] = []
-        """The ends of agents that only waited. `_bell` is readable while there are any, or agents may wait for time."""
-        self._bell = os.eventfd(0)
+        """The ends of agents that only waited. `_bell` is readable while there are any, or starts can go on."""
+        self._bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
         self._epoll.register(self._bell, select.EPOLLIN)
 
     def fileno(self) -> int:
@@ -128,6 +127,11 @@ class Processes:
 
     def __len__(self) -> int:
         return len(self._runs)
+
+    @property
+    def is_starting(self) -> bool:
+        """Is another thread still starting an agent?"""
+        return not all(launch.call.has_ended for launch in self._launches.values())
 
     def spawn(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
         """Start an agent, as soon as there is room. If that fails at once, returns its `AgentEnded` event."""
@@ -140,60 +144,64 @@ class Processes:
         failed = self._start(now, effect)
         self._left_s -= time.monotonic() - began_s
         if self._left_s < 0:
-            os.eventfd_write(self._bell, 1)
+            self._ring()
         return failed
 
+    def _ring(self) -> None:
+        os.eventfd_write(self._bell, 1)
+
     def _start(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
-        try:
-            resolved = self._secrets.resolve(effect)
-        except SecretRefused as refusal:
-            return AgentEnded(run=effect.run, rc=None, error=str(refusal))
-        account = self._accounts.chosen(may_be_root=effect.may_be_root) if effect.is_unprivileged else None
-        error = self._objection(effect, resolved.stdin, account)
-        if error:
-            return AgentEnded(run=effect.run, rc=None, error=error)
-        token = self._journal.begin(effect.run, effect.argv)
-        own = {TOKEN_VARIABLE: token, NODE_VARIABLE: self._journal.state}
-        mark = "" if effect.marked_as is None else mark_of(self._journal.state, effect.marked_as)
-        if mark:
-            own |= mark_variables(mark)
-        environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
-        try:
-            if account is None:
-                pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment, mark)
-            else:
-                wanted = launcher_input(effect.argv, environment)
-                pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
-        except (OSError, ValueError) as failure:
-            self._journal.ended(effect.run)
-            reason = failure.strerror if isinstance(failure, OSError) else str(failure)
-            return AgentEnded(run=effect.run, rc=None, error=f"{effect.argv[0]}: {reason}")
-        self.oom_score.restore(pid)
-        self._journal.started(effect.run, pid)
-        try:
-            run = _Run(effect, resolved, pid, self._files.moved_up(watch(pid)), outputs, now)
-        except OSError as failure:
-            _abandon(pid, outputs)
-            self._journal.ended(effect.run)
-            return AgentEnded(run=effect.run, rc=None, error=f"{effect.argv[0]}: {failure.strerror}")
-        self._runs[effect.run] = run
-        for handle in (run.awaited, *(output.handle for output in outputs)):
-            self._by_handle[handle] = effect.run
-            self._epoll.register(handle, select.EPOLLIN)
+        run = self._runs[effect.run] = _Run(effect, now, self._journal.writer.stalled_ms())
         heappush(self._deadlines, (now + effect.timeout_ms, effect.run, signal.SIGTERM))
+        launch = self._launches[effect.run] = Launch(self._launcher, effect)
+        self._probed_ms = now
+        return self._take_over(run) if launch.call.wait(self._share_s * 1000) else None
+
+    def _take_over(self, run: _Run) -> AgentEnded | None:
+        """Watch the process of a start that has ended. Returns the event if there is no process."""
+        number = run.effect.run
+        started = self._launches.pop(number).outcome()
+        if isinstance(started, AgentEnded):
+            self._forget(number)
+            return started
+        run.resolved, run.pid, run.awaited = started.resolved, started.pid, started.end
+        run.outputs = _Output(started.stdout), _Output(started.stderr)
+        for handle in (started.end, started.stdout, started.stderr):
+            self._by_handle[handle] = number
+            self._epoll.register(handle, select.EPOLLIN)
+        self._journal.started(number, run.pid)
+        if run.is_killed:
+            signal_group(run.pid, signal.SIGKILL)
         return None
+
+    def _forget(self, number: int) -> None:
+        del self._runs[number]
+        self._journal.ended(number)
 
     def kill(self, run: int) -> None:
         """Kill the run's process group. `AgentEnded` follows. Does nothing if the run has already ended."""
-        found = self._runs.get(run)
-        if found is not None:
-            _kill(found, signal.SIGKILL)
-        self._give_up(run, "")
+        if run in self._runs:
+            self._kill(self._runs[run], signal.SIGKILL)
+        elif self._waiting.drop(run):
+            self._give_up(AgentEnded(run=run, rc=None))
 
-    def _give_up(self, run: int, why: str) -> None:
-        if self._waiting.drop(run):
-            self._given_up.append(AgentEnded(run=run, rc=None, stderr=why))
-            os.eventfd_write(self._bell, 1)
+    def _kill(self, run: _Run, what: int) -> None:
+        number, run.is_killed = run.effect.run, True
+        if number not in self._launches:
+            signal_group(run.pid, what)
+        elif self._launches[number].cancel():
+            del self._launches[number]
+            self._forget(number)
+            self._give_up(AgentEnded(run=number, rc=None, stderr=_UNLOADED if what == signal.SIGTERM else ""))
+
+    def _give_up(self, ended: AgentEnded) -> None:
+        self._given_up.append(ended)
+        self._ring()
+
+    def _due_ms(self, run: _Run) -> Millis:
+        """When an agent times out. A resource is not to blame for a frozen disk. A fencing has to end in time."""
+        grace_ms = 0 if run.effect.urgency is Urgency.FENCING else self._grace_ms
+        return run.begun_ms + run.effect.timeout_ms + min(self._journal.writer.stalled_ms() - run.stalled_ms, grace_ms)
 
     def deadline(self) -> Millis | None:
         """When `on_time` has to be called next."""
@@ -204,15 +212,24 @@ class Processes:
     def on_time(self, now: Millis) -> None:
         """End process groups that have timed out, first with SIGTERM, later with SIGKILL. A new turn begins."""
         self._left_s = self._share_s
+        if self.is_starting:
+            self._files.restore()
+        if self._runs and now - self._probed_ms >= _PROBE_MS:
+            self._probed_ms = now
+            self._journal.renew()
         for late in [number for due, number in self._waiting.deadlines() if due <= now] if self._waiting else ():
-            self._give_up(late, "it was not started, because too many agents were running")
+            self._waiting.drop(late)
+            self._give_up(AgentEnded(run=late, rc=None, error=_CROWDED, is_shortage=True))
         # The timeout of an agent that has ended is dropped early, or it would wake the loop.
         while self._deadlines and (self._deadlines[0][0] <= now or self._deadlines[0][1] not in self._runs):
             _, number, what = heappop(self._deadlines)
             run = self._runs.get(number)
             if run is None:
                 continue
-            _kill(run, what)
+            if what == signal.SIGTERM and (due_ms := self._due_ms(run)) > now:
+                heappush(self._deadlines, (due_ms, number, what))
+                continue
+            self._kill(run, what)
             if run.gone_by_ms is not None:
                 self._watch(run, os.eventfd(1))  # Readable at once, so `on_ready` looks at the run again.
             if what == signal.SIGTERM:
@@ -221,10 +238,13 @@ class Processes:
     def on_ready(self, now: Millis) -> list[AgentEnded]:
         """Read the output of agents. Returns those that have ended."""
         ended, self._given_up = self._given_up, []
+        with suppress(BlockingIOError):
+            os.eventfd_read(self._bell)
+        launched = [self._runs[number] for number, launch in self._launches.items() if launch.call.has_ended]
+        ended += filter(None, map(self._take_over, launched))
         over = []
         for handle, _ in self._epoll.poll(0):
             if handle == self._bell:
-                os.eventfd_read(handle)
                 continue
             run = self._runs[self._by_handle[handle]]
             if handle == run.awaited:
@@ -241,17 +261,15 @@ class Processes:
 
     def close(self) -> None:
         """Stop watching the agents that are still running. The next daemon finds them in the journal."""
-        for run in self._runs.values():
-            self._release(run)
+        self._launcher.calls.close()
+        for number, run in self._runs.items():
+            if number in self._launches:
+                self._launches[number].cancel()
+            else:
+                self._release(run)
         self._runs.clear()
         self._epoll.close()
         os.close(self._bell)
-
-    def _objection(self, effect: RunAgent, stdin: str, account: Account | None) -> str:
-        path = effect.argv[0] if effect.argv else ""
-        if len(stdin.encode()) > STDIN_BYTES_MAX:
-            return f"{path}: its input is longer than {STDIN_BYTES_MAX} bytes"
-        return _path_objection(path, os.geteuid() if account is None else account.uid)
 
     def _awaits_child(self, now: Millis, run: _Run) -> bool:
         """Kill the rest of the group, and watch a process that is still alive: the next agent must not meet it."""
@@ -277,8 +295,7 @@ class Processes:
         for output in run.outputs:
             output.read()
         self._release(run)
-        del self._runs[run.effect.run]
-        self._journal.ended(run.effect.run)
+        self._forget(run.effect.run)
         stdout, stderr = run.outputs
         code = os.waitstatus_to_exitcode(status)
         return AgentEnded(
@@ -298,77 +315,6 @@ class Processes:
         # Closing a pipe removes it from the epoll set only if no child inherited it.
         _unregister(self._epoll, handle)
         os.close(handle)
-
-
-def _spawn(
-    files: OpenFiles, argv: tuple[str, ...], stdin: str, environment: dict[str, str], mark: str = ""
-) -> tuple[int, tuple[_Output, _Output]]:
-    opened: list[int] = []
-    try:
-        source = _source(stdin)
-        opened.append(source)
-        stdout, stdout_end = os.pipe2(os.O_CLOEXEC)
-        opened += [stdout, stdout_end]
-        stderr, stderr_end = os.pipe2(os.O_CLOEXEC)
-        opened += [stderr, stderr_end]
-        given = [source, stdout_end, stderr_end]
-        if mark and (marked := open_mark(mark)) is not None:
-            opened.append(marked)
-            given.append(marked)
-        pid = files.spawn(argv, environment, given)
-    except BaseException:
-        for handle in opened:
-            os.close(handle)
-        raise
-    for handle in given:
-        os.close(handle)
-    os.set_blocking(stdout, False)
-    os.set_blocking(stderr, False)
-    return pid, (_Output(files.moved_up(stdout)), _Output(files.moved_up(stderr)))
-
-
-def _abandon(pid: int, outputs: tuple[_Output, _Output]) -> None:
-    """End an agent that has just started, and cannot be watched."""
-    signal_group(pid, signal.SIGKILL)
-    os.waitpid(pid, 0)
-    for output in outputs:
-        os.close(output.handle)
-
-
-def _source(text: str) -> int:
-    """The agent's standard input: nothing, or a pipe whose buffer already holds the whole text."""
-    if not text:
-        return os.open("/dev/null", os.O_RDONLY | os.O_CLOEXEC)
-    source, end = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
-    try:
-        if len(text.encode()) > STDIN_BYTES_MAX:
-            with suppress(OSError):  # Too little is written then.
-                fcntl.fcntl(end, _F_SETPIPE_SZ, len(text.encode()))
-        written = os.write(end, text.encode())
-    finally:
-        os.close(end)
-    if written < len(text.encode()):
-        os.close(source)
-        raise BlockingIOError(errno.EAGAIN, "the kernel's pipe buffer is too small for the input")
-    os.set_blocking(source, True)
-    return source
-
-
-def _path_objection(path: str, uid: int) -> str:
-    if not path.startswith("/") or ".." in path.split("/"):
-        return f"{path or 'no program'}: an agent needs an absolute path without '..'"
-    try:
-        status = os.stat(path)  # noqa: PTH116 - a Path costs more than the call, for each agent
-    except OSError as failure:
-        return f"{path}: {failure.strerror}"
-    if status.st_mode & stat.S_IWOTH or status.st_uid not in (0, uid):
-        return f"{path}: other users can change it (it must belong to root or the user who runs it, mode 0755)"
-    return ""
-
-
-def _kill(run: _Run, number: int) -> None:
-    run.is_killed = True
-    signal_group(run.pid, number)
 
 
 def _unregister(epoll: select.epoll, handle: int) -> None:

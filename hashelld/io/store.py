@@ -45,6 +45,7 @@ class Store:
         self._owed_incidents: dict[str, Incident | None] = {}
         """What could not be written yet, by id; None for one that is to be dropped."""
         self._is_synced = True
+        self._has_failed = False
         self._files: tuple[int, ...] = ()
         self._mark = Mark(Path(directory) / MARK_NAME)
         make_directory(directory)
@@ -83,9 +84,9 @@ class Store:
             self._jobs.put(job)
 
     def silent_ms(self, now: Millis) -> Millis:
-        """How long the oldest write has been waiting; 0 if none is."""
+        """How long the oldest write has been waiting; 0 if none is, or if the disk has answered with an error."""
         oldest = next(iter(self._waiting.copy().values()), None)
-        return 0 if oldest is None else now - oldest
+        return 0 if oldest is None or self._has_failed else now - oldest
 
     def close(self, wait_ms: Millis = _CLOSE_MS) -> None:
         """Finish the queued writes, but wait no longer than this."""
@@ -124,6 +125,7 @@ class Store:
             failure = failure_text(self._path, found)
         finally:
             if failure:
+                self._has_failed = True
                 self._report(StoreFailed(failure))
             self._opening.close()
 

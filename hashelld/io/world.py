@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import os
+from collections import deque
 from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from functools import partial
@@ -15,6 +16,7 @@ import zmq
 
 from hashelld.config.file import to_settings
 from hashelld.config.limits import AGENTS_MAX, FLUSH_MS, TURN_SHARE_MS, handshake_ms
+from hashelld.config.marks import mark_of
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import (
     Announce,
@@ -41,6 +43,7 @@ from hashelld.core.effects import (
     Send,
     SetBeat,
     SignIn,
+    Stored,
     TellLog,
     Watch,
 )
@@ -49,7 +52,7 @@ from hashelld.io import keys
 from hashelld.io.addresses.announce import announce
 from hashelld.io.addresses.runs import Addresses
 from hashelld.io.agents.open_files import OpenFiles
-from hashelld.io.agents.sbd import SbdWatch, with_disks
+from hashelld.io.agents.sbd import SbdWatch
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.state_folder import (
@@ -64,6 +67,7 @@ from hashelld.io.agents.state_folder import (
     started_devices,
 )
 from hashelld.io.beats import BeatThread
+from hashelld.io.calls import Call, Calls, file_wait_ms
 from hashelld.io.clients import ClientSocket, SocketTaken
 from hashelld.io.clock import Clock
 from hashelld.io.inbox import Inbox
@@ -82,6 +86,7 @@ from hashelld.io.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.store import Store
 from hashelld.io.stored.disk_errors import failure_text, is_disk_error
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
+from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import LogIs
 from hashelld.wire.drops import Dropped
@@ -91,8 +96,6 @@ Draw = Callable[[int, int], int]
 """Returns a random integer between two others, both included."""
 _FOR_EVER_MS: Final[Millis] = 1 << 62
 """A moment that the clock never reaches."""
-_FAST_BELOW_MS: Final[Millis] = 500
-"""With a shorter `deadtime`, the start of an agent lets the beats go on meanwhile, which costs time."""
 
 
 class StartFailed(Exception):
@@ -110,9 +113,13 @@ class World:
         self.exit: Exit | None = None
         self._failed_at_once: list[Event] = []
         self._is_announcing = True
-        self._sbd = SbdWatch()
+        self._wait_ms = file_wait_ms(config.deadtime_ms)
+        self._sbd = SbdWatch(self._wait_ms)
+        self._unnoted: deque[tuple[str, OSError]] = deque()
+        self.new_keys: Call[Keys] | None = None
+        """The reading of the key files, until `take_keys` has its result."""
         self._cut_off_until_ms: Millis = 0
-        self._files = OpenFiles(has_fast_beats=config.deadtime_ms < _FAST_BELOW_MS)
+        self._files = OpenFiles()
         self._files.raise_limit()
         self._room = self._files.room(sum(len(node.addresses) for node in config.nodes))
         self._unwritten: dict[str, str] = {}
@@ -120,23 +127,17 @@ class World:
         with ExitStack() as opened:
             self.inbox = Inbox()
             opened.callback(self.inbox.close)
+            self._calls = opened.enter_context(closing(Calls(self.inbox.wake)))
             self.store = Store(config.state, clock)
             opened.callback(self.store.close)
             self.failure = self.store.failure
             """Why a disk keeps this daemon from starting. It then only stops what an earlier one left running."""
             # From here on this daemon holds the store's lock, so the agents in the journal belong to no other daemon.
-            try:
-                self.journal = Journal(config.state, clock)
-            except OSError as failure:
-                raise StartFailed(f"{failure.filename}: {failure.strerror}") from failure
-            opened.callback(self.journal.close)
+            self.journal = opened.enter_context(closing(_open_journal(config.state, clock)))
             self._prepare_for_agents()
             _end_orphans(self.journal)
-            stored, folder = self.store.load(), self._state_folder
-            attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
-            leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter, life_of_machine())
-            devices = started_devices(folder)
-            self.stored = msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases)
+            self._life = life_of_machine()
+            self.stored = self._inherit()
             self._open_agents(opened)
             self.pings = opened.enter_context(closing(Pinger()))
             self.qdisk = QuorumDisk(config.disk.path) if config.disk is not None else None
@@ -145,10 +146,20 @@ class World:
             self._open_sockets(opened, accepted)
             self._opened = opened.pop_all()
 
+    def _inherit(self) -> Stored:
+        """What the store holds, and what the last daemon has kept beside it."""
+        stored, folder = self.store.load(), self._state_folder
+        attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
+        leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter, self._life)
+        devices = started_devices(folder)
+        return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases)
+
     def _open_agents(self, opened: ExitStack) -> None:
         config = self.config
+        self._notes = opened.enter_context(closing(Writer(self.clock, "notes")))
+        mark_of(config.state, ResourceId(""))  # The first call reads the disk.
         secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
-        self.processes = Processes(self.journal, secrets, self._files, self._room, TURN_SHARE_MS)
+        self.processes = Processes(self.journal, secrets, self._files, self._room, TURN_SHARE_MS, config.initdead_ms)
         opened.callback(self.processes.close)
         self.signs = opened.enter_context(closing(Signs(self._files, config.state, self._tell_unwatched)))
         addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
@@ -192,7 +203,9 @@ class World:
             address = f"{', '.join(config.own.addresses)} port {config.own.port}"
             raise StartFailed(f"cannot listen on {address}: {failure.strerror}") from failure
         try:
-            self.clients = ClientSocket(context, config.socket, config.node, handshake_ms(config.deadtime_ms))
+            self.clients = ClientSocket(
+                context, config.socket, config.node, handshake_ms(config.deadtime_ms), self.inbox.wake
+            )
         except SocketTaken as failure:
             if not is_disk_error(failure.__cause__):
                 raise
@@ -232,7 +245,7 @@ class World:
         and again, its peers must still lose it and take over.
         """
         if self.failure:
-            self._cut_off(_FOR_EVER_MS)
+            self.fall_silent()
         else:
             self.store.start(self.inbox.put)
         if self.qdisk is not None and not self.failure:
@@ -265,6 +278,13 @@ class World:
             if reason and reason != self._unwritten.get(event):
                 self.note(event, reason=reason)
         self._unwritten = now
+        while self._unnoted:
+            event, failure = self._unnoted.popleft()
+            self.note(event, folder=str(self._state_folder), reason=failure.strerror)
+
+    def disk_silent_ms(self, now: Millis) -> Millis:
+        """For how long a write to the state directory has been waiting."""
+        return max(self.store.silent_ms(now), self.journal.writer.silent_ms(now))
 
     def carry_out(self, effects: list[Effect]) -> list[Event]:
         """Carry out effects in order. Returns events for those that failed or ended at once."""
@@ -276,6 +296,7 @@ class World:
         return failed
 
     def _do(self, effect: Effect) -> None:  # noqa: C901, PLR0912, PLR0915 - one case for each effect
+        folder, counter = self._state_folder, self.stored.incarnation.counter
         match effect:
             case Send():
                 self._send(effect)
@@ -286,11 +307,11 @@ class World:
             case Record() | KeepTokens():
                 self.store.keep(effect)
             case KeepDevices():
-                self._keep_devices(effect)
+                self._keep("io.devices-unnoted", partial(keep_devices, folder, effect.started))
             case KeepAttributes():
-                self._keep_attributes(effect)
+                self._keep("io.attributes-unnoted", partial(keep_attributes, folder, counter, effect.kept))
             case KeepLeases():
-                self._keep_leases(effect)
+                self._keep("io.leases-unnoted", partial(keep_leases, folder, counter, effect.leases, self._life))
             case RunAgent():
                 self._run_agent(effect)
             case KillAgent():
@@ -304,7 +325,7 @@ class World:
             case Announce():
                 self._announce(effect)
             case CutOff(until_ms=until_ms):
-                self._cut_off(_FOR_EVER_MS if self.failure else until_ms)
+                self._cut_off(until_ms)
             case Ping():
                 self.pings.ask(self.clock.now(), effect.addresses)
             case LookAtSbd(disks=disks):
@@ -325,24 +346,38 @@ class World:
             case Arm():
                 self._watched(self.watchdog.arm)
             case SelfFence():
-                self.note("io.self-fence", reason=effect.reason)  # Log it first: nothing may run after the next line.
+                self.note("io.self-fence", reason=effect.reason)  # Log it first: nothing may run after the end.
+                self.log.flush(TURN_SHARE_MS)
                 self._watched(self.watchdog.end)
             case Exit():
                 self.exit = effect
 
+    def fall_silent(self) -> None:
+        """Have the peers lose this node, and take over."""
+        self._cut_off(_FOR_EVER_MS)
+
     def _cut_off(self, until_ms: Millis) -> None:
-        self._cut_off_until_ms = until_ms
-        self.beats.cut_off(until_ms)
+        if self._cut_off_until_ms != _FOR_EVER_MS:
+            self._cut_off_until_ms = until_ms
+            self.beats.cut_off(until_ms)
 
     def is_cut_off(self) -> bool:
-        """Is this node cut off from its peers, for a crash test or because it cannot start?"""
+        """Is this node cut off from its peers, for a crash test or because of its disk?"""
         return self.clock.now() < self._cut_off_until_ms
 
     def read_keys(self) -> None:
-        """Read the key files again, so that keys can be replaced without a restart. A bad file changes nothing."""
+        """Read the key files again, so that keys can be replaced without a restart."""
+        self.new_keys = self._calls.begin(partial(keys.load, self.config.keys))
+        self.new_keys.wait(self._wait_ms)
+
+    def take_keys(self) -> None:
+        """Offer the keys if they have been read. A bad file changes nothing."""
+        if self.new_keys is None or not self.new_keys.has_ended:
+            return
+        read, self.new_keys = self.new_keys, None
         try:
-            self.key_changes.offer(self.clock.now(), keys.load(self.config.keys))
-        except keys.KeyFileError as failure:
+            self.key_changes.offer(self.clock.now(), read.result())
+        except (keys.KeyFileError, OSError) as failure:
             self.refuse_keys(str(failure))
 
     def refuse_keys(self, reason: str) -> None:
@@ -395,30 +430,24 @@ class World:
         except OSError as failure:
             self.exit = Exit(1, f"the watchdog cannot be armed: {failure}")
 
-    def _keep_devices(self, effect: KeepDevices) -> None:
-        try:
-            keep_devices(self._state_folder, effect.started)
-        except OSError as failure:
-            self.note("io.devices-unnoted", folder=str(self._state_folder), reason=failure.strerror)
+    def _keep(self, event: str, keep: Callable[[], None]) -> None:
+        """Write a file for the next daemon: before the next effect, unless its disk stalls. A failure logs `event`."""
 
-    def _keep_attributes(self, effect: KeepAttributes) -> None:
-        try:
-            keep_attributes(self._state_folder, self.stored.incarnation.counter, effect.kept)
-        except OSError as failure:
-            self.note("io.attributes-unnoted", folder=str(self._state_folder), reason=failure.strerror)
+        def write() -> None:
+            try:
+                keep()
+            except OSError as failure:
+                self._unnoted.append((event, failure))
 
-    def _keep_leases(self, effect: KeepLeases) -> None:
-        try:
-            keep_leases(self._state_folder, self.stored.incarnation.counter, effect.leases, life_of_machine())
-        except OSError as failure:
-            self.note("io.leases-unnoted", folder=str(self._state_folder), reason=failure.strerror)
+        self._notes.put(event, write)
+        self._notes.wait(self._wait_ms)
 
     def _run_agent(self, effect: RunAgent) -> None:
         if self.config.stand_in:
             effect = _stood_in(effect, self.config)
         elif self.addresses.takes(self.clock.now(), effect):
             return
-        failed = self.processes.spawn(self.clock.now(), with_disks(effect))
+        failed = self.processes.spawn(self.clock.now(), effect)
         if failed is not None:
             self._failed_at_once.append(failed)
 
@@ -455,6 +484,13 @@ def _stood_in(effect: RunAgent, config: DaemonConfig) -> RunAgent:
         environment = to_settings(config).environment | event
     argv = ("/bin/sh", config.stand_in, *effect.argv)
     return msgspec.structs.replace(effect, argv=argv, environment=environment, is_unprivileged=False)
+
+
+def _open_journal(state: str, clock: Clock) -> Journal:
+    try:
+        return Journal(state, clock)
+    except OSError as failure:
+        raise StartFailed(f"{failure.filename}: {failure.strerror}") from failure
 
 
 def _end_orphans(journal: Journal) -> None:

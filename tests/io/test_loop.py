@@ -32,6 +32,7 @@ from hashelld.core.events import (
     Woken,
 )
 from hashelld.io.clock import Clock
+from hashelld.io.journal import processes
 from hashelld.io.logs import Log
 from hashelld.io.loop import Loop
 from hashelld.io.store import FILE_NAME
@@ -95,8 +96,10 @@ def run_three_agents(world: World) -> None:
         world.processes.on_time(CLOCK.now())  # A new turn: after a slow start, the next agent would wait for one.
         world.carry_out([RunAgent(run=number, argv=("/bin/true",), timeout_ms=60_000)])
     assert len(world.processes) == 3
-    for child in Path(f"/proc/self/task/{os.getpid()}/children").read_text().split():
-        os.waitid(os.P_PID, int(child), os.WEXITED | os.WNOWAIT)
+    until(lambda: not world.processes.is_starting)
+    for found in processes():
+        if found.parent == os.getpid():
+            os.waitid(os.P_PID, found.pid, os.WEXITED | os.WNOWAIT)
 
 
 @pytest.fixture

@@ -15,7 +15,6 @@ import pytest
 
 from hashelld.core.effects import RunAgent
 from hashelld.io.agents.oom_score import OomScore
-from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.clock import Clock
 from hashelld.io.journal import Journal
 from hashelld.io.process import Processes
@@ -48,8 +47,7 @@ def test_the_daemon_keeps_its_score_while_a_start_hangs(tmp_path: Path) -> None:
     os.mkfifo(gate)
     agent.write_text(f"#!/bin/sh\nread line <{gate}\ncat {OWN}\n")
     agent.chmod(0o755)
-    files = OpenFiles(has_fast_beats=True)  # Other threads run during a start.
-    with closing(Journal(str(tmp_path), Clock())) as journal, closing(Processes(journal, files=files)) as processes:
+    with closing(Journal(str(tmp_path), Clock())) as journal, closing(Processes(journal)) as processes:
         processes.oom_score.lower()
         with ThreadPoolExecutor(1) as pool, agent.open() as leased:
             fcntl.fcntl(leased, fcntl.F_SETSIG, signal.SIGURG)  # It is ignored, and SIGIO would end this process.

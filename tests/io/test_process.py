@@ -205,9 +205,9 @@ def test_the_journal_is_empty_when_nothing_runs(processes: Processes, journal: J
     run(processes, script(tmp_path, "sleep 0.2"))
     assert len(journal.left_over()) == 1
     ended(processes)
-    assert path.read_text() == ""
+    until(lambda: path.read_text() == "")
     assert processes.spawn(CLOCK.now(), RunAgent(run=1, argv=("/etc/passwd",), timeout_ms=1)) is not None
-    assert path.read_text() == ""
+    until(lambda: path.read_text() == "")
 
 
 @pytest.mark.parametrize(
@@ -231,6 +231,7 @@ def test_leftover_agents_are_ended_but_not_the_daemons_they_started(
     until(lambda: note.exists() and "end" in note.read_text())
     child, daemon = (int(word) for word in note.read_text().split()[:2])
     until(lambda: (found := read_stat(daemon)) is not None and found.session == daemon)
+    until(lambda: "group" in (state / JOURNAL_NAME).read_text())
     if not is_group_noted:
         path = state / JOURNAL_NAME
         path.write_text("".join(line for line in path.read_text().splitlines(True) if line.startswith("begin")))

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io.agents.spawning import spawn, spawn_with_libc
+from hashelld.io.agents.spawning import spawn
 from hashelld.io.agents.watching import open_pidfd, watch, watch_with_thread
 from hashelld.io.journal import read_stat
 from tests.io.build import until
@@ -26,14 +26,13 @@ def has_pidfds() -> bool:
     return True
 
 
-SPAWNING = pytest.mark.parametrize("start", [spawn, spawn_with_libc])
 WATCHING = pytest.mark.parametrize("look", [watch, watch_with_thread, *[open_pidfd] * has_pidfds()])
 
 
-def output_of(start, folder: Path, argv: tuple[str, ...], environment: dict[str, str]) -> tuple[int, bytes]:
+def output_of(folder: Path, argv: tuple[str, ...], environment: dict[str, str]) -> tuple[int, bytes]:
     (folder / "in").write_text("input\n")
     with (folder / "in").open() as source, (folder / "out").open("w") as out:
-        pid = start(argv, environment, (source.fileno(), out.fileno(), out.fileno()))
+        pid = spawn(argv, environment, (source.fileno(), out.fileno(), out.fileno()))
     assert os.waitpid(pid, 0)[1] == 0
     return pid, (folder / "out").read_bytes()
 
@@ -44,18 +43,16 @@ def is_reported(handle: int) -> bool:
         return bool(poller.poll(0))
 
 
-@SPAWNING
-def test_a_program_gets_its_arguments_variables_and_streams(start, tmp_path: Path) -> None:
+def test_a_program_gets_its_arguments_variables_and_streams(tmp_path: Path) -> None:
     argv = ("/bin/sh", "-c", 'cat; echo "$0|$1|$A"; echo error >&2', "a b", "")
-    _, output = output_of(start, tmp_path, argv, {"A": "x=ü", "PATH": "/usr/bin:/bin"})
+    _, output = output_of(tmp_path, argv, {"A": "x=ü", "PATH": "/usr/bin:/bin"})
     assert output.decode() == "input\na b||x=ü\nerror\n"
 
 
-@SPAWNING
-def test_a_program_leads_its_own_session_and_inherits_no_signal_settings(start, tmp_path: Path) -> None:
+def test_a_program_leads_its_own_session_and_inherits_no_signal_settings(tmp_path: Path) -> None:
     blocked = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
     try:
-        pid, output = output_of(start, tmp_path, ("/bin/cat", "/proc/self/stat", "/proc/self/status"), {})
+        pid, output = output_of(tmp_path, ("/bin/cat", "/proc/self/stat", "/proc/self/status"), {})
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
     first, *lines = output.decode().splitlines()
@@ -66,22 +63,20 @@ def test_a_program_leads_its_own_session_and_inherits_no_signal_settings(start, 
     assert not int(status["SigIgn"], 16) & 1 << signal.SIGPIPE - 1
 
 
-@SPAWNING
 @pytest.mark.parametrize(
     ("argv", "number"),
     [(("/nowhere",), errno.ENOENT), (("/etc/passwd",), errno.EACCES), (("/bin/true", "x" * 10**7), errno.E2BIG)],
     ids=["missing", "no program", "too long"],
 )
-def test_a_program_that_cannot_start_gives_the_reason(start, argv: tuple[str, ...], number: int) -> None:
+def test_a_program_that_cannot_start_gives_the_reason(argv: tuple[str, ...], number: int) -> None:
     with pytest.raises(OSError, match=os.strerror(number)):
-        start(argv, {}, ())
+        spawn(argv, {}, ())
 
 
-@SPAWNING
 @pytest.mark.parametrize(("argument", "variables"), [("a\0b", {}), ("", {"A": "a\0b"}), ("", {"A=B": ""})])
-def test_text_that_a_program_would_get_changed_is_refused(start, argument: str, variables: dict[str, str]) -> None:
+def test_text_that_a_program_would_get_changed_is_refused(argument: str, variables: dict[str, str]) -> None:
     with pytest.raises(ValueError, match=r"null byte|variable name"):
-        start(("/bin/true", argument), variables, ())
+        spawn(("/bin/true", argument), variables, ())
 
 
 @WATCHING

@@ -67,8 +67,8 @@ def test_a_start_that_waits_for_too_long_times_out_and_never_runs(processes: Pro
     assert processes.deadline() == TIMEOUT_MS
     processes.on_time(TIMEOUT_MS)
     (late,) = next_ended(processes)
-    assert (late.run, late.rc, late.error) == (11, None, "")
-    assert "too many agents" in late.stderr
+    assert (late.run, late.rc, late.is_shortage) == (11, None, True)
+    assert "too many agents" in late.error
     processes.kill(10)
     next_ended(processes)
     assert len(processes) == 5
@@ -90,7 +90,7 @@ def test_agents_start_one_turn_after_another_when_starts_take_long_and_fencing_d
                 processes.on_time(0)
                 processes.on_ready(0)
                 running.append(len(processes))
-            assert running == [2, 3, 4, 4]
+            assert running[:4] == [2, 3, 4, 4]
         finally:
             for run in range(4):
                 processes.kill(run)

@@ -55,9 +55,11 @@ class Addresses:
         """Begin the run if it is one of this agent. False: it needs a process, also if no thread can be started."""
         if effect.argv[:-1] != self._program or effect.argv[-1] not in _OPERATIONS or effect.is_unprivileged:
             return False
+        if any(secret.referred(effect.environment.get(name, "")) is not None for name in effect.parameters.variables):
+            return False  # Secrets are on a disk.
         try:
-            worker, resolved = self._worker(), self._secrets.resolve(effect)
-        except (OSError, secret.SecretRefused):
+            worker, resolved = self._worker(), secret.Told(environment=effect.environment, stdin="")
+        except OSError:
             return False
         operation = Operation(effect.argv[-1], resolved.environment)
         task = Task(operation.steps(), operation, effect.run)

@@ -16,7 +16,7 @@ from typing import Final
 
 from hashelld.config.limits import AGENTS_MAX
 from hashelld.config.marks import MARK_HANDLE
-from hashelld.io.agents.spawning import spawn, spawn_with_libc
+from hashelld.io.agents.spawning import spawn
 
 
 WANTED: Final = 16_384
@@ -33,11 +33,7 @@ _SPARE: Final = 64
 class OpenFiles:
     """Make it once, before the daemon opens anything."""
 
-    def __init__(self, *, has_fast_beats: bool = False) -> None:
-        """Python's own `posix_spawn` is cheaper. But it keeps the interpreter's lock until the new process has had a
-        processor, and fast beats cannot wait so long on a busy machine.
-        """
-        self._spawn = spawn_with_libc if has_fast_beats else spawn
+    def __init__(self) -> None:
         self._of_agents, self._hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         self.limit = self._of_agents
         """The daemon's own."""
@@ -67,17 +63,22 @@ class OpenFiles:
         if self._of_agents <= MARK_HANDLE:
             streams = streams[:3]
         if self.limit == self._of_agents:
-            return self._spawn(argv, environment, streams)
-        if max(streams) >= self._of_agents:  # The C library would refuse these handles.
-            pid = self._spawn(argv, environment, streams)
-            with suppress(OSError):
-                resource.prlimit(pid, resource.RLIMIT_NOFILE, (self._of_agents, self._hard))
-            return pid
-        self._set(self._of_agents)
+            return spawn(argv, environment, streams)
+        self.restore()
         try:
-            return self._spawn(argv, environment, streams)
+            pid = spawn(argv, environment, streams, lambda: self._set(self._of_agents))
         finally:
-            self._set(self.limit)
+            self.restore()
+        with suppress(OSError):
+            if resource.prlimit(pid, resource.RLIMIT_NOFILE) == (self.limit, self._hard):  # It was restored too soon.
+                resource.prlimit(pid, resource.RLIMIT_NOFILE, (self._of_agents, self._hard))
+        return pid
+
+    def restore(self) -> None:
+        """Return to the daemon's own limit. A start that hangs in another thread must not keep it low."""
+        if self.limit != self._of_agents:
+            with suppress(OSError, ValueError):  # Somebody has lowered the hard limit.
+                self._set(self.limit)
 
     def moved_up(self, handle: int) -> int:
         """The same file with a handle above the agents' limit, if one is free there."""

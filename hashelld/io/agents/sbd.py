@@ -6,6 +6,7 @@ inquisitor. That starts a watcher for each disk, which sets its title when it ha
 
 from __future__ import annotations
 
+import math
 import mmap
 import os
 import re
@@ -21,6 +22,7 @@ from hashelld.config.reading import text_in
 from hashelld.config.sbd_file import default_disks
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import SbdSeen
+from hashelld.io.calls import LastKnown
 from hashelld.io.journal import ProcessStat, read_stat
 from hashelld.model.device import SBD_DEVICE, disks_in, disks_text
 
@@ -38,16 +40,17 @@ _SLOT_WAIT_S: Final = 0.02
 class SbdWatch:
     """Looks at sbd. A look lists the processes, and reads only those that are new or are sbd's."""
 
-    def __init__(self) -> None:
+    def __init__(self, wait_ms: float = math.inf) -> None:
+        self._files = LastKnown(wait_ms)
         self._is_sbd: dict[str, bool] = {}
         self._process = ""
         self._slots: dict[str, str] = {}
         """The name of the slot on each disk that this inquisitor has had a watcher for, by sbd's path of the disk."""
-        self._places: dict[str, str] = {}
 
     def look(self, disks: tuple[str, ...]) -> SbdSeen:
         """What sbd does now. It is also told which of its disks these paths, and those of its file, lead to."""
-        titled, default = self._processes(), default_disks()
+        default: tuple[str, ...] = self._files.get((), default_disks)
+        titled = self._processes()
         main = next((one for one, title in titled if title.startswith(_INQUISITOR)), None)
         if main is None:
             return SbdSeen(default_disks=default)
@@ -57,7 +60,7 @@ class SbdWatch:
         watchers = {found[1]: int(found[2]) for found in titles if found}
         for disk in watchers.keys() - self._slots.keys():
             self._begin_reading(disk, watchers[disk])
-        places = self._places = {disk: self._place(disk) for disk in (*disks, *default, *self._slots)}
+        places = {disk: self._files.get(disk, _place, disk) for disk in (*disks, *default, *self._slots)}
         return SbdSeen(
             process=process,
             default_disks=default,
@@ -77,14 +80,6 @@ class SbdWatch:
                     found.append((process, text_in(f"/proc/{pid}/cmdline")))
         return found
 
-    def _place(self, disk: str) -> str:
-        """What is the same for all paths of a disk. A path that has vanished with its disk keeps what it had."""
-        try:
-            status = Path(disk).stat()
-        except (OSError, ValueError):
-            return self._places.get(disk, disk)
-        return str(status.st_rdev) if stat.S_ISBLK(status.st_mode) else disk
-
     def _begin_reading(self, disk: str, slot: int) -> None:
         """Read the name of a slot in a thread, because the disk may hang."""
         slots = self._slots
@@ -97,6 +92,12 @@ class SbdWatch:
         thread = threading.Thread(target=read, name="sbd-slot", daemon=True)
         thread.start()
         thread.join(_SLOT_WAIT_S)
+
+
+def _place(disk: str) -> str:
+    """What is the same for all paths of a disk. After an `OSError`, a path that has vanished keeps what it had."""
+    status = None if "\0" in disk else Path(disk).stat()
+    return str(status.st_rdev) if status is not None and stat.S_ISBLK(status.st_mode) else disk
 
 
 def _is_own_sbd(pid: str) -> bool:

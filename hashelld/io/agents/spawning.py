@@ -1,7 +1,7 @@
 """Starts a program in its own session, with any build of Python.
 
-Python has `setsid` in `posix_spawn` only if the C library that it was built against had it. Portable builds, such as
-conda-forge's, are built against a very old one. The library that they run with is then called directly.
+The C library is called directly. Python's own `posix_spawn` keeps the interpreter's lock until the program is loaded,
+which would stop all threads; and in portable builds, such as conda-forge's, it lacks `setsid`.
 """
 
 from __future__ import annotations
@@ -9,8 +9,8 @@ from __future__ import annotations
 import ctypes
 import os
 import signal
-from collections.abc import Iterable, Mapping, Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache
 from typing import Final
 
 from hashelld.config.marks import MARK_HANDLE, MARK_PREFIX
@@ -23,51 +23,48 @@ _SETPGROUP, _SETSIGDEF, _SETSIGMASK, _SETSID = 0x02, 0x04, 0x08, 0x80
 _Opaque: Final = ctypes.c_uint64 * 128
 """Room for any structure that only the C library looks into. The largest has 336 bytes."""
 _MFD_CLOEXEC: Final = 1
-_LIBC: Final = ctypes.CDLL(None)
+_LIBC: Final = ctypes.PyDLL(None)
+"""For quick calls: they keep the interpreter's lock."""
+_POSIX_SPAWN: Final = ctypes.CDLL(None).posix_spawn
 
 
-def spawn(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
+def spawn(
+    argv: Sequence[str],
+    environment: Mapping[str, str],
+    streams: Sequence[int],
+    before: Callable[[], None] = lambda: None,
+) -> int:
     """Start a program with these handles as 0, 1 and 2, and with no signal blocked. Returns its process id.
 
     A fourth handle is its mark. It leads its own process group before this returns.
-    `OSError` or `ValueError` if it cannot be started.
+    `before` is called at the last moment. `OSError` or `ValueError` if it cannot be started.
     """
-    actions = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in zip(_NUMBERS, streams, strict=False)]
-    try:
-        return os.posix_spawn(
-            argv[0],
-            tuple(argv),
-            environment,
-            file_actions=actions,
-            setsid=True,
-            setsigmask=(),
-            setsigdef=_RESET_SIGNALS,
-        )
-    except NotImplementedError:
-        return spawn_with_libc(argv, environment, streams)
-
-
-def spawn_with_libc(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
-    """The same as `spawn`, without Python's `posix_spawn`."""
     if any(not name or "=" in name[1:] for name in environment):
         raise ValueError("illegal environment variable name")
     arguments = _strings(argv)
     variables = _strings(f"{name}={value}" for name, value in environment.items())
-    actions, attributes, pid = _Opaque(), _Opaque(), ctypes.c_int()
-    with ExitStack() as stack:
-        _check(_LIBC.posix_spawn_file_actions_init(actions))
-        stack.callback(_LIBC.posix_spawn_file_actions_destroy, actions)
-        _check(_LIBC.posix_spawnattr_init(attributes))
-        stack.callback(_LIBC.posix_spawnattr_destroy, attributes)
+    actions, attributes, pid = _Opaque(), _attributes(), ctypes.c_int()
+    _check(_LIBC.posix_spawn_file_actions_init(actions))
+    try:
         for number, handle in zip(_NUMBERS, streams, strict=False):
             _check(_LIBC.posix_spawn_file_actions_adddup2(actions, handle, number))
-        _check(_LIBC.posix_spawnattr_setsigmask(attributes, _signal_set(())))
-        _check(_LIBC.posix_spawnattr_setsigdefault(attributes, _signal_set(_RESET_SIGNALS)))
-        if _LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETSID):
-            # Before 2.26, glibc cannot make a session. A group is all that is needed to end an agent.
-            _check(_LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETPGROUP))
-        _check(_LIBC.posix_spawn(ctypes.byref(pid), arguments[0], actions, attributes, arguments, variables))
+        before()
+        _check(_POSIX_SPAWN(ctypes.byref(pid), arguments[0], actions, attributes, arguments, variables))
+    finally:
+        _LIBC.posix_spawn_file_actions_destroy(actions)
     return pid.value
+
+
+@cache
+def _attributes() -> ctypes.Array[ctypes.c_uint64]:
+    attributes = _Opaque()
+    _check(_LIBC.posix_spawnattr_init(attributes))
+    _check(_LIBC.posix_spawnattr_setsigmask(attributes, _signal_set(())))
+    _check(_LIBC.posix_spawnattr_setsigdefault(attributes, _signal_set(_RESET_SIGNALS)))
+    if _LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETSID):
+        # Before 2.26, glibc cannot make a session. A group is all that is needed to end an agent.
+        _check(_LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETPGROUP))
+    return attributes
 
 
 def open_mark(mark: str) -> int | None:

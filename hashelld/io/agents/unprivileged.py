@@ -16,6 +16,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.io.calls import Calls
+
 
 ALERT_USER: Final = "hacluster"
 """Pacemaker's user, which runs its alert agents."""
@@ -63,17 +65,22 @@ class Accounts:
 
     __slots__ = ("_usual",)
 
-    def __init__(self) -> None:
-        self._usual: Account | None = None
-        with suppress(KeyError):
-            found = pwd.getpwnam(ALERT_USER)
-            self._usual = Account(found.pw_name, found.pw_uid, found.pw_gid)
+    def __init__(self, calls: Calls) -> None:
+        self._usual = calls.begin(_usual_account)
 
     def chosen(self, *, may_be_root: bool) -> Account | None:
-        """As whom an unprivileged agent runs; None for the daemon's own user."""
+        """As whom an unprivileged agent runs; None for the daemon's own user. This waits for the lookup."""
         if os.geteuid() != 0:
             return None
-        return self._usual or (None if may_be_root else Account("nobody", _NOBODY, _NOBODY))
+        self._usual.wait()
+        return self._usual.result() or (None if may_be_root else Account("nobody", _NOBODY, _NOBODY))
+
+
+def _usual_account() -> Account | None:
+    with suppress(KeyError):
+        found = pwd.getpwnam(ALERT_USER)
+        return Account(found.pw_name, found.pw_uid, found.pw_gid)
+    return None
 
 
 def launcher_input(argv: Sequence[str], environment: Mapping[str, str]) -> str:

@@ -15,7 +15,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.io.agents.spawning import spawn_with_libc
+from hashelld.io.agents.spawning import spawn
 from hashelld.wire.self_check import SbdDisk
 
 
@@ -62,7 +62,7 @@ class DiskReader:
         ours, theirs = socket.socketpair()
         with ours, theirs:
             argv = (sys.executable, "-I", "-S", "-c", _READER, self._last.path)
-            return spawn_with_libc(argv, os.environ, [theirs.fileno()] * 3), socket.socket(fileno=ours.detach())
+            return spawn(argv, os.environ, [theirs.fileno()] * 3), socket.socket(fileno=ours.detach())
 
     def close(self) -> None:
         """End the process by closing its input. The end of the daemon does the same."""

@@ -60,6 +60,16 @@ class SmallDisk:
         finally:
             os.close(handle)
 
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Every write to the ext4 waits, as during a backup. It is thawed even if the test is killed."""
+        script = 'trap "" INT TERM; mountpoint -q "$0" && fsfreeze -f "$0" && { echo; read -r _; fsfreeze -u "$0"; }'
+        command = [*self.prefix, "sh", "-c", script, str(self.path)]
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        with subprocess.Popen(command, env={"PATH": SYSTEM_PATH}, start_new_session=True, **pipes) as holder:
+            assert holder.stdout.readline(), "not frozen"
+            yield
+
     def unmount(self) -> None:
         """Files that are open can still be written, but nobody will find them."""
         self.run("umount", "--lazy", str(self.path))

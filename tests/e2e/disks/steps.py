@@ -8,6 +8,10 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from hashell.client.one_shot import OneShotClient
+from hashelld.cib.edit import Put
+from hashelld.cib.lang.lower import read_cib
+from hashelld.wire.client import Answer, CibIs, GetCib, MakeCommit, Request
 from tests.e2e.disks.small_disk import SmallDisk
 from tests.labs.loopback import Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
@@ -60,6 +64,22 @@ def run_resource(cluster: LoopbackCluster, node: str, more: str = "property ston
 
 def load(daemon: Daemon, text: str) -> None:
     daemon.shell("--force", "--yes", "configure", "load", "update", "-", text=f"{text}\n").ok()
+
+
+def ask(daemon: Daemon, request: Request) -> Answer:
+    client = OneShotClient(str(daemon.socket))
+    try:
+        return client.ask(request, int(LIMIT_S * 1000))
+    finally:
+        client.close()
+
+
+def commit(daemon: Daemon) -> Answer:
+    """Try once to make a commit that needs new blocks."""
+    shown = ask(daemon, GetCib())
+    assert isinstance(shown, CibIs)
+    cib, _ = read_cib(f"primitive more ocf:hashell:Dummy description={'x' * 20_000}")
+    return ask(daemon, MakeCommit(id="more", base=shown.version, edits=(Put(cib.resources[0]),), force=True))
 
 
 def deeds(cluster: LoopbackCluster) -> list[str]:

@@ -10,27 +10,25 @@ from pathlib import Path
 
 import pytest
 
-from hashell.client.one_shot import OneShotClient
-from hashelld.cib.edit import Put
-from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, TokenIs, TokensAre
-from hashelld.wire.client import Answer, CibIs, Done, GetCib, MakeCommit, Refused, Request
+from hashelld.wire.client import Done, Refused
 from tests.e2e.disks.small_disk import SmallDisk, small_disk
 from tests.e2e.disks.steps import (
     LIMIT_S,
     ONE,
     THREE,
+    ask,
     await_failure,
     await_log,
     await_monitors,
     cluster_in,
+    commit,
     dc_of,
     deeds,
     load,
     move_to,
     run_resource,
 )
-from tests.labs.loopback import Daemon
 from tests.labs.waiting import wait_until
 
 
@@ -38,22 +36,6 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root")]
 Break = Callable[[SmallDisk], None]
 WITH_EXT4 = pytest.mark.needs("mkfs.ext4", "losetup")
 WITH_FENCING = pytest.mark.needs("fence_dummy")
-
-
-def ask(daemon: Daemon, request: Request) -> Answer:
-    client = OneShotClient(str(daemon.socket))
-    try:
-        return client.ask(request, int(LIMIT_S * 1000))
-    finally:
-        client.close()
-
-
-def commit(daemon: Daemon) -> Answer:
-    """Try once to make a commit that needs new blocks."""
-    shown = ask(daemon, GetCib())
-    assert isinstance(shown, CibIs)
-    cib, _ = read_cib(f"primitive more ocf:hashell:Dummy description={'x' * 20_000}")
-    return ask(daemon, MakeCommit(id="more", base=shown.version, edits=(Put(cib.resources[0]),), force=True))
 
 
 def test_a_node_runs_on_with_a_full_disk_until_it_has_to_store_something(tmp_path: Path) -> None:
