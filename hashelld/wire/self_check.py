@@ -74,4 +74,8 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The one of them that a reload has added last; empty if the daemon has had them all since its start."""
     is_key_file_refused: bool = False
     """Its last reload was refused, so its next daemon may not start with these keys."""
+    enabled_units: tuple[Lack, ...] = ()
+    """The units of resources that systemd starts at boot. `why` is the link that makes it do so."""
+    stray_units: tuple[Lack, ...] = ()
+    """Those that run although the node's history says that they are stopped."""
     daemon_version: str = UNREPORTED_VERSION

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
+from msgspec.structs import replace
+
 from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Loss, LossKind, Survival
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.takeover import Cluster
+from hashell.planning.uncontrolled import uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
@@ -54,7 +57,7 @@ def examine(
         else Loss(kind=part.kind, name=part.name, survival=Survival.UNEXAMINED)
         for number, part in enumerate(parts, start=1)
     )
-    return Readiness(
+    found = Readiness(
         is_ready=not cluster.lacks.gaps
         and all(loss.survival in (Survival.SURVIVES, Survival.WEAKENED) for loss in losses),
         summary=_summary(cluster, losses, is_whole=not names),
@@ -66,6 +69,16 @@ def examine(
         notes=(*_missing(cluster), *_lacking(cluster, losses), *_unknown(cluster, losses)),
         is_detailed=bool(names),
     )
+    return _with_units(found, view, status)
+
+
+def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readiness:
+    """A fenced node boots. If it then starts a unit by itself, that runs twice."""
+    units = sorted(uncontrolled(view, status), key=lambda one: not one.is_single)
+    found = replace(found, notes=(*(f"{one.text}: {one.advice}" for one in units[:NAMES_MAX]), *found.notes))
+    if found.is_ready and units and units[0].is_single:
+        return replace(found, is_ready=False, summary=f"systemd may run a second copy of {units[0].resources[0]}")
+    return found
 
 
 def _demand(names: Collection[str], known: list[str]) -> None:

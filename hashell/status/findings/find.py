@@ -64,6 +64,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     tickets.tickets,
     copies.stale,
     self_checks.lacks,
+    self_checks.units,
     self_checks.arbiters,
     self_checks.links,
     self_checks.narrow_links,

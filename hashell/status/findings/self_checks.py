@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hashell.outcomes import WARNING, Finding
+from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.status.findings.facts import Facts
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
@@ -22,6 +22,18 @@ def lacks(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             WARNING, kind, label, one.text, one.resources[0], one.node, one.resources, "cluster readiness", one.advice
         )
+
+
+def units(facts: Facts) -> Iterator[Finding]:
+    """Units that are enabled at boot, or run where the cluster has not started them."""
+    if not any(check.enabled_units or check.stray_units for check in facts.status.online_checks.values()):
+        return
+    from hashell.planning.uncontrolled import uncontrolled
+
+    for one in uncontrolled(facts.view, facts.status):
+        kind, label = ("stray", "STRAY") if one.is_running else ("enabled", "ENABLED")
+        state = CRITICAL if one.is_running and one.is_single else WARNING
+        yield Finding(state, kind, label, one.text, one.resources[0], one.node, one.resources, advice=one.advice)
 
 
 def arbiters(facts: Facts) -> Iterator[Finding]:

@@ -15,6 +15,7 @@ from hashelld.core.fencing.pills import Pills
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.planning import Job
 from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of
+from hashelld.core.self_check.strays import Suspects, suspects
 from hashelld.core.state import NodeState
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis
@@ -46,11 +47,15 @@ class OwnCheck:
         self._found = MachineChecked(0, {}, ())
         self._lacks: tuple[Lack, ...] = ()
         self._unlisted = 0
+        self._first_number = 0
+        """The number of the first check of the present needs. Later ones only look at suspects again."""
+        self._suspects: Suspects = {}
+        self._confirmed: Suspects = {}
 
     @property
     def basis(self) -> str:
         """`basis_of` the configuration that the report is about; empty while a check is under way or hangs."""
-        is_answered = self._found.number == self._asked.number and self._found.is_complete
+        is_answered = self._found.number >= self._first_number and self._found.is_complete
         return self._basis if is_answered and self._job is None and not self._has_failed else ""
 
     def on_time(self, now: Millis) -> None:
@@ -62,7 +67,10 @@ class OwnCheck:
         if self._job is not None and self._job.has_ended:
             self._take(self._job, wall_ms)
         disks = self._pills.disks
+        before, self._suspects = self._suspects, suspects(self._found.running, self._needs.users, self._lrm.table)
         if needs is not self._needs or disks != self._asked.disks:
+            self._first_number = self._asked.number + 1
+        if self._first_number > self._asked.number or self._suspects.items() - before.items():
             self._asked = CheckMachine(self._asked.number + 1, tuple(self._needs.users), disks)
             state.emit(self._asked)
 
@@ -94,6 +102,8 @@ class OwnCheck:
         """The world has looked, or has noticed a change."""
         if found.number == self._asked.number:
             self._found = found
+            seen = found.running if found.is_complete else ()
+            self._confirmed = {need: call for need, call in self._suspects.items() if need in seen}
             self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws)
 
     def report(self, now: Millis) -> SelfCheck:
@@ -101,6 +111,7 @@ class OwnCheck:
         state, electorate = self._state, self._state.electorate
         has_disk = (electorate.arbiter is not None or state.log.is_empty) and self._disk.is_answering
         arbiter = electorate.network_arbiter
+        strays = {need: "" for need, call in self._confirmed.items() if self._suspects.get(need) == call}
         return SelfCheck(
             lacks=self._lacks,
             unlisted=self._unlisted,
@@ -113,6 +124,8 @@ class OwnCheck:
             keys=self.keys.fingerprints,
             new_key=self.keys.new,
             is_key_file_refused=self.keys.is_file_refused,
+            enabled_units=lacks_of(self._needs.users, self._found.enabled)[0],
+            stray_units=lacks_of(self._needs.users, strays)[0],
             daemon_version=__version__,
         )
 

@@ -7,7 +7,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.agents.needs import Need
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import MachineChecked
 from hashelld.io.clock import Clock
@@ -58,10 +57,11 @@ class Checker:
             elif disk.result is not None:
                 disks.append(disk.result)
         hangs = self._needs.hangs(now)
-        number, flaws = self._needs.result or (0, {})
-        if number != self._asked.number and not hangs:
+        seen = self._needs.result or MachineChecked(0, {}, ())
+        if seen.number != self._asked.number and not hangs:
             return None
-        found = MachineChecked(self._asked.number, flaws, tuple(disks), not hangs and len(disks) == len(self._disks))
+        is_complete = not hangs and len(disks) == len(self._disks)
+        found = replace(seen, number=self._asked.number, disks=tuple(disks), is_complete=is_complete)
         before, self._told = self._told, found
         return None if found == before else found
 
@@ -75,7 +75,9 @@ class Checker:
         reader = DiskReader(path)
         return Repeated(self._clock, reader.read, reader.close, self._wake)
 
-    def _look(self) -> tuple[int, dict[Need, str]]:
+    def _look(self) -> MachineChecked:
         asked = self._asked
         assert asked is not None
-        return asked.number, self._files.flaws(asked.needs) | self._interfaces.flaws(asked.needs)
+        flaws = self._files.flaws(asked.needs) | self._interfaces.flaws(asked.needs)
+        enabled, running = self._files.units(asked.needs)
+        return MachineChecked(asked.number, flaws, (), enabled=enabled, running=running)

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 
 from hashelld.agents.needs import Need
 from hashelld.io.secrets import Secrets
+from hashelld.io.self_check.units import RUN_FOLDER, real_name, started_at_boot
 from hashelld.model.secret import SecretRefused, path_of
 from hashelld.model.units import UNIT_PATH, unit_files
 from hashelld.wire.self_check import AGENT, SECRET, UNIT
@@ -41,6 +42,14 @@ class Files:
         folders = dict(_listings(self._unit_folders if has_units else ()))
         found = ((need, self._flaw(need, folders)) for need in needs)
         return {need: flaw.why for need, flaw in found if flaw and not _is_provided(flaw.paths, need.provided)}
+
+    def units(self, needs: Sequence[Need], run_folder: str = RUN_FOLDER) -> tuple[dict[Need, str], tuple[Need, ...]]:
+        """Of the needed units: those that a boot starts, each with its link, and those that run."""
+        units = [need for need in needs if need.kind == UNIT]
+        folders = dict(_listings(self._unit_folders if units else ()))
+        links, names = started_at_boot(folders), {need: real_name(need.name, folders) for need in units}
+        running = (need for need, name in names.items() if os.path.lexists(f"{run_folder}/invocation:{name}"))
+        return {need: links[name] for need, name in names.items() if name in links}, tuple(running)
 
     def _flaw(self, need: Need, folders: _Listings) -> _Flaw | None:
         if need.kind == SECRET:
