@@ -18,6 +18,7 @@ from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import BeatContent, Envelope, Lease, WatchdogPromise
 from hashelld.wire.sector import Sector
+from hashelld.wire.started import StartRecord
 
 
 class Send(msgspec.Struct, frozen=True):
@@ -95,6 +96,8 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     """The last `KeepAttributes` of the daemon before this one, if the machine has not booted since."""
     leases: tuple[Lease, ...] = ()
     """The same for `KeepLeases`."""
+    started: tuple[StartRecord, ...] = ()
+    """What `KeepStarted` has kept since this machine booted."""
 
 
 class KeepAttributes(msgspec.Struct, frozen=True):
@@ -107,6 +110,13 @@ class KeepLeases(msgspec.Struct, frozen=True):
     """Keep these leases of tickets for the next daemon, until a reboot; nothing waits for it."""
 
     leases: tuple[Lease, ...]
+
+
+class KeepStarted(msgspec.Struct, frozen=True):
+    """Keep the record of an instance for the next daemon, until a reboot; None: delete it."""
+
+    resource: ResourceId
+    record: StartRecord | None
 
 
 class KeepDevices(msgspec.Struct, frozen=True):
@@ -333,6 +343,7 @@ Effect = (
     | Persist
     | Record
     | KeepTokens
+    | KeepStarted
     | KeepDevices
     | KeepAttributes
     | KeepLeases

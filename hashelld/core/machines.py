@@ -19,6 +19,7 @@ from hashelld.core.effects import Stored
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.pills import Pills
 from hashelld.core.fencing.watchdog import WatchdogFencing
+from hashelld.core.lrm.hidden_parameters import with_secrets
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
 from hashelld.core.lrm.stop_all import StopAll
@@ -51,7 +52,8 @@ class Machines:
         self.slowness = Slowness(state, self.election)
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
-        self.lrm = Lrm(settings, runs.take, read, stored.devices)
+        inherited = with_secrets(stored.started, (stored.checkpoint, stored.entries))
+        self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited)
         self.pills = Pills(state)
         self.fencer = Fencer(
             settings, runs.take, lambda high_ms: draw(0, high_ms), WatchdogFencing(state), self._unread

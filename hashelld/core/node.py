@@ -401,6 +401,7 @@ class Node:
         state.membership.has_news = False
         machines.disk.on_time(now)
         wall_ms = now + state.wall_offset_ms
+        self._on_lrm(now, machines.lrm.on_configuration(state.log.cib, wall_ms))
         self._on_lrm(now, machines.lrm.on_deadline(now, wall_ms))
         state.emit(*machines.fencer.agents.look(state.log.cib))
         machines.pills.on_time(now)

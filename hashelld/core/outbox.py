@@ -14,6 +14,7 @@ from hashelld.core.effects import (
     KeepAttributes,
     KeepDevices,
     KeepLeases,
+    KeepStarted,
     KeepTokens,
     KillAgent,
     LookAtSbd,
@@ -49,6 +50,7 @@ _FREE: Final = (
     KeepDevices,
     KeepAttributes,
     KeepLeases,
+    KeepStarted,
 )
 _UNSTORED: Final = Refused(
     "lost",

@@ -53,6 +53,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     ),
     "io.keys-unread": (Level.ERROR, "the key files cannot be used: the previous keys stay in use"),
     "io.dropped": (Level.WARNING, "datagrams or messages were dropped because they were forged, replayed or malformed"),
+    "io.started-unnoted": (
+        Level.WARNING,
+        "how a resource was started cannot be noted: if the daemon restarts, it knows only what is configured",
+    ),
     "io.devices-unnoted": (
         Level.WARNING,
         "the started fencing devices cannot be noted: if the daemon restarts, they may start again on another node",

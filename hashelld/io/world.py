@@ -29,6 +29,7 @@ from hashelld.core.effects import (
     KeepAttributes,
     KeepDevices,
     KeepLeases,
+    KeepStarted,
     KeepTokens,
     KillAgent,
     LookAtSbd,
@@ -55,6 +56,7 @@ from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.sbd import SbdWatch
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.signs import Signs
+from hashelld.io.agents.start_records import inherit_started, keep_started
 from hashelld.io.agents.state_folder import (
     SYSTEM,
     inherit_attributes,
@@ -135,9 +137,9 @@ class World:
             # From here on this daemon holds the store's lock, so the agents in the journal belong to no other daemon.
             self.journal = opened.enter_context(closing(_open_journal(config.state, clock)))
             self._prepare_for_agents()
-            _end_orphans(self.journal)
             self._life = life_of_machine()
             self.stored = self._inherit()
+            _end_orphans(self.journal)
             self._open_agents(opened)
             self.pings = opened.enter_context(closing(Pinger()))
             self.qdisk = QuorumDisk(config.disk.path) if config.disk is not None else None
@@ -151,8 +153,9 @@ class World:
         stored, folder = self.store.load(), self._state_folder
         attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
         leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter, self._life)
+        started = inherit_started(folder, stored.previous_counter, stored.incarnation.counter, self._life)
         devices = started_devices(folder)
-        return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases)
+        return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases, started=started)
 
     def _open_agents(self, opened: ExitStack) -> None:
         config = self.config
@@ -306,6 +309,9 @@ class World:
                 self.store.write(effect)
             case Record() | KeepTokens():
                 self.store.keep(effect)
+            case KeepStarted():
+                write = partial(keep_started, folder, effect.resource, effect.record)
+                self._keep("io.started-unnoted", write, effect.resource)
             case KeepDevices():
                 self._keep("io.devices-unnoted", partial(keep_devices, folder, effect.started))
             case KeepAttributes():
@@ -430,7 +436,7 @@ class World:
         except OSError as failure:
             self.exit = Exit(1, f"the watchdog cannot be armed: {failure}")
 
-    def _keep(self, event: str, keep: Callable[[], None]) -> None:
+    def _keep(self, event: str, keep: Callable[[], None], part: str = "") -> None:
         """Write a file for the next daemon: before the next effect, unless its disk stalls. A failure logs `event`."""
 
         def write() -> None:
@@ -439,7 +445,7 @@ class World:
             except OSError as failure:
                 self._unnoted.append((event, failure))
 
-        self._notes.put(event, write)
+        self._notes.put(event + part, write)
         self._notes.wait(self._wait_ms)
 
     def _run_agent(self, effect: RunAgent) -> None:

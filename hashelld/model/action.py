@@ -63,6 +63,8 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     meta: dict[str, str] = {}
     """Meta attributes, without OCF_RESKEY_CRM_meta_."""
     digest: str = ""
+    definition: str = ""
+    """In a recurring monitor of a resource that was edited since its start: the digest that a start would have now."""
     expected_rc: int = 0
     """The return code that means success: 7 for a probe, 8 for the monitor of a promoted instance."""
     on_fail: str = "restart"

@@ -162,6 +162,17 @@ def read_fail_count_name(name: str) -> tuple[ResourceId, str, int] | None:
     return None if found is None else (ResourceId(found[1]), found[2], int(found[3]))
 
 
+class StopTerms(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, gc=False):
+    """How an active instance is stopped, according to the configurations since its start. A timeout of 0 is unknown."""
+
+    stop_ms: int = 0
+    demote_ms: int = 0
+    on_fail: str = ""
+    """That of the stop, as written."""
+    before: tuple[str, ...] = ()
+    """The primitives that stop only after it."""
+
+
 class NodeStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """What a node reports about itself. The DC keeps it by node and incarnation, and streams it to all nodes."""
 
@@ -182,3 +193,5 @@ class NodeStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Transient capacities of the node; they override configured ones with the same names."""
     past_failures: tuple[ActionResult, ...] = ()
     """The last failure of each resource, if a newer result has replaced it in `operations` and it is not cleared."""
+    started: dict[ResourceId, StopTerms] = {}
+    """What the node has started or found, and not stopped. It outlasts a cleanup and a restart of the daemon."""

@@ -17,7 +17,6 @@ from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import AttributeSet, Clone, Group, NvPair, Primitive, value_of
 from hashelld.policy.graph import Transition
-from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.report import active
 from hashelld.policy.plan import plan
 from hashelld.policy.settings import settings_of
@@ -28,7 +27,6 @@ _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true")
 _STOP_ALL: Final = ("stop-all-resources", "true")
 _DOWN: Final = frozenset({"stop", "demote"})
 _LEFT_ALONE: Final = (("is-managed", False), ("maintenance", True))
-_UP: Final = frozenset({"start", "migrate_from", "monitor"})
 
 
 def all_probes(cib: Cib, node: NodeId, now_ms: int) -> tuple[Action, ...]:
@@ -108,16 +106,6 @@ def left_alone(cib: Cib, status: NodeStatus) -> frozenset[ResourceId]:
     return frozenset(name for name in active(status) if is_left_alone(without_number(name)))
 
 
-def in_reverse(transition: Transition, status: NodeStatus) -> Transition:
-    """The actions one after the other: those for the resource that was started last come first."""
-    beginnings = (one for one in status.operations if one.operation in _UP and not one.interval_ms)
-    started: dict[ResourceId | None, int] = {one.resource: one.call for one in sorted(beginnings, key=call_order)}
-    actions = sorted(transition.actions, key=lambda action: -started.get(action.resource, 0))
-    return Transition(
-        tuple(msgspec.structs.replace(one, after=(at - 1,) if at else ()) for at, one in enumerate(actions))
-    )
-
-
 def as_without_dc(view: ClusterView) -> ClusterView:
     """How hashelld treats a cluster without quorum: with `ignore`, running resources continue, and nothing starts.
 
@@ -146,7 +134,7 @@ def _down(cib: Cib, status: NodeStatus, node: NodeId, wanted: tuple[str, str], *
         ActionResult(resource=resource, operation="promote" if role is Role.PROMOTED else "start", call=call)
         for call, (resource, role) in enumerate(active(status).items(), start=1)
     )
-    alone = _alone(cib, NodeStatus(node=node, operations=running))
+    alone = _alone(cib, NodeStatus(node=node, operations=running, started=status.started))
     view = ClusterView(cib=_with_properties(cib, (wanted, *_ALONE)), nodes=(alone,), has_quorum=has_quorum, dc=node)
     # Without its ticket, loss-policy=freeze would keep a resource running, and others would stop more than is asked.
     return _only_down(plan(msgspec.structs.replace(view, tickets=all_granted(cib))))

@@ -56,7 +56,9 @@ def node_up(view: ClusterView, node: NodeId) -> ClusterView:
     before = view.node(node)
     if before is not None and before.online and not before.unclean:
         return view
-    status = NodeStatus(node=node) if before is None else msgspec.structs.replace(before.status, operations=())
+    status = (
+        NodeStatus(node=node) if before is None else msgspec.structs.replace(before.status, operations=(), started={})
+    )
     return _with_node(view, NodeView(node=node, online=True, status=status))
 
 

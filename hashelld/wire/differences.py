@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from hashelld.model.history import ActionResult, FailureCount
+from hashelld.model.history import ActionResult, FailureCount, StopTerms
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent
 
@@ -30,5 +30,6 @@ class StatusChange(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     past_failures: tuple[ActionResult, ...] = ()
     past_failures_gone: tuple[ResourceId, ...] = ()
     agents: dict[ResourceId, Agent | None] = {}
-    """None: it is gone. The same holds for `attributes`."""
+    """None: it is gone. The same holds for `attributes` and `started`."""
     attributes: dict[str, str | None] = {}
+    started: dict[ResourceId, StopTerms | None] = {}

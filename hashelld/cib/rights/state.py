@@ -50,6 +50,11 @@ def _seen(view: NodeView, rights: Rights) -> NodeView | None:
         failures=tuple(one for one in status.failures if reader.attribute(_fail_count(one))),
         attributes={name: value for name, value in status.attributes.items() if reader.attribute(name)},
         agents={name: agent for name, agent in status.agents.items() if name in resources},
+        started={
+            name: replace(terms, before=tuple(filter(reader.resource, terms.before)))
+            for name, terms in status.started.items()
+            if name in resources
+        },
         locks={name: at for name, at in status.locks.items() if name in resources},
         containers={name: one for name, one in status.containers.items() if {name, one} <= resources},
         utilization=status.utilization if is_own else {},

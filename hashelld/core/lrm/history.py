@@ -13,9 +13,6 @@ from hashelld.core.lrm.started import Started
 from hashelld.core.statuses.table import StatusTable, operation_of
 from hashelld.model.action import Action
 from hashelld.model.history import (
-    OCF_FAILED_PROMOTED,
-    OCF_OK,
-    OCF_RUNNING_PROMOTED,
     ActionResult,
     FailureCount,
     NodeStatus,
@@ -24,28 +21,23 @@ from hashelld.model.history import (
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, add
 from hashelld.wire.differences import Operation
+from hashelld.wire.started import StartRecord
 
 
-_STARTING: Final = frozenset({"start", "migrate_from"})
 _COUNTED: Final = frozenset({"start", "stop", "promote", "demote"})
-_PROMOTED: Final = frozenset({OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
 
 
 class OperationHistory:
     """The status of this node. Every change raises the serial."""
 
-    __slots__ = ("_failures", "_last_failed", "_results", "promoted", "running", "started", "table")
+    __slots__ = ("_failures", "_last_failed", "_results", "started", "table")
 
-    def __init__(self, node: NodeId) -> None:
+    def __init__(self, node: NodeId, inherited: Sequence[StartRecord] = ()) -> None:
         self.table = StatusTable(NodeStatus(node=node))
         """What is reported; results in the order in which they came. Others only read it."""
         self._results, self._failures = self.table.results, self.table.failures
         self._last_failed: dict[ResourceId, ActionResult] = {}
-        self.started = Started()
-        self.running = self.started.actions
-        """What is running, or may be, with the start (or probe) that says so."""
-        self.promoted: set[ResourceId] = set()
-        """What of it is promoted, or may be."""
+        self.started = Started(self.table, inherited)
 
     def newest(self, operation: Operation) -> ActionResult | None:
         """The newest result of an operation."""
@@ -55,49 +47,16 @@ class OperationHistory:
         """Remember how an operation ended."""
         if action.agent is not None and action.agent != self.table.agents.items.get(result.resource):
             self.table.agents.put(result.resource, action.agent)
-        self._see(action, result)
+        self.started.on_result(action, result)
         if action.operation in RELOADS and not result.is_failed:
-            self._reload(action, result)
+            self._reload(result)
             return
         self.put(result)
         if result.is_failed and is_counted:
             self._count(action, result, wall_ms)
 
-    def _see(self, action: Action, result: ActionResult) -> None:
-        """Keep `running` and `promoted` true: after a failed start or an unclear probe, a resource may be active."""
-        resource = result.resource
-        if action.operation == "stop" and not result.is_failed:
-            self._is_gone(resource)
-        elif result.status is OpStatus.ERROR:
-            return  # No agent was run.
-        elif action.operation in _STARTING:
-            self.running[resource] = action
-        elif action.operation == "promote":
-            self.promoted.add(resource)
-        elif action.operation == "demote" and not result.is_failed:
-            self.promoted.discard(resource)
-        elif action.operation == "monitor":
-            self._look(action, result)
-
-    def _look(self, action: Action, result: ActionResult) -> None:
-        resource = result.resource
-        if result.finds_stopped:
-            self._is_gone(resource)
-            return
-        self.running.setdefault(resource, action)
-        if result.rc in _PROMOTED:
-            self.promoted.add(resource)
-        elif result.rc == OCF_OK:
-            self.promoted.discard(resource)
-
-    def _is_gone(self, resource: ResourceId) -> None:
-        self.running.pop(resource, None)
-        self.promoted.discard(resource)
-
-    def _reload(self, action: Action, result: ActionResult) -> None:
+    def _reload(self, result: ActionResult) -> None:
         """It runs with other parameters now: everything since its start counts as done with these."""
-        if result.resource in self.running:
-            self.running[result.resource] = action
         for operation in self._results.keys_of(result.resource):
             if operation[1] in RELOADS:
                 self._results.drop(operation)
@@ -176,23 +135,16 @@ class OperationHistory:
             self._results.drop(operation)
         return self._last_failed.pop(resource, None) is not None or bool(counted or results)
 
-    def as_started(self, action: Action) -> Action:
-        """A resource is stopped with the parameters of its start: the configuration may have changed since."""
-        started = None if action.resource is None else self.running.get(action.resource)
-        if started is None or started.agent is None:
-            return action
-        return msgspec.structs.replace(action, agent=started.agent, parameters=started.parameters)
-
     def forget(self, resources: AbstractSet[ResourceId]) -> None:
         """Forget the results and failures of these resources."""
         for resource in sorted(resources):
-            is_nameless = resource not in self.running and self.table.agents.drop(resource)
+            is_nameless = not self.started.has(resource) and self.table.agents.drop(resource)
             if self._clear(resource, self._results.keys_of(resource)) or is_nameless:
                 self._changed(resource)
 
     def remove(self, resource: ResourceId) -> None:
         """Forget a resource that is no longer configured, and that it was running."""
-        self._is_gone(resource)
+        self.started.remove(resource)
         self.forget({resource})
 
     def resources(self) -> frozenset[ResourceId]:

@@ -5,13 +5,14 @@ Rule: the result of an agent is recorded before its order is answered, and an or
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Final
 
 import msgspec
 
 from hashelld.agents.classes import invocation, marked_as, marked_sign, sign_of
 from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
+from hashelld.cib.document import Cib
 from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.log_events import MESSAGES
@@ -55,6 +56,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
 from hashelld.wire.differences import Operation, StatusChange
+from hashelld.wire.started import StartRecord
 
 
 CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
@@ -73,12 +75,13 @@ class Lrm:
         next_run: Callable[[], int],
         read: Read = read_nothing,
         devices: frozenset[ResourceId] = frozenset(),
+        inherited: Sequence[StartRecord] = (),
     ) -> None:
         self._settings = settings
         self._next_run = next_run
         self._read = read
         self._exists: Exists = lambda path: read(path) is not None
-        self._history = OperationHistory(settings.node)
+        self._history = OperationHistory(settings.node, inherited)
         self.table = self._history.table
         """The status of this node, to be read in parts."""
         self.started = self._history.started
@@ -143,7 +146,11 @@ class Lrm:
             queue.jobs.appendleft(run.job)
         else:
             result = result_of_agent(run.began, wall_ms, event, self._exists)
-            self._finish(now, run, wall_ms, with_reloadable(result, run.job.action, self._settings, self._read))
+            settled = self.started.settle(run.job, with_reloadable(result, run.job.action, self._settings, self._read))
+            if settled is None:
+                queue.jobs.appendleft(run.job)
+            else:
+                self._finish(now, run, wall_ms, settled)
             if run.job.recurring is not None:
                 sign = sign_of(run.job.action, result, event.stdout, self._exists)
                 self._out += self._watches.on_monitored(now, run, sign)
@@ -174,6 +181,11 @@ class Lrm:
                 recurring.due = None
                 self._queue(wake.resource).jobs.append(Job(recurring.action, recurring.key, now, recurring))
             self._pump(now, wall_ms, wake.resource)
+        return self._flush()
+
+    def on_configuration(self, cib: Cib, wall_ms: int) -> list[LrmOutput]:
+        """Note how the active resources are stopped according to this configuration, if it is a new one."""
+        self.started.follow(cib, wall_ms)
         return self._flush()
 
     def deadline(self) -> Millis | None:
@@ -244,22 +256,20 @@ class Lrm:
 
     def active(self) -> frozenset[ResourceId]:
         """The resources that are running here, or may be: after a failed start, stop or probe, this is unclear."""
-        return frozenset(self._history.running).union(
+        return frozenset(self.started.active).union(
             resource_of(action) for action in self.in_flight() if action.operation not in _LOOKING
         )
 
     def promoted(self) -> frozenset[ResourceId]:
         """The active resources that are promoted, or may be."""
-        return frozenset(self._history.promoted).union(
+        return self.started.promoted().union(
             resource_of(action) for action in self.in_flight() if action.operation == "promote"
         )
 
     def active_actions(self) -> tuple[Action, ...]:
-        """For each active resource the start (or probe) that found it: its agent and parameters, with which it is
-        stopped.
-        """
+        """For each active resource the start (or probe) that found it."""
         starting = {resource_of(a): a for a in self.in_flight() if a.operation not in _LOOKING}
-        return tuple((starting | self._history.running).values())
+        return tuple((starting | self.started.active).values())
 
     # Orders.
 
@@ -299,10 +309,10 @@ class Lrm:
             for operation, recurring in self._recurring.of(resource_of(job.action)).items():
                 if recurring.key is None and self._history.newest(operation) is None:
                     self._end_recurring(now, wall_ms, operation)
-        action = job.action = self._history.as_started(job.action) if job.action.operation in ENDING else job.action
+        action = self.started.prepare(job)
         self._calls += 1
         run = Run(job, Began(action, self._calls, wall_ms), now)
-        is_running = action.resource in self._history.running or action.resource in self._devices
+        is_running = self.started.has(resource_of(action)) or action.resource in self._devices
         if (local := rc_without_agent(action, is_running=is_running)) is not None:
             self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, local))
             return
@@ -316,6 +326,7 @@ class Lrm:
             return
         queue.run = self._next_run()
         self._runs[queue.run] = run
+        self.started.on_begun(action)
         if action.operation in CHANGING:
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._out += move_notes(action, is_done=False)
@@ -478,7 +489,8 @@ class Lrm:
 
     def _flush(self) -> list[LrmOutput]:
         """What was collected; a changed status comes before the answers that depend on it."""
-        out, self._out = self._out, []
+        out: list[LrmOutput] = [*self.started.take_writes(), *self._out]
+        self._out = []
         if self.table.serial != self._reported_serial:
             self._reported_serial = self.table.serial
             out.insert(0, StatusChanged())

@@ -110,6 +110,10 @@ class Job:
     recurring: Recurring | None = None
     word: str = ""
     """The operation's name for the agent, if the agent does not know it by the usual one."""
+    ordered: Action | None = None
+    """The probe as it was ordered, while it runs with the parameters of the start."""
+    first_result: ActionResult | None = None
+    """The result of that run, if it counts although the probe runs again as ordered."""
 
     def needs_older_word(self, rc: int | None) -> bool:
         """Has an OCF 1.0 agent rejected the OCF 1.1 name for reloading parameters?"""

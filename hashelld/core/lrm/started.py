@@ -1,18 +1,252 @@
-"""What this node has started or found running, and has not seen stopped since."""
+"""What this node has started or found running (hashelld-safety(7), A node remembers what it runs).
+
+Rule: a record begins before the start, or with the probe that finds the instance. It ends with a stop, or with a probe
+that has used it and finds nothing. Until then, agents get what it says, whatever is configured.
+"""
 
 from __future__ import annotations
 
-from hashelld.model.action import Action
-from hashelld.model.ids import ResourceId
+from collections.abc import Iterable
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashelld.cib.document import Cib
+from hashelld.core.effects import KeepStarted
+from hashelld.core.lrm.hidden_parameters import without_secrets
+from hashelld.core.lrm.queues import Job, resource_of
+from hashelld.core.lrm.results import RELOADS
+from hashelld.core.lrm.stop_terms import ConfiguredTerms
+from hashelld.core.statuses.table import StatusTable
+from hashelld.core.transition import ENDING, is_probe
+from hashelld.model.action import Action, ActionKind
+from hashelld.model.history import (
+    OCF_FAILED_PROMOTED,
+    OCF_NOT_RUNNING,
+    OCF_OK,
+    OCF_RUNNING_PROMOTED,
+    ActionResult,
+    OpStatus,
+    StopTerms,
+)
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.wire.started import StartRecord
+
+
+_STARTING: Final = frozenset({"start", "migrate_from"})
+_DEFINING: Final = _STARTING | RELOADS
+_OF_CLONE: Final = ("clone", "globally_unique", "interleave", "notify", "promoted_", "master_")
+_DEPTH: Final = "OCF_CHECK_LEVEL"
 
 
 class Started:
-    """One record for each instance that is active on this node, or may be."""
+    """One record for each instance. Those of fencing devices, which run nothing, are neither reported nor written."""
 
-    def __init__(self) -> None:
-        self.actions: dict[ResourceId, Action] = {}
-        """The start (or probe) of each."""
+    def __init__(self, table: StatusTable, inherited: Iterable[StartRecord] = ()) -> None:
+        self._table = table
+        self._configured = ConfiguredTerms(Cib(), 0)
+        self._records = {record.resource: record for record in inherited}
+        self.active: dict[ResourceId, Action] = {}
+        """What this daemon knows to be running, or perhaps running, with the action that has shown it."""
+        self._unprobed = set(self._records)
+        """What only an earlier daemon has seen."""
+        self._replaced: dict[ResourceId, StartRecord | None] = {}
+        """For each start under way, the record before it."""
+        self._unwritten: dict[ResourceId, StartRecord | None] = {}
+        for resource, record in self._records.items():
+            table.agents.put(resource, record.agent)
+            self._report(resource, record.terms)
 
     def has(self, resource: ResourceId) -> bool:
         """Was it started or seen running here, and not seen stopped since?"""
-        return resource in self.actions
+        return resource in self.active or resource in self._unprobed
+
+    def promoted(self) -> frozenset[ResourceId]:
+        """The instances that are promoted, or may be."""
+        return frozenset(name for name, record in self._records.items() if record.is_promoted)
+
+    def probes(self, node: NodeId) -> list[Action]:
+        """The probes of what only an earlier daemon has seen."""
+        probe = Action(kind=ActionKind.RESOURCE, node=node, operation="monitor", expected_rc=OCF_NOT_RUNNING)
+        return [
+            self.as_started(replace(probe, resource=name, timeout_ms=max(probe.timeout_ms, record.terms.stop_ms)))
+            for name, record in self._records.items()
+            if name in self._unprobed
+        ]
+
+    def take_writes(self) -> list[KeepStarted]:
+        """What the next daemon has to know. Carry it out before the agents of the same step."""
+        unwritten, self._unwritten = self._unwritten, {}
+        return [KeepStarted(name, None if one is None else without_secrets(one)) for name, one in unwritten.items()]
+
+    def follow(self, cib: Cib, wall_ms: int) -> None:
+        """Take the timeouts and the order from a new configuration, for the day on which it lacks them."""
+        earlier = self._configured.cib
+        if cib is earlier:
+            return
+        self._configured = ConfiguredTerms(cib, wall_ms)
+        changed = self._configured.changed_since(earlier)
+        for resource, record in list(self._records.items()):
+            if changed is None or without_number(resource) in changed:
+                self._set(resource, replace(record, terms=self._configured.added_to(record.terms, resource)))
+
+    def as_started(self, action: Action) -> Action:
+        """The action for the instance as it runs: the configuration may have changed since its start."""
+        record = self._records.get(resource_of(action))
+        if record is None or not (action.operation in ENDING or self._is_outdated(record, action)):
+            return action
+        ordered = {name: value for name, value in action.parameters.items() if name in (*record.hidden, _DEPTH)}
+        least_ms = {"stop": record.terms.stop_ms, "demote": record.terms.demote_ms}.get(action.operation, 0)
+        return replace(
+            action,
+            agent=record.agent,
+            parameters=record.parameters | ordered,
+            meta=record.meta | action.meta,
+            timeout_ms=max(action.timeout_ms, least_ms),
+            digest=record.digest if is_probe(action) else action.digest,
+        )
+
+    def _is_outdated(self, record: StartRecord, action: Action) -> bool:
+        if action.operation in _DEFINING or _is_device(record) or not self.has(record.resource):
+            return False
+        if action.interval_ms:
+            return action.definition not in ("", record.digest)
+        return action.digest != record.digest or action.agent is None
+
+    def prepare(self, job: Job) -> Action:
+        """Make the action of a job that for the instance as it runs."""
+        if job.first_result is None:
+            ordered, job.action = job.action, self.as_started(job.action)
+            is_other = (ordered.agent, ordered.parameters) != (job.action.agent, job.action.parameters)
+            if is_other and is_probe(ordered) and ordered.digest:
+                job.ordered = ordered
+        return job.action
+
+    def settle(self, job: Job, result: ActionResult) -> ActionResult | None:
+        """The result that counts for a job. None: it was a probe as started, and has to run again as ordered.
+
+        That is needed if the old copy is gone, because the new one may have been started by hand. It also lets an
+        administrator mend a parameter after a failure: the new ones count if they find the service, or if the old
+        ones do not even work for a probe.
+        """
+        ordered, job.ordered = job.ordered, None
+        resource, record = result.resource, self._records.get(result.resource)
+        if record is None:
+            return result
+        if job.first_result is not None:
+            if not (result.is_failed or result.finds_stopped):
+                self._set(resource, replace(record, parameters=job.action.parameters, hidden={}))
+            return job.first_result
+        if ordered is None or result.status is OpStatus.ERROR:
+            return result
+        if result.finds_stopped or (record.is_doubtful and result.is_failed and result.status is OpStatus.COMPLETE):
+            self.remove(resource)
+        elif record.is_doubtful and ordered.agent == record.agent:
+            job.first_result = result
+        else:
+            return result
+        job.action = ordered
+        return None
+
+    def on_begun(self, action: Action) -> None:
+        """An agent is about to run. A start may take effect even if this daemon does not see its end."""
+        if action.operation in _STARTING:
+            self._replaced.setdefault(resource_of(action), self._records.get(resource_of(action)))
+            self._define(action, StopTerms())
+
+    def withdraw(self, resource: ResourceId) -> None:
+        """The agent was not run after all."""
+        if resource in self._replaced:
+            self._set(resource, self._replaced.pop(resource))
+
+    def on_result(self, action: Action, result: ActionResult) -> None:
+        """An operation has ended. After a failed start or an unclear probe, the instance may be active."""
+        resource, operation = result.resource, action.operation
+        if resource in self._unprobed:
+            self._unprobed.remove(resource)
+            self.active[resource] = action
+        if result.status is OpStatus.ERROR:
+            self.withdraw(resource)
+            return
+        record = self._records.get(resource)
+        self._replaced.pop(resource, None)
+        if (operation == "stop" and not result.is_failed) or (is_probe(action) and result.finds_stopped):
+            self.remove(resource)
+        elif result.finds_stopped:
+            self.active.pop(resource, None)  # The record stays for the stop that cleans up.
+        elif operation in _STARTING or (operation == "monitor" and self._is_new(action)):
+            self._define(action, StopTerms() if record is None else record.terms, is_doubtful=result.is_failed)
+            self.active[resource] = action
+        elif record is not None:
+            self._update(record, action, result)
+        if (record := self._records.get(resource)) is not None:
+            self._set(resource, replace(record, is_promoted=_is_promoted(record, result)))
+
+    def _is_new(self, monitor: Action) -> bool:
+        """Has it found something else than the record describes?"""
+        record = self._records.get(resource_of(monitor))
+        return record is None or (not self.has(record.resource) and (is_probe(monitor) or bool(monitor.definition)))
+
+    def _update(self, record: StartRecord, action: Action, result: ActionResult) -> None:
+        if action.operation in RELOADS and not result.is_failed:
+            self._set(record.resource, replace(record, parameters=action.parameters, hidden={}, digest=action.digest))
+        elif action.operation == "stop" or (action.interval_ms and not result.is_failed):
+            self._set(record.resource, replace(record, is_doubtful=result.is_failed))
+        if action.operation == "monitor":
+            self.active.setdefault(record.resource, action)
+
+    def remove(self, resource: ResourceId) -> None:
+        """The instance has stopped."""
+        self.active.pop(resource, None)
+        self._unprobed.discard(resource)
+        self._set(resource, None)
+
+    def _define(self, action: Action, terms: StopTerms, *, is_doubtful: bool = False) -> None:
+        resource = resource_of(action)
+        if action.agent is None:
+            return
+        record = StartRecord(
+            resource=resource,
+            agent=action.agent,
+            parameters=action.parameters,
+            meta={key: value for key, value in action.meta.items() if _is_of_clone(key)},
+            digest=action.definition if action.interval_ms else action.digest,
+            terms=terms if terms.stop_ms else self._configured.added_to(terms, resource),
+            is_doubtful=is_doubtful,
+        )
+        self._set(resource, record)
+
+    def _set(self, resource: ResourceId, record: StartRecord | None) -> None:
+        known = self._records.pop(resource, None)
+        if record is not None:
+            self._records[resource] = record
+        before, after = (None if one is None or _is_device(one) else one for one in (known, record))
+        if before != after:
+            self._unwritten[resource] = after
+            self._report(resource, None if after is None else after.terms)
+
+    def _report(self, resource: ResourceId, terms: StopTerms | None) -> None:
+        if terms == self._table.started.items.get(resource):
+            return
+        if terms is None:
+            self._table.started.drop(resource)
+        else:
+            self._table.started.put(resource, terms)
+        self._table.advance(self._table.serial + 1)
+
+
+def _is_promoted(record: StartRecord, result: ActionResult) -> bool:
+    if result.operation == "monitor":
+        is_lower = result.rc == OCF_OK or result.finds_stopped
+        return result.rc in (OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED) or (record.is_promoted and not is_lower)
+    is_demoted = result.operation == "demote" and not result.is_failed
+    return result.operation == "promote" or (record.is_promoted and not is_demoted)
+
+
+def _is_device(record: StartRecord) -> bool:
+    return record.agent.standard == "stonith"
+
+
+def _is_of_clone(key: str) -> bool:
+    """Agents such as DRBD's refuse to work without these meta attributes."""
+    return key.startswith(_OF_CLONE) and not key.startswith("notify_")

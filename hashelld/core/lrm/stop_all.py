@@ -28,7 +28,6 @@ from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
 from hashelld.policy.no_quorum import (
     demote_everything,
-    in_reverse,
     independent_of,
     left_alone,
     stop_everything,
@@ -159,7 +158,7 @@ class StopAll:
             return Transition()  # An earlier configuration does not know of the maintenance.
         if self.plans.has_failed:
             transition = independent_of(transition, left_alone(state.log.cib, status))
-        return in_reverse(transition, status) if self.plans.is_blind else transition
+        return transition
 
     def _for_tickets(self, unknown: frozenset[ResourceId]) -> Transition | None:
         state, status, lacking, stops = self._state, self._status(unknown), self._lacking, self._has_failed

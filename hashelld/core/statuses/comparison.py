@@ -32,6 +32,7 @@ def change_between(before: NodeStatus, after: NodeStatus) -> StatusChange | None
         past_failures=past_failures,
         past_failures_gone=past_failures_gone,
         agents=changed_values(before.agents, after.agents),
+        started=changed_values(before.started, after.started),
         attributes=changed_values(before.attributes, after.attributes),
     )
 

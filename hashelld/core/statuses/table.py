@@ -132,8 +132,9 @@ class StatusTable:
         self.failures = PartByResource(serial, by_operation(status.failures).items(), edits_max)
         self.past_failures = Part(serial, by_resource(status.past_failures).items(), edits_max)
         self.agents = Part(serial, status.agents.items(), edits_max)
+        self.started = Part(serial, status.started.items(), edits_max)
         self.attributes = Part(serial, status.attributes.items(), edits_max)
-        self._parts = (self.results, self.failures, self.past_failures, self.agents, self.attributes)
+        self._parts = (self.results, self.failures, self.past_failures, self.agents, self.started, self.attributes)
         self._status = status
         self._is_built = True
 
@@ -148,6 +149,7 @@ class StatusTable:
                 failures=tuple(self.failures.items.values()),
                 past_failures=tuple(self.past_failures.items.values()),
                 agents=self.agents.items.copy(),
+                started=self.started.items.copy(),
                 attributes=self.attributes.items.copy(),
             )
         return self._status
@@ -184,6 +186,7 @@ class StatusTable:
             past_failures=tuple(past_failures.values()),
             past_failures_gone=past_failures_gone,
             agents=_values_since(self.agents, serial),
+            started=_values_since(self.started, serial),
             attributes=_values_since(self.attributes, serial),
         )
 
@@ -196,6 +199,7 @@ class StatusTable:
         _edit(self.failures, by_operation(change.failures), change.failures_gone)
         _edit(self.past_failures, by_resource(change.past_failures), change.past_failures_gone)
         _edit(self.agents, change.agents, ())
+        _edit(self.started, change.started, ())
         _edit(self.attributes, change.attributes, ())
         self.advance(change.serial)
 

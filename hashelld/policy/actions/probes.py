@@ -11,6 +11,7 @@ from typing import Final
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED
 from hashelld.policy.actions.unfencing import Unfencing
+from hashelld.policy.history.remembered import is_remembered
 from hashelld.policy.ordering.make_steps import Maker
 from hashelld.policy.ordering.steps import BUSY, RUNNABLE, Edge, Step
 from hashelld.policy.placing.tickets import cannot_wait
@@ -121,7 +122,7 @@ class Prober:
                     graph.link_all(probes, starts, Edge.SEQUENCE | Edge.SAME_NODE)
 
     def _add_primitive(self, top: Item, item: Item, nodes: list[Node]) -> None:
-        if item.is_removed or item.obstacle or (item.container is not None and not item.is_remote_connection):
+        if item.obstacle or (item.container is not None and not item.is_remote_connection):
             return
         nodes = [node for node in nodes if node.index not in item.known]
         if not nodes:
@@ -131,7 +132,8 @@ class Prober:
         add, probes = self._graph.add, []
         for node in nodes:
             at = node.index
-            if not (is_free or is_discovered(top, item, at)):
+            is_sought = not item.is_removed and (is_free or is_discovered(top, item, at))
+            if not (is_sought or is_remembered(node, item.history_id)):
                 continue
             if not node.is_full and not self._is_asked_remotely(top, item, node):
                 continue
@@ -171,6 +173,8 @@ class Prober:
             # An instance that was not probed seems to be stopped. Its start is announced when that is certain.
             tasks = ("start", "promote") if after.is_promotable else ("start",)
             later = [*later, *(self._graph.event(after, f"pre_notify_{task}") for task in tasks)]
+        if item.is_removed:
+            later = [*self._graph.find(item, "demote"), *self._graph.find(item, "stop")]
         is_active: bool | None = None
         link = self._graph.link
         for probe in probes:

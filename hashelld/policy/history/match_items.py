@@ -6,10 +6,11 @@ The numbers of anonymous instances mean nothing, and some resources are no longe
 from __future__ import annotations
 
 from hashelld.model.ids import ResourceId, without_number
-from hashelld.model.resource import Agent, Bundle
+from hashelld.model.resource import Agent, Bundle, Primitive
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Needs
 
 
@@ -23,6 +24,8 @@ def item_of(
     known = notes.situation.by_id.get(name)
     if known is not None and known.kind is not Kind.PRIMITIVE:
         return notes.replaced(name, _agent(name, node)) if has_results else None
+    if _was_unique(notes.situation, name, node):
+        return notes.replaced(name, _agent(name, node))
     if known is not None and known.clone is None and not known.is_removed:
         return known
     found = known
@@ -36,6 +39,23 @@ def item_of(
     if found is None and has_results:
         found = notes.add_removed(name, _agent(name, node))
     return found
+
+
+def is_configured(situation: Situation, name: str) -> bool:
+    """Does a configured instance have this name in histories? It may be one that rests, and has no item."""
+    item = situation.by_id.get(name) or situation.by_id.get(f"{name}:0")
+    if item is not None:
+        return item.kind is Kind.PRIMITIVE and not item.is_removed and item.history_id == name
+    base = without_number(name)
+    return situation.named(base) is None and isinstance(situation.cib.find(base), Primitive)
+
+
+def _was_unique(situation: Situation, name: str, node: Node) -> bool:
+    """Was it started with a number, in a clone that is anonymous now? Only that name stops it."""
+    if ":" not in name or node.view is None or name not in node.view.status.started:
+        return False
+    first = situation.by_id.get(f"{without_number(name)}:0")
+    return first is not None and first.is_anonymous
 
 
 def _agent(name: str, node: Node) -> Agent | None:

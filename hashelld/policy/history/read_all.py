@@ -10,6 +10,7 @@ from hashelld.policy.history.fail_counts import PAST_MS, add_fillers, count_fail
 from hashelld.policy.history.match_items import item_of
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.operations import Reading
+from hashelld.policy.history.remembered import deleted_on, presume_active
 from hashelld.policy.state.connections import contain
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -67,6 +68,7 @@ def _read_node(notes: Observation, node: Node) -> None:
     histories = notes.histories[node.index]
     histories.update(forgotten(notes.situation, node, histories))
     is_cut = node.view is not None and bool(node.view.cut)
+    deleted = deleted_on(notes, node)
     for name, results in histories.items():
         is_idle = len(results) == 1 and _is_plain_probe(results[0])
         item = item_of(notes, name, node, is_idle=is_idle)
@@ -77,6 +79,8 @@ def _read_node(notes: Observation, node: Node) -> None:
             is_outdated = name in outdated and node.index not in item.active
             if is_outdated or (not is_idle and _has_only_monitors(notes, results)):
                 item.known.discard(node.index)
+    for item in deleted:
+        presume_active(notes, item, node)
     if notes.situation.settings.locks_on_shutdown and node.view is not None:
         for resource, since_ms in node.view.status.locks.items():
             item = item_of(notes, resource, node, has_results=False)

@@ -9,10 +9,7 @@ wait may last, the more alike the two have to be. Everything follows from the hi
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from collections.abc import Iterable
-from itertools import pairwise
-from math import inf
 from typing import Final
 
 from hashelld.model.action import ActionKind
@@ -22,7 +19,6 @@ from hashelld.model.ids import without_number
 from hashelld.model.resource import Agent
 from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN
 from hashelld.policy.ordering.steps import BUSY, PSEUDO, RUNNABLE, Edge, Graph, Step
-from hashelld.policy.placing.tickets import cannot_wait
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.parameters import last_beginning, own_digest, parameters
 from hashelld.policy.state.situation import Situation
@@ -99,8 +95,8 @@ class Renames:
         """The events that an item waits for, and that do not happen in this plan."""
         self._late: set[int] = set()
         """The probes that come after a stop of this plan."""
-        self._renamed: dict[Item, None] = {}
-        """The old ids that stop now, and for which there is a likely new id."""
+        self._is_renaming = False
+        """An old id stops now, and there is a likely new one."""
         olds = [item for item in situation.primitives() if item.old_on]
         for at in sorted({at for old in olds for at in old.old_on}):
             self._order(at, [old for old in olds if at in old.old_on])
@@ -112,25 +108,8 @@ class Renames:
 
         In a rename, what needs the service has to stop before the old id, and so before the probe of the new one.
         """
-        probes = [probe for probe in self._graph.probes(item) if not (self._renamed and probe.index in self._late)]
+        probes = [probe for probe in self._graph.probes(item) if not (self._is_renaming and probe.index in self._late)]
         return probes + self._held.get(item, [])
-
-    def stop_order(self) -> list[tuple[int, int]]:
-        """Pairs of steps, first and then. An old id has lost its constraints: it stops in reverse order of starts."""
-        if not self._renamed or cannot_wait(self._situation):
-            return []
-        downs: dict[Item, list[int]] = {}
-        for step in self._kept.values():
-            if step.task in DOWN and step.item is not None and step.item.active and not step.item.is_device:
-                downs.setdefault(step.item, []).append(step.index)
-        olds = sorted((item for item in downs if item.is_removed or item in self._renamed), key=_age)
-        pairs = [(later, earlier) for earlier, later in pairwise(olds)]
-        for item in downs:
-            if not (item.is_removed or item in self._renamed):
-                place = bisect_left(olds, _age(item), key=_age)
-                pairs += [(item, earlier) for earlier in olds[max(place - 1, 0) : place]]
-                pairs += [(later, item) for later in olds[place : place + 1]]
-        return [(first, then) for one, other in pairs for first in downs[one] for then in downs[other]]
 
     def _order(self, at: int, olds: list[Item]) -> None:
         situation = self._situation
@@ -149,7 +128,7 @@ class Renames:
             if old.is_removed and stop is not None:
                 self._wait(old, at, stop, "", new, found)
                 is_renamed |= kind in kin
-            elif old.is_removed and situation.settings.stops_removed:
+            elif old.is_removed and (situation.settings.stops_removed or at not in old.known):
                 self._wait(old, at, None, kind, kin.get(kind, []))
             if is_renamed and stop is not None:
                 self._note_renamed(old, at)
@@ -239,7 +218,7 @@ class Renames:
         """While nothing may start, the service goes on under its old id."""
         situation = self._situation
         if situation.view.may_start or old.is_failed or not old.is_removed or not situation.nodes[at].is_usable:
-            self._renamed[old] = None
+            self._is_renaming = True
             return
         for task in DOWN:
             if (step := self._graph.find_on(old, task, at)) is not None:
@@ -257,10 +236,3 @@ def _release_stops(probe: Step, *, is_held: bool) -> None:
     for then, _edge in probe.after:
         if then.task in GOING_DOWN or (is_held and then.kind is ActionKind.SHUTDOWN):
             then.before = [(first, edge) for first, edge in then.before if first is not probe]
-
-
-def _age(item: Item) -> tuple[float, int]:
-    """When it was started. If a configured resource was only found, it may need any other one."""
-    begun = [last for at in item.active if (last := last_beginning(item, at)) is not None]
-    known = (one for one in begun if item.is_removed or one.operation != "monitor")
-    return min(((one.started_ms, one.call) for one in known), default=(inf, 0))

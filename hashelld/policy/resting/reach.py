@@ -63,7 +63,7 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
 
 def _bare(node: NodeView) -> NodeView:
     """Without the histories. Fail counts stay: they are node attributes, which the rules of any resource may read."""
-    return replace(node, status=replace(node.status, serial=0, operations=(), agents={}, past_failures=()))
+    return replace(node, status=replace(node.status, serial=0, operations=(), agents={}, started={}, past_failures=()))
 
 
 def _singled_out(view: ClusterView) -> Iterator[str]:

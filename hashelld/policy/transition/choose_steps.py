@@ -11,6 +11,7 @@ from typing import Final
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import ResourceId
 from hashelld.policy.graph import Placed, Transition
+from hashelld.policy.ordering.former_order import former_order
 from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN
 from hashelld.policy.ordering.probe_waits import add_restart_waits
 from hashelld.policy.ordering.renames import OLD_STOPPED, Renames
@@ -42,12 +43,13 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
         _drop_announcements(kept)
     renames = Renames(situation, graph, kept)
     add_restart_waits(situation, graph, kept, renames.before_restarts)
-    before = _predecessors(situation, kept, renames.stop_order())
+    former = former_order(situation, graph, kept)
+    before = _predecessors(situation, kept, former)
     closing = [step for step in kept.values() if step.task == "notify" and step.meta["notify_type"] == "post"]
     while hold_back(kept, before):
         _hold_rounds(kept, closing)
         _drop_announcements(kept)
-        before = _predecessors(situation, kept, renames.stop_order())
+        before = _predecessors(situation, kept, [pair for pair in former if kept.keys() >= set(pair)])
     _contract_events(kept, before)
     sequence = _sorted(kept, before)
     place_of = {index: at for at, index in enumerate(sequence)}

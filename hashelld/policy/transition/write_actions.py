@@ -64,11 +64,17 @@ class Writer:
             parameters={**given, **op.params} if op.params else given,
             meta=self._meta_of(step, item, op, node),
             digest=self._digest(step, item, op),
+            definition=self._definition(step, item),
             expected_rc=step.expected_rc,
             on_fail=op.on_fail or "restart",
             reason=reason,
             after=after,
         )
+
+    def _definition(self, step: Step, item: Item) -> str:
+        if step.interval_ms and step.node is not None and step.node in item.old_on:
+            return own_digest(self._situation, item, step.node)
+        return ""
 
     def _digest(self, step: Step, item: Item, op: Op) -> str:
         """What the history will say about the parameters; in Pacemaker's history, it is written as Pacemaker does."""

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from itertools import count
 from types import MappingProxyType
 
 import msgspec
 
 from hashelld.agents.signs import Sign
-from hashelld.core.effects import KeepDevices, KillAgent, Note, RunAgent, Watch
+from hashelld.core.effects import KeepDevices, KeepStarted, KillAgent, Note, RunAgent, Watch
 from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
@@ -19,6 +19,7 @@ from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Epoch, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.wire.log import Electorate
+from hashelld.wire.started import StartRecord
 
 
 NODE = NodeId("node1")
@@ -46,13 +47,17 @@ class Rig:
     """A local resource manager with a clock, and agents that end when the test says so."""
 
     def __init__(
-        self, files: Mapping[str, str] = MappingProxyType({}), devices: frozenset[ResourceId] = frozenset()
+        self,
+        files: Mapping[str, str] = MappingProxyType({}),
+        devices: frozenset[ResourceId] = frozenset(),
+        inherited: Sequence[StartRecord] = (),
     ) -> None:
         settings = Settings(
             node=NODE, cluster_name="c", file_digest="", founding=Electorate(votes={NODE: 1}), own_ocf_root="/own"
         )
         numbers = count(1)
-        self.lrm = Lrm(settings, lambda: next(numbers), files.get, devices)
+        self.lrm = Lrm(settings, lambda: next(numbers), files.get, devices, inherited)
+        self.records: dict[ResourceId, StartRecord | None] = {}
         self.devices = devices
         """What the next daemon would be given."""
         self.now = 0
@@ -65,7 +70,7 @@ class Rig:
         self.noticed: list[Note] = []
         self._calls = count(1)
 
-    def take(self, outputs: list[LrmOutput]) -> list[str]:
+    def take(self, outputs: list[LrmOutput]) -> list[str]:  # noqa: C901 - a case for each output
         """Record these outputs; return the labels of the agents that started."""
         begun = []
         for output in outputs:
@@ -81,6 +86,8 @@ class Rig:
                     self.watched[resource] = sign
                 case Note(event="watch.noticed"):
                     self.noticed.append(output)
+                case KeepStarted(resource=resource, record=record):
+                    self.records[resource] = record
                 case KeepDevices(started=started):
                     self.devices = started
                 case StatusChanged():

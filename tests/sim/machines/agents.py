@@ -18,6 +18,7 @@ from hashelld.model.history import (
     OCF_RUNNING_PROMOTED,
 )
 from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.wire.started import StartRecord
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.equipment import Equipment
 from tests.sim.machines.timeline import Timeline
@@ -122,6 +123,7 @@ class Agents:
         """Instances that have ended by themselves, which no agent has seen yet."""
         self.devices: frozenset[ResourceId] = frozenset()
         """The fencing devices that a daemon has noted as started."""
+        self.records: dict[ResourceId, StartRecord | None] = {}
         self.processes: list[Process] = []
         self.broken: set[tuple[str, str]] = set()
         """(instance, operation) that always fails; `*` stands for every instance."""
@@ -204,6 +206,7 @@ class Agents:
         self.running.clear()
         self.died.clear()
         self.devices = frozenset()
+        self.records.clear()
         self.has_failed_stop = False
 
     # -- resource agents

@@ -18,6 +18,7 @@ from hashelld.core.effects import (
     KeepAttributes,
     KeepDevices,
     KeepLeases,
+    KeepStarted,
     KillAgent,
     LookAtSbd,
     Note,
@@ -92,7 +93,9 @@ class Daemon:
         self._timeline = world.timeline
         token = f"{self._timeline.random.getrandbits(32):08x}"
         stored = msgspec.structs.replace(host.disk.load(token), devices=host.agents.devices, attributes=host.kept)
-        stored = msgspec.structs.replace(stored, leases=host.leases)
+        stored = msgspec.structs.replace(
+            stored, leases=host.leases, started=tuple(filter(None, host.agents.records.values()))
+        )
         self.incarnation: Incarnation = stored.incarnation
         self.heartbeats = Heartbeats(settings.node, self.incarnation)
         self.content: BeatContent | None = None
@@ -264,6 +267,8 @@ class Daemon:
                 self._timeline.after(self._settings.initdead_ms, lambda: self._judge_disk(effect.token))
             case Record():
                 host.disk.content.keep(effect)
+            case KeepStarted(resource=resource, record=record):
+                host.agents.records[resource] = record
             case KeepDevices(started=started):
                 host.agents.devices = started
             case KeepAttributes(kept=kept):

@@ -1,0 +1,53 @@
+"""Reads from the configuration how a resource is stopped. Each node does so itself, so it works under any DC."""
+
+from __future__ import annotations
+
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import effective_agent
+from hashelld.cib.stop_order import stopped_after
+from hashelld.model.constraint import Colocation, Location
+from hashelld.model.history import StopTerms
+from hashelld.model.ids import ResourceId, without_number
+from hashelld.model.node import Node
+from hashelld.model.resource import Primitive
+from hashelld.model.unplannable import Unplannable
+from hashelld.policy.attributes import Attributes
+from hashelld.policy.state.operations import implicit_operation, read_operations
+
+
+class ConfiguredTerms:
+    """The terms in one configuration."""
+
+    def __init__(self, cib: Cib, wall_ms: int) -> None:
+        self.cib = cib
+        self._attributes = Attributes(cib, wall_ms)
+
+    def added_to(self, known: StopTerms, resource: ResourceId) -> StopTerms:
+        """The longer timeouts, and both orders unless the configuration has reversed one."""
+        cib, name = self.cib, without_number(resource)
+        source = cib.find(name)
+        if not isinstance(source, Primitive):
+            return known
+        agent, later = effective_agent(cib, source), stopped_after(cib, name)
+        former = (one for one in known.before if one not in later and name not in stopped_after(cib, one))
+        try:
+            written = read_operations(self._attributes, source, agent, None)
+            stop, demote = (
+                written.get((task, 0)) or implicit_operation(self._attributes, agent, task, 0, {})
+                for task in ("stop", "demote")
+            )
+        except Unplannable:
+            return known
+        return StopTerms(
+            stop_ms=max(known.stop_ms, stop.timeout_ms),
+            demote_ms=max(known.demote_ms, demote.timeout_ms),
+            on_fail=stop.on_fail,
+            before=(*later, *former),
+        )
+
+    def changed_since(self, earlier: Cib) -> set[str] | None:
+        """The ids whose terms may be different now; None: all. Documents share the objects that no commit changed."""
+        same = set(map(id, earlier.objects))
+        new = [one for one in self.cib.objects if id(one) not in same]
+        is_local = all(isinstance(one, Primitive | Location | Colocation | Node) for one in new)
+        return {one.id for one in new} if is_local else None

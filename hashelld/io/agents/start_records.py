@@ -1,0 +1,59 @@
+"""The records of what this node runs, one file for each instance.
+
+They are written without fsync: they have to outlast the daemon, and after a reboot nothing runs.
+"""
+
+from __future__ import annotations
+
+import shutil
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from hashelld.cib.digest import digest
+from hashelld.config.reading import content_of
+from hashelld.model.ids import ResourceId
+from hashelld.wire.started import StartRecord
+from hashelld.wire.undecodable import UNDECODABLE
+
+
+_FOLDER: Final = "hashelld.started"
+_OWNER: Final = "owner"
+
+
+def inherit_started(folder: Path, previous: int, counter: int, life: str) -> tuple[StartRecord, ...]:
+    """The records of the daemon before, in this `life_of_machine`. They also count if the store was lost.
+
+    If the store has counted a later daemon, that was of an older release, and has not kept them true.
+    """
+    place, records = folder / _FOLDER, []
+    with suppress(OSError, *UNDECODABLE):
+        noted, noted_life = msgspec.json.decode(content_of(place / _OWNER), type=tuple[int, str])
+        if noted < previous or noted_life != life:
+            shutil.rmtree(place)
+    with suppress(OSError):
+        (place / _OWNER).unlink(missing_ok=True)  # On a full disk, an old counter must not stay.
+        _write(place / _OWNER, (counter, life))
+    for file in sorted(place.glob("*.json")):
+        with suppress(OSError, *UNDECODABLE):
+            records.append(msgspec.json.decode(content_of(file), type=StartRecord))
+    return tuple(records)
+
+
+def keep_started(folder: Path, resource: ResourceId, record: StartRecord | None) -> None:
+    """Write or delete the record of an instance. `OSError` if that fails."""
+    file = folder / _FOLDER / f"{digest(resource)}.json"  # An id may be longer than the name of a file.
+    if record is None:
+        file.unlink(missing_ok=True)
+    else:
+        _write(file, record)
+
+
+def _write(file: Path, value: object) -> None:
+    file.parent.mkdir(mode=0o700, exist_ok=True)
+    fresh = file.with_suffix(".new")
+    fresh.touch(mode=0o600)
+    fresh.write_bytes(msgspec.json.encode(value))
+    fresh.replace(file)

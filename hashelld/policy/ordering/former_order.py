@@ -1,0 +1,71 @@
+"""Resources stop in the order that they had, also if their group or constraint is gone. Their nodes remember it.
+
+Such an order makes nothing stop, and gives way to a configured one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashelld.cib.stop_order import stopped_after
+from hashelld.model.action import ActionKind
+from hashelld.model.ids import ResourceId, without_number
+from hashelld.policy.ordering.link_steps import DOWN
+from hashelld.policy.ordering.steps import BUSY, PSEUDO, RUNNABLE, Edge, Graph, Step
+from hashelld.policy.placing.tickets import cannot_wait
+from hashelld.policy.state.items import Item
+from hashelld.policy.state.situation import Situation
+
+
+DELETED_STOPPED: Final = "deleted_stopped"
+"""The event that stands for a stop which does not happen in this plan."""
+
+
+def former_order(situation: Situation, graph: Graph, kept: dict[int, Step]) -> list[tuple[int, int]]:
+    """Pairs of steps, first and then. `kept` are the steps to take; it adds events to them."""
+    downs: dict[str, list[Step]] = {}
+    for step in kept.values():
+        if step.task in DOWN and step.item is not None and step.item.active and not step.flags & PSEUDO:
+            downs.setdefault(without_number(step.item.history_id), []).append(step)
+    if not downs or cannot_wait(situation):
+        return []
+    pairs = []
+    for item in situation.primitives():
+        for probe in graph.probes(item):  # It may find something that has to stop first.
+            if probe.index in kept and probe.node is not None:
+                pairs += [(probe.index, then.index) for then in _waiting(situation, item, probe.node, downs)]
+        own = downs.get(without_number(item.history_id), [])
+        for at in item.active if own or item.is_removed else ():
+            firsts = [step for step in own if step.item is item and step.node == at]
+            thens = list(_waiting(situation, item, at, downs))
+            pairs += [(first.index, then.index) for first in firsts for then in thens]
+            if item.is_removed and not firsts and not situation.nodes[at].is_unclean:
+                _hold(graph, kept, item, thens, f"the stop of {item.called} on {situation.node_id(at)}")
+    return pairs
+
+
+def _waiting(situation: Situation, item: Item, at: int, downs: dict[str, list[Step]]) -> Iterator[Step]:
+    """The steps that only the record of the node puts after the stop of the item."""
+    view = situation.nodes[at].view
+    terms = None if view is None else view.status.started.get(ResourceId(item.history_id))
+    if terms is None or not terms.before:
+        return
+    configured = set(() if item.is_removed else stopped_after(situation.cib, item.base_id))
+    for name in terms.before:
+        yield from (step for step in downs.get(name, ()) if name not in configured or _is_of_deleted(step))
+
+
+def _hold(graph: Graph, kept: dict[int, Step], deleted: Item, thens: list[Step], reason: str) -> None:
+    """A deleted resource does not stop now, so what it needs goes on. If it is left running on purpose, that holds
+    only for other deleted ones.
+    """
+    held = [step for step in thens if deleted.is_failed or _is_of_deleted(step)]
+    if held:
+        event = graph.add(ActionKind.PSEUDO, None, None, DELETED_STOPPED, PSEUDO | RUNNABLE | BUSY)
+        event.reason, kept[event.index] = reason, event
+        graph.link_all([event], held, Edge.SEQUENCE)
+
+
+def _is_of_deleted(step: Step) -> bool:
+    return step.item is not None and step.item.is_removed
