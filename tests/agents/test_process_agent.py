@@ -182,3 +182,26 @@ def test_a_start_that_fails_says_why_and_can_be_stopped(agent: Agent, parameters
     agent.parameters |= parameters
     assert (agent.run("start"), reason in agent.said) == (rc, True), agent.said
     assert (agent.run("stop"), agent.run("monitor")) == (0, 7)
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("command", [f"env -i /bin/{SLEEP}", f"sh -c 'exec {SLEEP} 9<&-'"])
+def test_a_program_is_found_and_stopped_without_its_state_file(agent: Agent, command: str):
+    pid = agent.start(command=command)
+    (state,) = agent.folder.glob("Process-*")
+    assert Agent(agent.folder / "other").run("monitor") == 7
+    for interval_ms in (0, 1_000):
+        state.unlink()
+        assert (agent.run("monitor", interval_ms), agent.said) == (0, f"hashell-watch-pid:{pid}\n")
+    state.unlink()
+    assert (agent.run("stop"), lives(pid), agent.run("monitor")) == (0, False, 7)
+
+
+@pytest.mark.gate
+def test_what_a_dead_program_has_left_is_not_taken_for_it_without_its_state_file(agent: Agent):
+    (agent.folder / "child").write_text(f"echo $$ >pid; exec {SLEEP}\n")
+    pid = agent.start(command=f"sh -c 'setsid /bin/sh child & exec {SLEEP}'")
+    child = int(agent.line_in("pid"))
+    kill(pid)
+    next(agent.folder.glob("Process-*")).unlink()
+    assert (agent.run("monitor"), agent.run("stop"), lives(child)) == (1, 0, False)
