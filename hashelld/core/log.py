@@ -83,9 +83,8 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:  # noqa: C901
     match change:
         case Barrier() | Operation():
             return after
-        case Commit(id=commit_id, edits=edits):
-            commits = dict(list(state.commits.items())[1 - COMMIT_IDS_MAX :])
-            commits[commit_id] = at
+        case Commit(edits=edits):
+            commits = _commits_after(state.commits, [entry])
             cib = apply(state.cib, edits)
             members = _kept(members_of(state), state.electorate, cib)
             is_agent, is_tool = bool(change.agent), change.is_by_tool
@@ -111,6 +110,17 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:  # noqa: C901
             return _with_path(after, change)
         case TicketChange():
             return _with_ticket(after, change)
+
+
+def _commits_after(before: dict[str, Version], entries: list[Entry]) -> dict[str, Version]:
+    """The ids of the newest commits, after these entries."""
+    commits = dict(before)
+    for entry in entries:
+        if isinstance(entry.change, Commit):
+            while len(commits) >= COMMIT_IDS_MAX:
+                del commits[next(iter(commits))]
+            commits[entry.change.id] = entry.version
+    return commits
 
 
 def _with_ticket(state: Checkpoint, change: TicketChange) -> Checkpoint:
@@ -172,6 +182,7 @@ class Log:
         self.base = base
         self.entries: list[Entry] = []
         self._states: list[Checkpoint] = []
+        """Those before the applied one lack `commits`, which would take ten megabytes together; see `_whole`."""
         self.tail = base
         """The state after everything stored; None if the store is empty."""
         self.acknowledged = base.version if base is not None else NO_VERSION
@@ -325,6 +336,8 @@ class Log:
         dropped = tuple(self.entries[keep:])
         del self.entries[keep:]
         del self._states[keep:]
+        if keep and serial < self.acknowledged.serial:
+            self._states[-1] = self._whole(keep)
         self.tail = self._states[-1] if self._states else self.base
         self._apply(min(self.acknowledged, self.version))
         return dropped
@@ -350,7 +363,7 @@ class Log:
         cut = acknowledged - KEPT_ENTRIES
         room = sum(is_of_agent(entry) or is_renewal(entry) for entry in self.entries[cut:acknowledged])
         earlier = extended(self.base, self.entries[:cut], room)
-        self.base = msgspec.structs.replace(self._states[cut - 1], earlier=earlier)
+        self.base = msgspec.structs.replace(self._whole(cut), earlier=earlier)
         del self.entries[:cut]
         del self._states[:cut]
         return self.base
@@ -363,6 +376,13 @@ class Log:
         for state in passed:  # Hundreds of documents share their objects, but each would have its own indexes.
             if state is not None and state.cib is not self.cib:
                 state.cib.forget()
+        for at in range(first, version.serial - self.base_serial - 1) if self.applied is not None else ():
+            self._states[at] = msgspec.structs.replace(self._states[at], commits={})
+
+    def _whole(self, count: int) -> Checkpoint:
+        """The state after so many entries, with its `commits`."""
+        commits = _commits_after({} if self.base is None else self.base.commits, self.entries[:count])
+        return msgspec.structs.replace(self._states[count - 1], commits=commits)
 
     def _state_at(self, version: Version) -> Checkpoint | None:
         if self.base is not None and version == self.base.version:

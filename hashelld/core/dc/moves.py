@@ -56,6 +56,8 @@ class Moves:
             is_first=wanted[:1] == [name],
             is_last=wanted[-1:] == [name],
         )
+        if len(self._newest) > len(cib.objects):
+            self._newest = {one: sent for one, sent in self._newest.items() if cib.find(one) is not None}
         self._newest[service] = (action.node, move)
         return replace(action, move=move)
 

@@ -26,6 +26,8 @@ RESTED_MS: Final[Millis] = 3_000
 """A row also ends when the DC has been idle for so long. Only the report depends on it."""
 REASONS_SHOWN: Final = 3
 TOLD_MAX: Final = 50
+REMEMBERED_MAX: Final = 4_096
+"""Labels of actions. A cluster that never rests may get new resources all the time."""
 
 
 class ReplacedPlans:
@@ -47,6 +49,8 @@ class ReplacedPlans:
             self._ordered.clear()
         self._idle_ms = None
         self._ordered[label] += 1
+        if len(self._ordered) > REMEMBERED_MAX:
+            del self._ordered[next(iter(self._ordered))]
         if self._ordered[label] == 1:
             self._times = 0
 
