@@ -5,10 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashelld.cib.properties import properties
+from hashelld.model.resource import Bundle, Clone, Primitive
 from hashelld.policy.no_quorum import all_probes
 
 
 if TYPE_CHECKING:
+    from hashelld.cib.document import Cib
     from hashelld.core.lrm.lrm import Lrm
     from hashelld.core.lrm.own_plans import OwnPlans
     from hashelld.core.state import NodeState
@@ -33,15 +35,25 @@ class OwnProbes:
         cib = state.log.cib
         if not cib.resources or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
             return []
+        known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
+        names = cib.derived(_probed_names)
+        if names is not None and names <= known:
+            return []  # The usual case needs no plan, for which the stops would wait.
         probes = self._plans.ask(
             "probes", None, lambda usable: all_probes(usable, state.node, wall_ms), at_once=at_once
         )
         if probes is None:
             return None
-        known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
         return [probe for probe in probes if probe.resource not in known]
 
     def under_way(self) -> frozenset[ResourceId]:
         """What is being probed, and not known to be active."""
         probes = (action for action in self._lrm.in_flight() if action.operation == "monitor")
         return frozenset(action.resource for action in probes if action.resource is not None) - self._lrm.active()
+
+
+def _probed_names(cib: Cib) -> frozenset[str] | None:
+    """All that a plan could probe; None if instances may have names of their own."""
+    if any(isinstance(one, Clone | Bundle) for one in cib.resources):
+        return None
+    return frozenset(one.id for one in cib.resources if isinstance(one, Primitive))
