@@ -73,6 +73,7 @@ class Messages:
             self._machines.state.note("peer.refused", peer=envelope.sender, reason=reason)
             return
         peer, body = envelope.sender, envelope.body
+        self._machines.state.repeats.on_message(now, peer)
         match body:
             case PreVote():
                 self._machines.election.on_prevote(now, peer, body, is_dc=self._role.dc is not None)

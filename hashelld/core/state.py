@@ -23,6 +23,7 @@ from hashelld.core.off_nodes import OffNodes
 from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
 from hashelld.core.quorum.upgrades import in_use
+from hashelld.core.repeats import Repeats
 from hashelld.core.settings import Settings
 from hashelld.core.tickets.leases import Leases
 from hashelld.core.watchdog_promises import WatchdogPromises
@@ -80,6 +81,7 @@ class NodeState:
         self.remembered = dict(stored.remembered)
         self.log = Log(stored.checkpoint, stored.entries, stored.acknowledged)
         self.may_vote = stored.may_vote and not self.log.is_empty
+        self.repeats = Repeats(settings.again_ms)
         self.membership = Membership(settings, tuple(n for n in settings.names if n != self.node), now)
         self.off_nodes = OffNodes(self.log, self.membership, self.incarnation_of, settings.deadtime_ms)
         self.absences = Absences(self.log, self.incarnation_of)

@@ -13,6 +13,7 @@ from hashelld.cib.digest import digest
 from hashelld.core.clients.acl import AclCheck
 from hashelld.core.clients.earlier_nodes import EarlierNodes
 from hashelld.core.clients.history import history
+from hashelld.core.repeats import Sent
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_EPOCH, Millis, NodeId, Version
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
@@ -52,7 +53,7 @@ from hashelld.wire.peer import Forward, Forwarded
 USER_REQUESTS_MAX: Final = 100
 """So many requests of one user can wait for the DC, and so many commits at the DC. This does not restrict root."""
 AGAIN_FACTOR: Final = 4
-"""A commit that the DC has not answered for so many deadtimes is sent to it again."""
+"""A commit that the DC has not answered for so many `again_ms` is sent to it again."""
 SHOWN_MAX: Final = 1000
 
 
@@ -73,14 +74,14 @@ def too_many(author: Author, waiting: Iterable[Author]) -> Refused | None:
 
 
 class _Forwarded:
-    __slots__ = ("client", "dc", "message", "sent_ms", "ticket")
+    __slots__ = ("client", "dc", "message", "sent", "ticket")
 
     def __init__(self, client: bytes, ticket: int, dc: NodeId, message: Forward) -> None:
         self.client = client
         self.ticket = ticket
         self.dc = dc
         self.message = message
-        self.sent_ms: Millis | None = None
+        self.sent: Sent | None = None
         """None: it was not sent yet."""
 
 
@@ -203,11 +204,12 @@ class Clients:
         """Messages may be lost. A commit that is sent again gets its first answer (its id tells); other requests just
         wait.
         """
+        repeats = self._state.repeats
         for found in self._forwarded.values():
-            if found.sent_ms is None:
-                found.sent_ms = now
-            elif now - found.sent_ms >= AGAIN_FACTOR * self._state.settings.again_ms:
-                found.sent_ms = now
+            if found.sent is None:
+                found.sent = Sent(now)
+            elif now >= repeats.due_ms(found.dc, found.sent, AGAIN_FACTOR * repeats.again_ms):
+                found.sent = found.sent.again(now)
                 if isinstance(found.message.request, MakeCommit):
                     self._state.send(found.dc, found.message)
 

@@ -24,6 +24,7 @@ from __future__ import annotations
 from enum import Enum
 from typing import Final
 
+from hashelld.core.backoff import backoff_ms
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.tallies import PreVotes, Votes
 from hashelld.core.events import DiskFailed, DiskRead
@@ -296,8 +297,12 @@ class Election:
             self._prevotes = PreVotes(state.highest + 1, now)
         self._prevotes.forget_before(now - self._slow_ms)
         self.stage = Stage.PRE_CANDIDATE
-        self._retry_ms = now + state.draw(RETRY_MIN_MS, RETRY_MAX_MS) + self._crowd_ms()
+        # The quickest voter sets the pace, so that one whose messages get lost does not delay a failover.
+        owed = min((self._prevotes.unanswered[peer] for peer in self._heard_voters()), default=0)
+        pause_ms = backoff_ms(state.draw(RETRY_MIN_MS, RETRY_MAX_MS), owed, state.settings.again_ms)
+        self._retry_ms = now + pause_ms + self._crowd_ms()
         for peer in self._heard_voters():
+            self._prevotes.unanswered[peer] += 1
             state.send(peer, PreVote(self._prevotes.number, state.log.version))
         self._stand_if_wanted(now)
 

@@ -32,12 +32,13 @@ from hashelld.cib.edit import apply
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.effects import Persist
 from hashelld.core.log import Log, advance
+from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.model.ids import LONG_AGO_MS, NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.takeover.votes import is_quorum
 from hashelld.wire.codec import ENVELOPE_BYTES_MAX, fitting
 from hashelld.wire.log import Barrier, Change, Checkpoint, Commit, ElectorateChange, Entry, Founding
-from hashelld.wire.peer import Append, Appended, Install
+from hashelld.wire.peer import Append, Appended, Install, Pulse
 
 
 _BARRIER_WRITES: Final = 4
@@ -53,7 +54,7 @@ _ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - (128 << 10)
 class _Progress:
     """Up to where a node's log is known to equal the DC's."""
 
-    __slots__ = ("applied", "incarnation_token", "matched", "needs_all", "needs_install", "sent_ms")
+    __slots__ = ("applied", "incarnation_token", "matched", "needs_all", "needs_install", "sent_ms", "unanswered")
 
     def __init__(self) -> None:
         self.matched: int | None = None
@@ -69,6 +70,8 @@ class _Progress:
         self.needs_install = False
         """The entries that the node needs are compacted away: it is sent the checkpoint."""
         self.sent_ms: Millis = LONG_AGO_MS
+        self.unanswered = UNSENT
+        """The newest message with what the node lacks."""
 
 
 class DcReplication:
@@ -211,7 +214,7 @@ class DcReplication:
         """Send a peer the entries that it lacks, or an empty message that tells it what is acknowledged."""
         state = self._state
         progress = self._fresh(peer)
-        progress.sent_ms = now
+        progress.sent_ms, progress.unanswered = now, Sent(now)
         log = state.log
         if progress.needs_install and log.base is not None:
             self._install(peer, log.base)
@@ -230,6 +233,19 @@ class DcReplication:
             self._install(peer, log.applied)
         else:
             state.send(peer, Append(version, entry_digest, entries[:count], log.acknowledged, state.leases.told(now)))
+
+    def repeat(self, now: Millis, peer: NodeId) -> None:
+        """Send the message that `is_due`. Entries are repeated less and less often; in between, a pulse will do."""
+        state, progress = self._state, self._fresh(peer)
+        last = progress.unanswered
+        if not progress.needs_all and progress.matched in (None, state.log.version.serial):
+            self.send(now, peer)
+        elif now >= state.repeats.due_ms(peer, last):
+            self.send(now, peer)
+            progress.unanswered = last.again(now)
+        else:
+            progress.sent_ms = now
+            state.send(peer, Pulse())
 
     def _install(self, peer: NodeId, checkpoint: Checkpoint) -> None:
         """Send a checkpoint. If it does not fit into a message, send the newest one, without the history before it."""

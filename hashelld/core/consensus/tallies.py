@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from hashelld.model.ids import Millis, NodeId
 
 
@@ -29,6 +31,8 @@ class PreVotes:
         self._asked_ms = now
         self._granted_ms: dict[NodeId, Millis] = {}
         self.answered: set[NodeId] = set()
+        self.unanswered: Counter[NodeId] = Counter()
+        """How many answers each voter owes."""
         self.lag_ms: Millis = 0
         """The longest time that a voter took for its first answer."""
         self.yields_until_ms: Millis | None = None
@@ -41,6 +45,7 @@ class PreVotes:
 
     def on_answer(self, now: Millis, peer: NodeId, *, is_granted: bool) -> None:
         """A peer has answered."""
+        self.unanswered[peer] = max(0, self.unanswered[peer] - 1)
         if peer not in self.answered:
             self.answered.add(peer)
             self.lag_ms = now - self._asked_ms

@@ -206,8 +206,8 @@ class Controller:
 
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
-        sent_ms = self.orders.oldest_sent_ms
-        moments = [] if sent_ms is None else [sent_ms + self._state.settings.again_ms]
+        again_ms = self.orders.sent.deadline()
+        moments = [] if again_ms is None else [again_ms]
         if (told_ms := self.migration_targets.deadline()) is not None:
             moments.append(told_ms)
         if self._has_to_plan:
@@ -226,7 +226,7 @@ class Controller:
         if order is None:
             return
         if asks_refresh(order.action) and result.operation != REFRESH:
-            self._refresh_singly(order.sent_ms, peer)
+            self._refresh_singly(order.ordered_ms, peer)
         if self.orders.is_news(order, self.transition_number):
             self.nodes.replan("the last probe ended", is_routine=True)
         self._hold(peer, order.action, result)
@@ -301,6 +301,7 @@ class Controller:
         self._settle_orders(node)
         self.notifications.on_interrupted()
         self.nodes.latecomers.on_restarted(node)
+        self.nodes.ask_soon(node)
         self.dc_fencing.on_restarted(node)
         self._fencer.cancel(node, self._state.incarnation_of(node))
 
@@ -571,7 +572,7 @@ class Controller:
 
     def _repeat(self, now: Millis) -> None:
         """Send unanswered orders again, because they may have been lost. A node carries out each order only once."""
-        for call, action in self.orders.take_repeats(now, self._state.settings.again_ms):
+        for call, action in self.orders.take_repeats(now):
             assert action.node is not None
             if self.nodes.is_joined(action.node):
                 self._state.send(action.node, Order(call, action))

@@ -225,8 +225,10 @@ class Dc:
         for peer in dict.fromkeys((*self.nodes.configured, *spares)):
             if peer == state.node or not state.membership.is_heard(peer) or state.needs_upgrade(peer):
                 continue
-            if is_news or self.nodes.replication.is_due(now, peer):
+            if is_news:
                 self.nodes.replication.send(now, peer)
+            elif self.nodes.replication.is_due(now, peer):
+                self.nodes.replication.repeat(now, peer)
 
     def tell(self, now: Millis, *, is_last: bool = False) -> None:
         """Send the members what has changed. `is_last`: this DC is about to hand over, so the news cannot wait."""

@@ -17,6 +17,7 @@ import msgspec
 
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.ids import Incarnation, Millis, NodeId
@@ -35,8 +36,8 @@ class _Told(msgspec.Struct):
 
     incarnation: Incarnation
     message: ExpectMigration
-    due_ms: Millis | None
-    """When it is sent again; None once it is answered."""
+    sent: Sent | None
+    """None once it is answered."""
 
 
 class MigrationTargets:
@@ -101,7 +102,7 @@ class MigrationTargets:
         """A node has taken a message."""
         told = self._current(peer)
         if told is not None and told.message.number == number:
-            told.due_ms = None
+            told.sent = None
 
     def on_time(self, now: Millis) -> None:
         """Tell the nodes to which no migration can be under way any more, and repeat what was not answered."""
@@ -113,13 +114,14 @@ class MigrationTargets:
                 self._nodes.replan(f"no migration can arrive on {node} any more", is_routine=True)
         for node in self._told:
             told = self._current(node)
-            if told is not None and told.due_ms is not None and now >= told.due_ms:
+            if told is not None and told.sent is not None and now >= self._state.repeats.due_ms(node, told.sent):
                 self._send(now, node, told)
 
     def deadline(self) -> Millis | None:
         """When a message is to be repeated."""
-        current = (self._current(node) for node in self._told)
-        return min((told.due_ms for told in current if told is not None and told.due_ms is not None), default=None)
+        due_ms = self._state.repeats.due_ms
+        current = ((node, self._current(node)) for node in self._told)
+        return min((due_ms(node, told.sent) for node, told in current if told and told.sent), default=None)
 
     def _is_told(self, node: NodeId) -> bool:
         """An older daemon cannot be told. Its watchdog does not count while resources may migrate."""
@@ -156,22 +158,22 @@ class MigrationTargets:
 
     def _is_expecting(self, node: NodeId | None) -> bool:
         told = None if node is None else self._current(node)
-        return told is not None and told.message.is_expected and told.due_ms is None
+        return told is not None and told.message.is_expected and told.sent is None
 
     def _tell(self, now: Millis, node: NodeId, *, is_expected: bool) -> None:
         told = self._current(node)
         if told is None or told.message.is_expected != is_expected:
             self._number += 1
             message = ExpectMigration(self._number, is_expected)
-            told = self._told[node] = _Told(self._state.incarnation_of(node), message, now)
+            told = self._told[node] = _Told(self._state.incarnation_of(node), message, UNSENT)
             self._send(now, node, told)
 
     def _send(self, now: Millis, node: NodeId, told: _Told) -> None:
         state = self._state
         if node == state.node:
-            state.expects_migration, told.due_ms = told.message.is_expected, None
+            state.expects_migration, told.sent = told.message.is_expected, None
         else:
-            told.due_ms = now + state.settings.again_ms
+            told.sent = (told.sent or UNSENT).again(now)
             state.send(node, told.message)
 
 

@@ -36,10 +36,11 @@ from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
+from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import NodeStatus
-from hashelld.model.ids import LONG_AGO_MS, Incarnation, Millis, NodeId, Version
+from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -79,7 +80,7 @@ class ClusterNodes:
         """A node that was never heard counts as lost `initdead` after this time."""
         self.replication = DcReplication(state, disk, now)
         self.fabric_paths = FabricPaths(state, agents)
-        self.orders = Orders()
+        self.orders = Orders(state.repeats)
         self.arrivals = Arrivals(self.orders)
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
         self.latecomers = Latecomers(state, disk, self.is_joined)
@@ -109,7 +110,7 @@ class ClusterNodes:
         A restarted daemon has another token, so it has to join again. Otherwise plans would rely on the last report of
         the daemon before it, which may have started more since.
         """
-        self._asked_ms: dict[NodeId, Millis] = {}
+        self._asked: dict[NodeId, Sent] = {}
         self._confirming: set[NodeId] = set()
         """Nodes whose confirmation is ordered but not acknowledged.
 
@@ -190,6 +191,7 @@ class ClusterNodes:
         """A node has promised this epoch, and reports what is active and under way there."""
         incarnation = self._state.membership.incarnation(node)
         self._joined[node] = incarnation.token
+        self.ask_soon(node)
         self.statuses[node] = HeldStatus(message.status)
         self._state.absences.merge(message.absences)
         self._state.watchdog_promises.merge(message.watchdog_promises)
@@ -230,10 +232,17 @@ class ClusterNodes:
                 continue
             if not self._is_asked(node):
                 continue
-            if now - self._asked_ms.get(node, LONG_AGO_MS) >= state.settings.again_ms // 2:
-                self._asked_ms[node] = now
+            if now >= self._ask_ms(node):
+                self._asked[node] = self._asked.get(node, UNSENT).again(now)
                 state.note("join.asked", peer=node)
                 state.send(node, JoinRequest(void, self.survivors.get(node, ""), state.off_nodes.outlived(node)))
+
+    def _ask_ms(self, node: NodeId) -> Millis:
+        return self._state.repeats.due_ms(node, self._asked.get(node, UNSENT), self._state.settings.again_ms // 2)
+
+    def ask_soon(self, node: NodeId) -> None:
+        """The node has joined, or has a new daemon: the requests so far do not lengthen the next pause."""
+        self._asked[node] = Sent(self._asked.get(node, UNSENT).at_ms, UNSENT.repeats)
 
     @property
     def answering(self) -> frozenset[NodeId]:
@@ -356,7 +365,7 @@ class ClusterNodes:
             if state.membership.is_heard(node):
                 moments.append(self.replication.due_ms(node))
                 if not self.is_joined(node) and not state.off_nodes.is_off(node):
-                    moments.append(self._asked_ms.get(node, now) + state.settings.again_ms // 2)
+                    moments.append(self._ask_ms(node))
             elif state.membership.presence(node) is Presence.NEVER and not self.is_lost(now, node):
                 moments.append(self._awaits_ms + state.settings.initdead_ms)
             elif self.is_unaccounted(now, node) and node not in self._confirming:

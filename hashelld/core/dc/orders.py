@@ -9,10 +9,9 @@
 
 from __future__ import annotations
 
-from collections import Counter, OrderedDict
+from collections import Counter
 from collections.abc import Container, Iterator
 from collections.abc import Set as AbstractSet
-from itertools import takewhile
 from typing import Final, TypeVar
 
 import msgspec
@@ -24,6 +23,7 @@ from hashelld.core.load import is_limited
 from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
+from hashelld.core.repeats import Repeats, Unanswered
 from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
@@ -38,7 +38,7 @@ _Group = TypeVar("_Group")
 class Ordered:
     """An order that was not answered yet."""
 
-    __slots__ = ("action", "incarnation", "index", "ordered_ms", "sent_ms", "transition")
+    __slots__ = ("action", "incarnation", "index", "ordered_ms", "transition")
 
     def __init__(self, index: int, transition: int, action: Action, incarnation: Incarnation, now: Millis) -> None:
         self.index = index
@@ -46,7 +46,7 @@ class Ordered:
         """The number of the transition whose action `index` waits for the answer. A later one may take it over."""
         self.action = action
         self.incarnation = incarnation
-        self.ordered_ms = self.sent_ms = now
+        self.ordered_ms = now
 
     def is_same(self, action: Action) -> bool:
         """Does the order ask for this action, apart from its reason and from what it waits for in its transition?"""
@@ -65,7 +65,7 @@ class Ordered:
 class Orders:
     """All open orders, by the number that the node answers with."""
 
-    def __init__(self) -> None:
+    def __init__(self, repeats: Repeats | None = None) -> None:
         self.newest = 0
         """The number of the newest order; it only rises.
 
@@ -84,8 +84,8 @@ class Orders:
         self._limited: dict[int, dict[int, Ordered]] = {}
         """Those that count against the limits, by the number of their transition."""
         self._cleanups: dict[int, Ordered] = {}
-        self._sent: OrderedDict[int, Ordered] = OrderedDict()
-        """Those that can get lost, by the time at which they were last sent."""
+        self.sent = Unanswered(repeats or Repeats())
+        """Those that can get lost."""
         self._probes: Counter[NodeId | None] = Counter()
 
     def __iter__(self) -> Iterator[Ordered]:
@@ -104,7 +104,8 @@ class Orders:
         self._about.setdefault(action.node, {}).setdefault(action.resource, {})[call] = order
         self._list(call, order)
         if is_sent:
-            self._sent[call] = order
+            assert action.node is not None
+            self.sent.add(order.ordered_ms, action.node, call)
         if is_cleanup(action):
             self._cleanups[call] = order
         if is_probe(action):
@@ -116,7 +117,7 @@ class Orders:
         action = order.action
         _discard(self._about[action.node], action.resource, call)
         _discard(self._limited, order.transition, call)
-        self._sent.pop(call, None)
+        self.sent.discard(call)
         self._cleanups.pop(call, None)
         if is_probe(action):
             count_down(self._probes, action.node)
@@ -136,18 +137,9 @@ class Orders:
                 return True
         return False
 
-    @property
-    def oldest_sent_ms(self) -> Millis | None:
-        """When the order was last sent that is the next to be repeated."""
-        return next(iter(self._sent.values())).sent_ms if self._sent else None
-
-    def take_repeats(self, now: Millis, again_ms: Millis) -> list[tuple[int, Action]]:
-        """The orders that were last sent so long ago, with their numbers. They count as sent now."""
-        due = list(takewhile(lambda item: now - item[1].sent_ms >= again_ms, self._sent.items()))
-        for call, order in due:
-            order.sent_ms = now
-            self._sent.move_to_end(call)
-        return [(call, order.action) for call, order in due]
+    def take_repeats(self, now: Millis) -> list[tuple[int, Action]]:
+        """The orders that are to be sent again, with their numbers. They count as sent now."""
+        return [(call, self._orders[call].action) for call in self.sent.take_due(now)]
 
     @property
     def newest_cleanup(self) -> Ordered | None:

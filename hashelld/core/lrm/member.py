@@ -11,6 +11,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.reports import Reports
 from hashelld.core.lrm.stop_all import StopAll
+from hashelld.core.repeats import UNSENT, Unanswered
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult
@@ -56,10 +57,10 @@ class Member:
         self._wants_join: NodeId | None = None
         self._void = 0
         """Orders of this epoch up to this number are not begun any more."""
-        self._results: dict[int, tuple[OrderResult, Millis]] = {}
+        self._results: dict[int, OrderResult] = {}
+        self._unanswered = Unanswered(state.repeats)
         self._reports = Reports(state, lrm.table)
-        self._left_ms: Millis = 0
-        self._asked_ms: Millis = 0
+        self._asked = self._asked_to_leave = UNSENT
         self.goodbye = Goodbye.NO
         self._comparison = Comparison()
         self.fenced_by = ""
@@ -74,13 +75,10 @@ class Member:
         """When a message is to be repeated."""
         if self.dc in (None, self._state.node):
             return None  # There is no DC to send it to.
-        step_ms = self._state.settings.again_ms
-        moments = [sent_ms + step_ms for _, sent_ms in self._results.values()]
-        if (report_ms := self._reports.deadline()) is not None:
-            moments.append(report_ms)
+        moments = [self._unanswered.deadline(), self._reports.deadline(self.joined.node)]
         if self.goodbye is Goodbye.ASKED:
-            moments.append(self._left_ms + step_ms)
-        return min(moments, default=None)
+            moments.append(self._state.repeats.due_ms(self.joined.node, self._asked_to_leave))
+        return min((moment for moment in moments if moment is not None), default=None)
 
     # -- joining
 
@@ -94,6 +92,7 @@ class Member:
         self._lrm.drop_queued()
         self._stop_all.on_dropped()
         self._results.clear()
+        self._unanswered.clear()
         if self._member_replication.history_lost and self._stop_all.is_needed():
             self._wants_join = peer
             self._stop_all.begin(now)
@@ -102,6 +101,7 @@ class Member:
         self._wants_join = None
         self._stop_all.end()
         self.joined, self.joined_ms = epoch, now
+        self._asked = self._asked_to_leave = UNSENT
         is_told = state.membership.shares(peer, WATCHDOG_PROMISE)  # An older DC does not tell of migrations.
         state.expects_migration = state.may_get_migration if is_told else None
         self._report(now, peer)
@@ -111,9 +111,9 @@ class Member:
         state = self._state
         dc = state.epoch.node
         is_waiting = self.joined == state.epoch or self._wants_join is not None or dc in ("", state.node)
-        if is_waiting or now - self._asked_ms < state.settings.again_ms:
+        if is_waiting or now < state.repeats.due_ms(dc, self._asked):
             return
-        self._asked_ms = now
+        self._asked = self._asked.again(now)
         state.send(dc, Refusal(NOT_JOINED))
 
     def _report(self, now: Millis, peer: NodeId) -> None:
@@ -126,6 +126,7 @@ class Member:
         """This node is DC: it joins itself."""
         self._lrm.drop_queued()
         self._results.clear()
+        self._unanswered.clear()
         self.joined = epoch
         self._stop_all.end()
 
@@ -148,7 +149,7 @@ class Member:
             return
         answered = self._results.get(call)
         if answered is not None:
-            self._state.send(peer, answered[0])
+            self._state.send(peer, answered)
             return
         if call <= self._void and call not in self._lrm.begun(epoch):
             return
@@ -195,12 +196,14 @@ class Member:
         if outcome.key.epoch != self.joined or self.dc is None:
             return
         result = OrderResult(outcome.key.call, outcome.result)
-        self._results[outcome.key.call] = (result, now)
+        self._results[outcome.key.call] = result
+        self._unanswered.add(now, self.dc, result.call)
         self._state.send(self.dc, result)
 
     def on_result_heard(self, call: int) -> None:
         """The DC has the result."""
         self._results.pop(call, None)
+        self._unanswered.discard(call)
 
     def on_picture(self, serial: int) -> None:
         """The DC has this node's status with that serial."""
@@ -233,20 +236,17 @@ class Member:
 
     def on_time(self, now: Millis) -> None:
         """Repeat messages that may have been lost; continue a join or a departure that waits."""
-        step_ms = self._state.settings.again_ms
         dc = self.dc
         self._ask_to_join(now)
         if self._wants_join is not None and not self._stop_all.is_needed():
             self.on_join_request(now, self._wants_join, self._state.epoch, self._void)
         if dc is None or dc == self._state.node:
             return
-        for call, (result, sent_ms) in self._results.items():
-            if now - sent_ms >= step_ms:
-                self._results[call] = (result, now)
-                self._state.send(dc, result)
+        for call in self._unanswered.take_due(now):
+            self._state.send(dc, self._results[call])
         self._reports.on_time(now, dc)
-        if self.goodbye is Goodbye.ASKED and now - self._left_ms >= step_ms:
-            self._left_ms = now
+        if self.goodbye is Goodbye.ASKED and now >= self._state.repeats.due_ms(dc, self._asked_to_leave):
+            self._asked_to_leave = self._asked_to_leave.again(now)
             self._state.send(dc, LeaveRequest())
 
     def leave(self, *, is_running: bool = False) -> None:

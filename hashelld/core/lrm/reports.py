@@ -5,6 +5,7 @@ Until a picture shows the newest status, an empty change is repeated. It tells t
 
 from __future__ import annotations
 
+from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.table import StatusTable
 from hashelld.model.history import NodeStatus
@@ -20,14 +21,14 @@ class Reports:
     def __init__(self, state: NodeState, table: StatusTable) -> None:
         self._state = state
         self._table = table
-        self._sent_ms: Millis = 0
+        self._sent = UNSENT
         self._sent_serial = self._whole_serial = 0
         self.shown_serial = 0
         """The serial of this node's status in the DC's picture."""
 
-    def deadline(self) -> Millis | None:
+    def deadline(self, dc: NodeId) -> Millis | None:
         """When to report again, because the picture still lacks something."""
-        return self._sent_ms + self._state.settings.again_ms if self.shown_serial < self._table.serial else None
+        return self._state.repeats.due_ms(dc, self._sent) if self.shown_serial < self._table.serial else None
 
     def for_join(self, now: Millis) -> NodeStatus:
         """The status with which this node joins."""
@@ -40,7 +41,7 @@ class Reports:
         if change is None:
             self.send_whole(now, dc)
         else:
-            self._sent_ms, self._sent_serial = now, change.serial
+            self._sent, self._sent_serial = Sent(now), change.serial
             self._state.send(dc, Report(change))
 
     def send_whole(self, now: Millis, dc: NodeId, incidents: tuple[Incident, ...] | None = None) -> None:
@@ -54,11 +55,13 @@ class Reports:
 
     def on_time(self, now: Millis, dc: NodeId) -> None:
         """Report again if that is due."""
-        due_ms = self.deadline()
+        due_ms = self.deadline(dc)
         if due_ms is not None and now >= due_ms:
+            repeated = self._sent.again(now)
             self.send(now, dc)
+            self._sent = repeated
 
     def _whole(self, now: Millis) -> NodeStatus:
-        self._sent_ms = now
+        self._sent = Sent(now)
         self._sent_serial = self._whole_serial = self._table.serial
         return self._table.status()

@@ -6,13 +6,14 @@ and make the node draw no conclusions. An incarnation and a serial say which rep
 
 from __future__ import annotations
 
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from hashelld import __version__
 from hashelld.core.effects import PeersAccept
 from hashelld.core.events import Event, KeysLoaded, MachineChecked, MessageHeard
+from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.self_check.needs import basis_of
 from hashelld.core.self_check.own import OwnCheck
 from hashelld.core.state import NodeState
@@ -22,16 +23,10 @@ from hashelld.wire.peer import CheckHeard, CheckTold, Envelope
 from hashelld.wire.self_check import UNREPORTED_VERSION, SelfCheck
 
 
-QUICK_TRIES: Final = 5
-SLOW_FACTOR: Final = 8
-"""After the quick tries, a report is repeated so many times less often: it must not fill the queue to a slow peer."""
-
-
 class _Sent(NamedTuple):
     incarnation: Incarnation
     serial: int
-    tries: int
-    again_ms: Millis | None
+    last: Sent | None
     """None: the peer has confirmed it."""
 
 
@@ -102,12 +97,11 @@ class SelfChecks:
         state, sent, serial = self._state, self._sent.get(peer), self._told.serial
         incarnation = state.membership.incarnation(peer)
         if sent is None or sent.serial != serial or sent.incarnation != incarnation:
-            sent = _Sent(incarnation, serial, 0, now) if state.membership.shares(peer, SELF_CHECK) else None
-        if sent is None or sent.again_ms is None or now < sent.again_ms:
+            sent = _Sent(incarnation, serial, UNSENT) if state.membership.shares(peer, SELF_CHECK) else None
+        if sent is None or sent.last is None or now < state.repeats.due_ms(peer, sent.last):
             return sent
         state.send(peer, self._told)
-        wait_ms = state.settings.again_ms * (1 if sent.tries < QUICK_TRIES else SLOW_FACTOR)
-        return sent._replace(tries=sent.tries + 1, again_ms=now + wait_ms)
+        return sent._replace(last=sent.last.again(now))
 
     def _on_message(self, envelope: Envelope, body: CheckTold | CheckHeard) -> None:
         state, peer = self._state, envelope.sender
@@ -117,7 +111,7 @@ class SelfChecks:
             return
         if isinstance(body, CheckHeard):
             if (sent := self._sent.get(peer)) is not None and sent.serial == body.serial:
-                self._sent[peer] = sent._replace(again_ms=None)
+                self._sent[peer] = sent._replace(last=None)
             return
         before = self._report_of(peer)
         if before is None or body.serial > before.serial:
