@@ -31,7 +31,8 @@ def deleted_on(notes: Observation, node: Node) -> list[Item]:
 
 def presume_active(notes: Observation, item: Item, node: Node) -> None:
     """After a restart of the daemon or a cleanup, no result tells of it. It counts as active until it is probed."""
-    if node.index not in item.known and not item.obstacle and (node.is_online or node.is_awaited):
+    is_there = node.is_online or node.is_awaited or node.is_maintenance
+    if is_there and node.index not in item.known and not item.obstacle:
         item.present[node.index] = None
         item.stage = max(item.stage, Stage.STARTED)
         notes.activate(item, node.index, Stage.STARTED)
