@@ -108,7 +108,7 @@ def _interpret_state(action: Action, unit: str, shown: dict[str, str]) -> tuple[
         return OCF_OK, ""  # Also if its file has been removed.
     is_probe = action.interval_ms == 0
     state = f"{active} ({sub})"
-    if active == "activating" and not sub.startswith("auto-restart"):
+    if "Restarting" in shown or (active == "activating" and not sub.startswith("auto-restart")):
         return OCF_OK, state
     if active in ("activating", "deactivating"):
         # It still runs, or systemd is about to start it again: a probe must not call this stopped. For a recurring

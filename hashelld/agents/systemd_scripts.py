@@ -96,7 +96,8 @@ lives() {
 write_order() {
 	find_daemon
 	[ "$daemon" = hashelld.service ] || daemon="hashelld.service $daemon"
-	{ [ -d "$folder" ] || mkdir -p "$folder"; } && printf '%s\n' "$note" '[Unit]' "Before=$daemon" >"$order"
+	{ [ -d "$folder" ] || mkdir -p "$folder"; } &&
+		printf '%s\n' "$note" '[Unit]' "Before=$daemon" IgnoreOnIsolate=yes >"$order"
 }
 """
 
@@ -284,12 +285,19 @@ MONITOR: Final = (
     _COMMON
     + r"""
 if [ -e "$order" ] || [ ! -w /run/systemd/system ]; then
-	properties=LoadState,ActiveState,SubState,MainPID
+	properties=LoadState,ActiveState,SubState,MainPID,Job
 	show "$unit"
 else
 	show "$unit"
 	if [ "$ActiveState" = active ]; then write_order && tell systemctl daemon-reload; fi
 fi
+# A package or a person may be restarting the unit. A short wait usually shows the new main process.
+while [ -n "${Job#0}" ]; do
+	case $ActiveState in deactivating | inactive | failed) ;; *) break ;; esac
+	systemctl list-jobs --no-legend --full | grep -q "^ *$Job .* stop " && break
+	may_repeat || { shown=$shown${nl}Restarting=yes && break; }
+	show "$unit"
+done
 printf '%s\n' "$shown"
 """
 )
