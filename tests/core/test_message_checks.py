@@ -12,6 +12,7 @@ from hashelld.core.membership.presence import message_patience_ms
 from hashelld.core.message_checks import AHEAD_TOLERATED, MessageChecks
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Epoch, Incarnation
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute
+from hashelld.wire.features import LARGE_PACKETS
 from hashelld.wire.peer import (
     Body,
     JoinRequest,
@@ -22,6 +23,7 @@ from hashelld.wire.peer import (
     Vote,
     VoteAnswer,
 )
+from hashelld.wire.setup import Link
 from tests.core.node_rig import FIRST, SECOND, A, B, C, NodeRig, nodes
 
 
@@ -188,3 +190,40 @@ def test_pulses_are_answered_once_in_a_deadtime() -> None:
         rig.checks.answer(rig.now, B, Pulse())
         answers.append(rig.take().sent_to(B))
     assert answers == [[Pulse()], [], [Pulse()]]
+
+
+@pytest.mark.parametrize(
+    ("stalls", "is_narrow", "features", "is_large_needed"),
+    [
+        pytest.param(1, False, (LARGE_PACKETS,), False, id="after one stall, any message will do"),
+        pytest.param(2, False, (LARGE_PACKETS,), True, id="after the second stall"),
+        pytest.param(1, True, (LARGE_PACKETS,), True, id="after a stall on a narrow link"),
+        pytest.param(0, True, (LARGE_PACKETS,), False, id="a narrow link alone loses no peer"),
+        pytest.param(2, True, (), False, id="an older daemon cannot answer a large pulse"),
+    ],
+)
+def test_a_peer_stays_lost_until_large_messages_pass_both_ways(
+    stalls: int, features: tuple[str, ...], *, is_narrow: bool, is_large_needed: bool
+) -> None:
+    rig = Rig()
+    membership = rig.state.membership
+    membership.on_links((Link(address="lan", peers=(B,), narrow=(B,) * is_narrow),))
+    membership.expect_messages(rig.now, frozenset({B}))
+    for _ in range(stalls):
+        rig.now += message_patience_ms(DEADTIME_MS)
+        rig.hear(B, incarnation=SECOND, features=features)
+        rig.refusal(Pulse(b"large, but only one way"))
+    rig.checks.ask(rig.now, B)
+    (sent,) = (effect.envelope.body for effect in rig.take() if isinstance(effect, Send))
+    assert (B in membership.still, bool(sent.padding)) == (is_large_needed, is_large_needed)
+    rig.refusal(Pulse(b"large", is_answer=True))
+    assert not membership.still
+
+
+@pytest.mark.parametrize(("is_answer", "answers"), [(False, [True]), (True, [])])
+def test_a_large_pulse_is_always_answered_and_its_answer_is_not(answers: list[bool], *, is_answer: bool) -> None:
+    rig = Rig()
+    rig.checks.ask(rig.now, B)
+    rig.take()
+    rig.checks.answer(rig.now, B, Pulse(b"large", is_answer))
+    assert [effect.envelope.body.is_answer for effect in rig.take() if effect.envelope.body.padding] == answers

@@ -13,7 +13,7 @@ from hashelld.core.membership.large_packets import narrow_peers
 from hashelld.core.membership.silences import Silences
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
-from hashelld.wire.features import OF_ALL_NODES
+from hashelld.wire.features import LARGE_PACKETS, OF_ALL_NODES
 from hashelld.wire.peer import BeatContent
 from hashelld.wire.setup import Link
 
@@ -68,6 +68,7 @@ class _Peer:
         "presence",
         "refused_ms",
         "since_ms",
+        "stalls",
         "unlisted_ms",
         "wall_offset_ms",
         "wall_offsets_ms",
@@ -85,6 +86,8 @@ class _Peer:
         self.message_ms: Millis = now
         self.is_still = False
         """Its beats arrive, but its messages do not: it counts as not heard until one arrives."""
+        self.stalls = 0
+        """How often that has begun, with any of its daemons, since large messages last passed both ways."""
         self.deaf_ms: Millis | None = None
         """Since when it has missed this node's messages, as its beats say."""
         self.unlisted_ms: Millis | None = None
@@ -340,12 +343,15 @@ class Membership:
         self.links, self.narrow = links, narrow_peers(links)
 
     def needs_large_pulse(self, peer: NodeId) -> bool:
-        """Have the peer's messages stood still on narrow links? Then it stays lost until large ones pass both ways.
+        """Do the peer's messages stand still on narrow links, or for the second time?
 
-        Each new connection carries small messages, up to the first large one. If they counted, the peer would come and
-        go for ever, and be fenced again after each boot.
+        Then it stays lost until large ones pass both ways. Each new connection carries small messages, up to the first
+        large one. If they counted, the peer would come and go for ever, and be fenced again after each boot.
         """
-        return peer in self.narrow and self._peers[peer].is_still
+        found = self._peers.get(peer)
+        if found is None or not found.is_still:
+            return False
+        return (peer in self.narrow or found.stalls > 1) and self.shares(peer, LARGE_PACKETS)
 
     def on_message(self, now: Millis, peer: NodeId, *, answers_large_pulse: bool = False) -> None:
         """A message of the peer was accepted."""
@@ -353,6 +359,8 @@ class Membership:
         if found is None or (self.needs_large_pulse(peer) and not answers_large_pulse):
             return
         found.message_ms = now
+        if answers_large_pulse:
+            found.stalls = 0
         if found.is_still and found.deaf_ms is not None:
             if self._is_dc:
                 return  # Its beats will say when it hears the DC again. Otherwise each pulse would end the loss.
@@ -435,6 +443,7 @@ class Membership:
         elif name in self.foreign:
             return []
         elif peer.is_still or (peer.expected_ms is not None and now >= self._still_ms(peer)):
+            peer.stalls += not peer.is_still
             after, peer.is_still = Presence.LOST, True
         elif peer.presence is Presence.SILENT and peer.heard_ms <= peer.since_ms and not is_new:
             return []  # Still waiting for the first fresh beat after a gap.

@@ -45,6 +45,21 @@ def test_the_others_go_on_without_the_node(nodes: int, ways: str, *, has_fencing
 
 @pytest.mark.release
 @pytest.mark.parametrize("has_fencing", [True, False])
+def test_handovers_and_fencings_end_if_only_tcp_loses_large_packets(*, has_fencing: bool) -> None:
+    world = settled(3, stonith=has_fencing)
+    world.network.loses_large_beats = False
+    handovers = world.timeline.watch("note fence.handed-over")
+    wrong_mtu(world, other(world, world.dc()), "in")
+    world.commit(world.dc(), LARGE)
+    await_rest(world)
+    assert world.active_on("mail")
+    assert len(handovers) <= 3
+    assert len(shots(world)) <= 2
+    finish(world)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("has_fencing", [True, False])
 @pytest.mark.parametrize("ways", ["in", "out", "both"])
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_the_cluster_comes_to_rest_if_it_is_the_port_of_the_dc(nodes: int, ways: str, *, has_fencing: bool) -> None:

@@ -42,7 +42,9 @@ class Network:
         self._cut: dict[str, set[Pair]] = {BEATS: set(), MESSAGES: set()}
         self._stalled: dict[Pair, list[Envelope]] = {}
         self.narrow: dict[Pair, Millis] = {}
-        """The directions that lose large packets, and since when."""
+        """The directions that lose large packets, and since when heartbeats show it."""
+        self.loses_large_beats = True
+        """False: only TCP is affected there, so the daemons do not find the cause."""
         self._reconnect_ms: Millis = 0
         self._jammed_until: dict[Pair, Millis] = {}
         self._last_arrival: dict[Pair, Millis] = {}
@@ -76,7 +78,7 @@ class Network:
 
     def lose_large(self, pairs: Iterable[Pair], deadtime_ms: Millis) -> None:
         """In these directions, a large message holds up all later ones, until libzmq makes a new connection."""
-        self.narrow |= dict.fromkeys(pairs, self._timeline.now)
+        self.narrow |= dict.fromkeys(pairs, self._timeline.now if self.loses_large_beats else 1 << 60)
         self._reconnect_ms = 9 * deadtime_ms
         self._changed()
 
