@@ -81,6 +81,11 @@ def marked_sign(action: Action, exists: Exists) -> MarkedSign | None:
     return MarkedSign(pid_files(action.parameters))
 
 
+def fails_only_when_down(action: Action, exists: Exists) -> bool:
+    """Does this monitor only look whether the server is there? It reports a crash as an error."""
+    return _standard(action, exists) == "systemd" or action.agent == Agent("ocf", ocf.OWN_PROVIDER, "Process")
+
+
 def marked_as(action: Action, exists: Exists) -> ResourceId | None:
     """The resource whose mark the agent of this action gets, if it gets one."""
     return action.resource if action.operation in _LEAVING and marked_sign(action, exists) else None

@@ -119,6 +119,8 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "agent.said": (Level.INFO, "an agent logged this; errors and warnings have their own level"),
     "agent.done": (Level.INFO, "an operation ended as expected"),
     "agent.failed": (Level.WARNING, "an operation failed; exit code and reason"),
+    "agent.callable": (Level.INFO, "an agent that could not be run can be run again"),
+    "agent.tolerated": (Level.WARNING, "a monitor failed, but not more often than monitor-retries allows"),
     "agent.refused": (Level.ERROR, "an agent cannot be run; the reason"),
     "watch.noticed": (Level.INFO, "something that a resource needs has gone: its monitor runs at once"),
     "watch.link-back": (Level.INFO, "an address has its link again: its failures on this node are cleared"),

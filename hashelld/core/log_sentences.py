@@ -60,6 +60,8 @@ SENTENCES: Final = {
     "agent.said": "{resource} says: {text}",
     "agent.done": "The {operation} of {resource} took {duration_ms} ms.",
     "agent.failed": "The {operation} of {resource} failed with exit code {rc}.",
+    "agent.callable": "The agent of {resource} can be run again.",
+    "agent.tolerated": "The monitor of {resource} failed, and {reason}.",
     "agent.refused": "The {operation} of {resource} cannot be run: {reason}.",
     "watch.noticed": "{resource} is monitored at once: {reason}.",
     "watch.link-back": "{interface} works again, so {resource} may run here again.",

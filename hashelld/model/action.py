@@ -16,6 +16,8 @@ INTERVAL_ORIGIN: Final = "interval_origin"
 """Key in the meta of a recurring monitor: its interval-origin, as it is written."""
 UNWATCHED: Final = "unwatched"
 """Key in the meta of a recurring monitor: its resource has `watch=false`."""
+MONITOR_RETRIES: Final = "monitor_retries"
+"""Key in the meta of a recurring monitor: the monitor-retries of its resource."""
 FINAL_STOP: Final = "final-stop"
 """Key in the meta of a stop after which the resource stays stopped (multiple-active=stop_only)."""
 

@@ -37,6 +37,7 @@ from hashelld.policy.transition.promotion_loops import drawn_clones, ignore_depe
 from hashelld.policy.transition.propagate import propagate
 from hashelld.policy.transition.restarts import Implied, implied_restarts, resume_restarts
 from hashelld.policy.transition.stuck import held_by_stuck, hold
+from hashelld.policy.unasked import cancel_outdated, fence_for_tickets, heed_marks
 
 
 class Plan:
@@ -84,6 +85,7 @@ class Plan:
         situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
         note_old_copies(situation)
+        heed_marks(situation)
         resume_restarts(situation)
         keep_seats(situation)
         for name in broken:
@@ -95,11 +97,13 @@ class Plan:
             ignore_dependents(situation.by_id[name])
         apply_locations(situation)  # Scores: locations, health…
         apply_tickets(situation)
+        fence_for_tickets(situation)
         apply_criteria(situation)  # …failures, locks, stickiness.
         colocations = Colocations(situation)
         place(situation, colocations)  # Choose a node and a role for each resource.
         graph = Graph()
         add_actions(situation, graph)
+        cancel_outdated(situation, graph)
         add_fencing(situation, graph)
         add_orderings(situation, graph)
         add_notifications(situation, graph)

@@ -28,6 +28,7 @@ from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, without_number
+from hashelld.model.unasked import is_not_run
 from hashelld.wire.work import UnderWay
 
 
@@ -57,6 +58,8 @@ class Ordered:
 
     def is_expected(self, result: ActionResult) -> bool:
         """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""
+        if is_not_run(result):
+            return False
         if is_probe_answer(result):
             return result.rc == self.action.expected_rc
         return not result.is_failed or (self.action.on_fail == "ignore" and not is_probe(self.action))

@@ -120,6 +120,12 @@ class OperationHistory:
         self._results.drop(operation)
         self._changed(last.resource)
 
+    def withdraw(self, operation: Operation) -> None:
+        """Forget a result as if it had never been, also as the last failure."""
+        if self._last_failed.get(operation[0]) == self.newest(operation):
+            self._last_failed.pop(operation[0], None)
+        self.drop(operation)
+
     def clear_failures(self, resource: ResourceId) -> None:
         """Forget how often a resource failed, and the results of recurring monitors that failed."""
         failed = [operation_of(one) for one in self._results.of(resource) if one.interval_ms and one.is_failed]

@@ -10,8 +10,9 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.classes import invocation, marked_as, marked_sign, sign_of
+from hashelld.agents.classes import fails_only_when_down, invocation, marked_as, marked_sign, sign_of
 from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
+from hashelld.agents.no_answer import NoAnswer
 from hashelld.cib.document import Cib
 from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
@@ -49,12 +50,15 @@ from hashelld.core.lrm.results import (
     result_of_agent,
     with_reloadable,
 )
+from hashelld.core.lrm.tolerance import tolerated
+from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, why_unasked
 from hashelld.core.lrm.watches import Watches
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
+from hashelld.model.unasked import TRIAL, not_run
 from hashelld.wire.differences import Operation, StatusChange
 from hashelld.wire.started import StartRecord
 
@@ -94,6 +98,7 @@ class Lrm:
         self._calls = 0
         self._wakes = Wakes()
         self._watches = Watches()
+        self._unasked = Unasked(self._history)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._out: list[LrmOutput] = []
         self._reported_serial = 0
@@ -139,22 +144,20 @@ class Lrm:
         self._out += said(run, event)
         if not run.is_cancelled:
             self.last_words.take(run.job.action, event, wall_ms)
+        why = why_unasked(run.job.action, event)
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
+        elif run.job.is_own_trial:
+            self._on_called(now, run.job.action, why)
+        elif why is not None and run.job.first_result is None:
+            self._on_unasked(now, wall_ms, run, why)
         elif run.job.needs_older_word(event.rc):
             run.job.word = "reload"
             queue.jobs.appendleft(run.job)
         else:
-            result = result_of_agent(run.began, wall_ms, event, self._exists)
-            settled = self.started.settle(run.job, with_reloadable(result, run.job.action, self._settings, self._read))
-            if settled is None:
-                queue.jobs.appendleft(run.job)
-            else:
-                self._finish(now, run, wall_ms, settled)
-            if run.job.recurring is not None:
-                sign = sign_of(run.job.action, result, event.stdout, self._exists)
-                self._out += self._watches.on_monitored(now, run, sign)
-        self._schedule_next(now, run)
+            self._on_answer(now, wall_ms, run, event)
+        if run.job not in queue.jobs:
+            self._schedule_next(now, run)
         self._pump(now, wall_ms, resource)
         return self._flush()
 
@@ -175,6 +178,10 @@ class Lrm:
         """Begin the monitors that are due, set the attributes whose delay is over, and end pauses."""
         self.transient.on_time(now)
         self._loops.on_time(now)
+        for trial in self._unasked.take_trials(now):
+            if not (jobs := self._queue(resource_of(trial)).jobs):
+                jobs.append(Job(trial, None, now))
+                self._pump(now, wall_ms, resource_of(trial))
         for wake in self._wakes.take(now):
             recurring = wake.recurring
             if recurring is not None:
@@ -190,11 +197,13 @@ class Lrm:
 
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
-        moments = self.transient.deadline(), self._wakes.deadline(), self._loops.deadline()
+        moments = self.transient.deadline(), self._wakes.deadline(), self._loops.deadline(), self._unasked.deadline()
         return min([at for at in moments if at is not None], default=None)
 
     def drop_queued(self) -> None:
         """Forget the orders that were not begun, because a new epoch was joined; recurring monitors continue."""
+        for run in self._runs.values():
+            run.job.is_outdated = True
         for queue in self._queues.values():
             for job in queue.take(lambda job: job.key is not None):
                 assert job.key is not None
@@ -240,7 +249,7 @@ class Lrm:
 
     def in_flight(self) -> tuple[Action, ...]:
         """The actions whose agents are running; recurring monitors change nothing, and are not among them."""
-        return tuple(run.job.action for run in self._runs.values() if run.job.recurring is None)
+        return tuple(run.job.action for run in self._runs.values() if run.job.key and run.job.recurring is None)
 
     def begun(self, epoch: Epoch) -> tuple[int, ...]:
         """Which orders of an epoch are being carried out, or were, as far as this is remembered."""
@@ -309,7 +318,7 @@ class Lrm:
             for operation, recurring in self._recurring.of(resource_of(job.action)).items():
                 if recurring.key is None and self._history.newest(operation) is None:
                     self._end_recurring(now, wall_ms, operation)
-        action = self.started.prepare(job)
+        action = job.action if job.is_own_trial or job.action.operation == TRIAL else self.started.prepare(job)
         self._calls += 1
         run = Run(job, Began(action, self._calls, wall_ms), now)
         is_running = self.started.has(resource_of(action)) or action.resource in self._devices
@@ -328,6 +337,7 @@ class Lrm:
         self._runs[queue.run] = run
         self.started.on_begun(action)
         if action.operation in CHANGING:
+            run.replaced = self._history.newest((resource_of(action), action.operation, 0))
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})
@@ -337,6 +347,53 @@ class Lrm:
             self._out += self._watches.on_first_run(now, run, marked_sign(action, self._exists))
 
     # Results.
+
+    def _on_answer(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded) -> None:
+        job, action = run.job, run.job.action
+        result = result_of_agent(run.began, wall_ms, event, self._exists)
+        if job.recurring is None:
+            self._on_called(now, action, None)
+            settled = self.started.settle(job, with_reloadable(result, action, self._settings, self._read))
+            if settled is None:
+                self._queue(result.resource).jobs.appendleft(job)
+            else:
+                self._finish(now, run, wall_ms, settled)
+            return
+        is_plain = self._watches.has_lost(result.resource) or fails_only_when_down(action, self._exists)
+        instead = tolerated(job.recurring, result, is_plain=is_plain)
+        self._finish(now, run, wall_ms, instead or result)
+        if instead is None:
+            self._out += self._watches.on_monitored(now, run, sign_of(action, result, event.stdout, self._exists))
+        else:
+            self._note("agent.tolerated", action, {"reason": instead.reason})
+
+    def _on_unasked(self, now: Millis, wall_ms: int, run: Run, why: NoAnswer) -> None:
+        """The agent could not be called: try the job again, or give it back."""
+        job, action, resource = run.job, run.job.action, resource_of(run.job.action)
+        if self._unasked.is_absent(action, why):
+            self._finish(now, run, wall_ms, self._unasked.on_absent(now, run.began, wall_ms, why))
+            return
+        self._unasked.take_back(run)
+        if (pause_ms := self._unasked.pause_ms(job)) is not None:
+            job.repeats, job.not_before = job.repeats + 1, now + pause_ms
+            self._queue(resource).jobs.appendleft(job)
+            return
+        mark = self._unasked.mark(now, run.began, why)
+        if mark.call == run.began.call:
+            self._note("agent.refused", action, {"reason": why.reason})
+        if job.key is not None:
+            self._answer(job.key, local_result(action, wall_ms) if action.operation == "notify" else not_run(mark))
+            if job.recurring is not None:
+                self._end_recurring(now, wall_ms, (resource, action.operation, action.interval_ms))
+                self._history.drop((resource, action.operation, action.interval_ms))
+
+    def _on_called(self, now: Millis, action: Action, why: NoAnswer | None) -> None:
+        """When an agent can be called again, its monitors run soon: the resource may have died meanwhile."""
+        if self._unasked.on_called(action, why):
+            self._note("agent.callable", action, {})
+            for recurring in self._recurring.of(resource_of(action)).values():
+                if recurring.key is None and recurring.due is not None and recurring.due > now + MARKED_PAUSE_MS:
+                    self._wake_at(now + MARKED_PAUSE_MS, resource_of(action), recurring)
 
     def _finish(self, now: Millis, run: Run, wall_ms: int, result: ActionResult) -> None:
         """Record a result and answer its order."""

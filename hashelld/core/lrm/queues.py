@@ -66,6 +66,8 @@ class Recurring:
     """What its agent logged in the last run."""
     last: ActionResult | None = None
     """Its newest result that was recorded, or that of the monitor that it has replaced."""
+    failures: int = 0
+    """How many of its runs in a row have failed."""
 
     @property
     def early_ms(self) -> Millis:
@@ -114,6 +116,15 @@ class Job:
     """The probe as it was ordered, while it runs with the parameters of the start."""
     first_result: ActionResult | None = None
     """The result of that run, if it counts although the probe runs again as ordered."""
+    repeats: int = 0
+    """How often it was put back, because its agent could not be called."""
+    is_outdated: bool = False
+    """The node has joined again since it began. It must not begin a second time: the DC may not know of it."""
+
+    @property
+    def is_own_trial(self) -> bool:
+        """Does it only show this node whether the agent can be called again?"""
+        return self.key is None and self.recurring is None
 
     def needs_older_word(self, rc: int | None) -> bool:
         """Has an OCF 1.0 agent rejected the OCF 1.1 name for reloading parameters?"""
@@ -137,6 +148,8 @@ class Run:
     began: Began
     started: Millis
     is_cancelled: bool = False
+    replaced: ActionResult | None = None
+    """The result in whose place the history shows it as pending."""
 
 
 @dataclass(slots=True, eq=False)

@@ -24,6 +24,7 @@ from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
+from hashelld.model.unasked import is_not_run
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
 from hashelld.policy.no_quorum import (
@@ -178,7 +179,9 @@ class StopAll:
         """
         status = self._lrm.status()
         call = max((result.call for result in status.operations), default=0) + 1
-        results = tuple(result for result in status.operations if result.status is not OpStatus.ERROR)
+        results = tuple(
+            result for result in status.operations if result.status not in (OpStatus.ERROR, OpStatus.CANCELLED)
+        )
         sent = {result.resource for result in results if result.operation == "migrate_to"}
         known = {result.resource for result in results} - sent
         running = tuple(
@@ -239,6 +242,8 @@ class StopAll:
         self._walk(now)
 
     def _note_failure(self, result: ActionResult) -> None:
+        if is_not_run(result):
+            return  # It is ordered again, until the time for the stops is over.
         self._has_failed = True
         self.has_failed_stop = self.has_failed_stop or result.operation == "stop"
         if result.operation == "demote":

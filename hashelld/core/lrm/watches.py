@@ -103,6 +103,10 @@ class Watches:
         known = self._watched.get(resource)
         return known is not None and known.sign is not None and not isinstance(known.sign, MarkedSign)
 
+    def has_lost(self, resource: ResourceId) -> bool:
+        """Has the sign of this resource gone since its last monitor?"""
+        return resource in self._watched and self._watched[resource].sign is None
+
     def end(self, monitor: Recurring) -> list[Watch]:
         """End the watch that belongs to this monitor, if there is one."""
         resource = resource_of(monitor.action)

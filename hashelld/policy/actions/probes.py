@@ -156,9 +156,10 @@ class Prober:
         for probe in probes:
             assert probe.node is not None
             node = nodes[probe.node]
+            is_in_doubt = node.is_guest or item.history_id in node.unasked
             if node.is_awaited:
                 probe.flags |= BUSY
-            elif node.is_pending or (node.is_guest and not self._maker.is_possible(item, "monitor", probe.node)):
+            elif node.is_pending or (is_in_doubt and not self._maker.is_possible(item, "monitor", probe.node)):
                 probe.flags &= ~RUNNABLE
             if self._unfencing.is_used:
                 self._unfencing.precede(item, probe.node, probe, Edge.SEQUENCE)

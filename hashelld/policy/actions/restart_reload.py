@@ -171,6 +171,8 @@ class Changes:
         self._cancels.append(self._recurring.cancel(item, result.operation, result.interval_ms, node, reason))
 
     def _compare_own(self, item: Item, node: int) -> None:
+        if item.history_id in self._maker.nodes[node].unasked:
+            return  # It could not start with the new parameters.
         last = last_beginning(item, node)
         if last is None or not last.digest or last.digest == own_digest(self._situation, item, node):
             return

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from hashelld.model.history import OCF_RUNNING_PROMOTED
+from hashelld.model.unasked import HELD, MARKS
 from hashelld.policy.history.observation import block
 from hashelld.policy.history.operations import IGNORED, Reading
 from hashelld.policy.state.items import Item
@@ -13,6 +15,7 @@ def conclude(reading: Reading) -> None:
     item, node = reading.item, reading.node
     at = node.index
     before = item.stage
+    _take_mark(reading)
     if reading.stage is Stage.STARTED and item.is_promotable:
         reading.stage = Stage.UNPROMOTED
     if reading.stage is not Stage.UNKNOWN:
@@ -39,6 +42,15 @@ def note_known(item: Item, at: int) -> None:
     while around is not None and at not in around.known:
         around.known.add(at)
         around = around.parent
+
+
+def _take_mark(reading: Reading) -> None:
+    """Note that the node cannot call the agent. If it cannot even probe, it still knows what it has started."""
+    item, node = reading.item, reading.node
+    for mark in (one for one in item.results.get(node.index, ()) if one.operation in MARKS):
+        node.unasked[item.history_id] = item, mark
+        if mark.operation == HELD and reading.stage is Stage.UNKNOWN:
+            reading.stage = Stage.PROMOTED if mark.rc == OCF_RUNNING_PROMOTED else Stage.STARTED
 
 
 def _doubt_node(reading: Reading) -> None:

@@ -155,8 +155,8 @@ class Obstacles:
         settings = self._situation.settings
         if self._lacks_device:
             return item.why_stopped
-        if item.why_held:
-            return "something that needs it cannot stop"
+        if item.why_unasked or item.why_held:
+            return item.why_unasked or "something that needs it cannot stop"
         if item.is_removed:
             return "not configured any more, and stop-orphan-resources is false"
         if settings.is_in_maintenance:

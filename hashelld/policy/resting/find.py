@@ -32,6 +32,7 @@ def rest_after(situation: Situation, colocations: Colocations, graph: Graph, tra
     busy = {step.item for step in graph.steps if step.flags & (OPTIONAL | BUSY | SHOWN) != OPTIONAL}
     restless = {without_number(notice.resource) for notice in transition.blocked}
     restless.update(without_number(item.base_id) for item in situation.items[situation.configured :])
+    restless.update(without_number(name) for node in situation.nodes for name in node.unasked)
     parts: dict[Item, list[Item]] = {}
     for item in situation.items:
         parts.setdefault(item.top, []).append(item)

@@ -121,6 +121,8 @@ class Item(msgspec.Struct, eq=False):
     """It was stopped on that node, so it keeps its stickiness."""
     why_held: str = ""
     """Why it stays as it is for the sake of a stuck resource: `cannot stop: waits for …`."""
+    why_unasked: str = ""
+    """Why it stays as it is until its node can call its agent again."""
     may_be_promoted: bool = False
     """Its demote or its probe failed: until it has stopped, nobody knows that it is not promoted."""
     migrating_from: int | None = None
@@ -259,7 +261,7 @@ class Item(msgspec.Struct, eq=False):
         """Can it not stop, or anything in it?"""
         if self.children:
             return any(child.is_stuck for child in self.children)
-        return self.is_blocked and not self.is_managed
+        return (self.is_blocked or bool(self.why_unasked)) and not self.is_managed
 
     @property
     def is_disabled(self) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hashelld.cib.view import NodeView
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId
 from hashelld.policy.state.items import Item
 
@@ -35,6 +36,7 @@ class Node:
         "number",
         "pauses",
         "standby_reason",
+        "unasked",
         "utilization",
         "view",
         "was_fenced",
@@ -51,6 +53,8 @@ class Node:
         """Free capacity; placement subtracts what it assigns."""
         self.pauses = {str(one.resource): one for one in (view.status.failures if view else ()) if one.pause_ms}
         """The resources whose next start here has to wait, because they keep failing; by their names in the history."""
+        self.unasked: dict[str, tuple[Item, ActionResult]] = {}
+        """The resources whose agents it cannot call, with their marks; by their names in the history."""
         self.is_dc = False
         self.is_online = view is not None and view.online and not view.pending
         self.is_unclean = view is not None and (view.unclean or view.fence_requested)

@@ -56,7 +56,7 @@ class Holds:
         self._collectives = collectives
         self._is_own = is_own
         """The cluster runs hashelld. Pacemaker follows neither demotes nor single instances."""
-        self._kept: set[int] = set()
+        self._kept = {part.index for whole in collectives if whole for part in whole.parts if _is_unasked(part)}
         """Steps that cannot happen because something stuck needs what they would stop."""
 
     def behind(self, first: Step, then: Step) -> Iterator[tuple[Step, Step, bool]]:
@@ -86,7 +86,9 @@ class Holds:
         """A healthy instance that has to stay keeps what its clone needs; of another clone, the instance beside it."""
         for part in self._instances(first):
             assert part.item is not None
-            if part.item.is_stuck or not self._is_kept(part):
+            if (part.item.is_stuck and not any(one.why_unasked for one in part.item.primitives())) or not self._is_kept(
+                part
+            ):
                 continue
             nodes = part.item.active_nodes()
             others = self._instances(then) if then.task == "stop" else []
@@ -111,7 +113,12 @@ class Holds:
             yield from self._keep(part, cause)
 
     def _is_kept(self, step: Step) -> bool:
-        return step.index in self._kept or any(map(self._is_kept, self._parts(step)))
+        return step.index in self._kept or _is_unasked(step) or any(map(self._is_kept, self._parts(step)))
+
+
+def _is_unasked(step: Step) -> bool:
+    """Such a resource may be healthy, so it keeps all that it needs."""
+    return step.item is not None and bool(step.item.why_unasked) and step.task in GOING_DOWN
 
 
 def _is_stuck(step: Step) -> bool:

@@ -115,14 +115,6 @@ def test_the_status_has_the_last_words_of_an_agent_that_failed(rig, rc, stderr, 
     assert [failure_text(result, NODE) for result in rig.lrm.status().operations] == [told]
 
 
-def test_an_agent_that_cannot_be_executed_is_an_error(rig):
-    rig.order(act())
-    rig.end("vip_start", rc=None, error="No such file or directory")
-    assert (rig.done[1].status, rig.done[1].rc) == (OpStatus.ERROR, 5)
-    assert rig.done[1].reason == "No such file or directory"
-    assert rig.lrm.active() == frozenset()
-
-
 @pytest.mark.parametrize("agent", [Agent("ocf", "heartbeat", "../x"), Agent("upstart", "", "x")])
 def test_an_invalid_agent_is_refused_at_once(rig, agent):
     assert rig.order(act(agent=agent)) == []

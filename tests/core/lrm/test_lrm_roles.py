@@ -140,7 +140,9 @@ def test_a_failed_notification_does_not_count_as_a_failure(rig, rc):
 
 def test_a_notification_without_an_agent_does_not_count_as_a_failure(rig):
     rig.order(notify())
-    rig.end("vip_pre_notify", rc=None, error="No such file or directory")
+    for now in (0, 250, 750):
+        rig.at(now)
+        rig.end("vip_pre_notify", rc=None, error="No such file or directory")
     assert not rig.done[1].is_failed
 
 

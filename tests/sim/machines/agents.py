@@ -163,6 +163,9 @@ class Agents:
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
         """Start a process."""
         process = Process(effect, self._timeline.now, report)
+        if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
+            self._timeline.after(1, lambda: report(refusal))
+            return
         self.processes.append(process)
         if process.is_fence:
             self._run_fence(process)
@@ -241,7 +244,8 @@ class Agents:
     def _rc_if_missing(self, process: Process) -> int | None:
         """An instance that runs has its program. Otherwise a probe would say that it is stopped, and be wrong."""
         is_stopped = self.running.get(process.service, Running.NO) is Running.NO
-        is_missing = process.instance in self.missing or self.equipment.fails(process.effect)
+        is_missing = process.instance in self.missing
+        is_missing |= self.equipment.fails(process.effect, has_files=not process.is_fence)
         if not is_missing or not is_stopped or process.operation in _HARMLESS:
             return None
         self.has_failed_stop |= process.operation == "stop"

@@ -1,0 +1,28 @@
+"""Findings about nodes that cannot call the agent of a resource."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashell.outcomes import WARNING, Finding
+from hashell.status.findings.facts import Facts
+from hashelld.model.ids import without_number
+from hashelld.model.unasked import BARRED, HELD, MARKS, UNPROBED, mark_text
+
+
+_EFFECTS: Final = {
+    HELD: "is left as it is, unmonitored",
+    BARRED: "cannot start or restart on {node}",
+    UNPROBED: "cannot be probed",
+}
+
+
+def unasked(facts: Facts) -> Iterator[Finding]:
+    """One for each resource and node."""
+    for view in facts.status.nodes:
+        marks = {without_number(one.resource): one for one in view.status.operations if one.operation in MARKS}
+        for name, mark in marks.items() if view.online else ():
+            text = f"{name} {_EFFECTS[mark.operation].format(node=view.node)}: {mark_text(mark, view.node)}"
+            advice = f"correct that on {view.node}; the cluster then goes on by itself"
+            yield Finding(WARNING, "blocked", "BLOCKED", text, name, view.node, advice=advice)

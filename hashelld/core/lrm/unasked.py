@@ -1,0 +1,191 @@
+"""Operations whose agent could not be called (hashelld-safety(7), "Could not ask" is no answer).
+
+Rule: such an operation has no result. The node tries an order a few times, and then gives it back, because an open
+order would hold up other resources. It reports a mark (`hashelld.model.unasked`), and goes on to try the agent with a
+call that changes nothing. When that works, the mark goes, and the next plan orders what is needed by then.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashelld.agents.needs import secret_needs
+from hashelld.agents.no_answer import NoAnswer, no_answer
+from hashelld.agents.ocf import OWN_PROVIDER
+from hashelld.core.backoff import backoff_ms
+from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.history import OperationHistory
+from hashelld.core.lrm.queues import Job, Run, resource_of
+from hashelld.core.lrm.results import RELOADS, Began, result_of
+from hashelld.core.statuses.table import operation_of
+from hashelld.core.transition import is_probe
+from hashelld.model.action import Action
+from hashelld.model.history import (
+    ACTIVITIES,
+    OCF_ERR_INSTALLED,
+    OCF_NOT_RUNNING,
+    OCF_OK,
+    OCF_RUNNING_PROMOTED,
+    ActionResult,
+    OpStatus,
+)
+from hashelld.model.ids import Millis, ResourceId
+from hashelld.model.unasked import BARRED, HELD, MARKS, TRIAL, UNPROBED
+
+
+ORDER_REPEATS: Final = 2
+FIRST_PAUSE_MS: Final[Millis] = 250
+"""An order is given back after 0.75 seconds. A package replaces a file faster than that."""
+MARKED_PAUSE_MS: Final[Millis] = 4_000
+ABSENT_PAUSE_MS: Final[Millis] = 16_000
+"""The longest pauses between trials. A node may lack an agent for good, so that is tried less often."""
+_DISPENSABLE: Final = RELOADS | {"start", "monitor", "notify", TRIAL}
+"""If the resource can still be stopped, these operations need not hold it."""
+
+
+@dataclass(slots=True)
+class _Case:
+    trial: Action
+    told: ActionResult
+    """The mark, or the result of the probe that found no agent."""
+    due_ms: Millis
+    repeats: int = 0
+
+
+class Unasked:
+    """The resources whose agents this node cannot call. A cleanup removes what was told, which ends the case."""
+
+    def __init__(self, history: OperationHistory) -> None:
+        self._history = history
+        self._cases: dict[ResourceId, _Case] = {}
+
+    def is_absent(self, action: Action, why: NoAnswer) -> bool:
+        """Is it the probe of a resource that this node has not started, and cannot run? That counts as stopped."""
+        return is_probe(action) and why.is_lack and not self._history.started.has(resource_of(action))
+
+    def take_back(self, run: Run) -> None:
+        """Undo what the beginning of a run has recorded."""
+        result = result_of(run.began, 0, OpStatus.ERROR, OCF_ERR_INSTALLED)
+        self._history.started.on_result(
+            run.began.action, result
+        )  # What an earlier daemon has started counts as active.
+        pending = self._history.newest(operation_of(result))
+        if pending is None or not pending.is_under_way:
+            return
+        self._history.drop(operation_of(result))
+        calls = (one.call for one in self._history.table.of(result.resource) if one.operation in ACTIVITIES)
+        if run.replaced is not None and run.replaced.call > max(calls, default=0):
+            self._history.put(run.replaced)  # It still tells the state of the resource.
+
+    def pause_ms(self, job: Job) -> Millis | None:
+        """How soon an order is tried again; None if it is given back. An older DC orders it again at once."""
+        case = self._case(resource_of(job.action))
+        is_in_vain = case is not None and job.action.operation == "notify"  # Its whole clone would wait each time.
+        if job.key is None or job.is_outdated or job.repeats >= ORDER_REPEATS or is_in_vain:
+            return None
+        return backoff_ms(FIRST_PAUSE_MS, job.repeats + (case.repeats if case else 0), MARKED_PAUSE_MS)
+
+    def on_absent(self, now: Millis, began: Began, wall_ms: int, why: NoAnswer) -> ActionResult:
+        """The result of such a probe, for the history. It is taken back when the agent can be called."""
+        result = result_of(began, wall_ms, OpStatus.ERROR, OCF_ERR_INSTALLED, why.reason)
+        self._begin(now, began.action, result)
+        return result
+
+    def mark(self, now: Millis, began: Began, why: NoAnswer) -> ActionResult:
+        """Report that the operation could not be run. Returns the mark, which may be that of an earlier call."""
+        action, resource = began.action, resource_of(began.action)
+        started = self._history.started
+        is_as_started = started.has(resource) and _is_alike(
+            action, started.as_started(replace(action, operation="stop"))
+        )
+        if is_probe(action):
+            kind = HELD if started.has(resource) else UNPROBED
+        else:
+            kind = HELD if is_as_started or action.operation not in _DISPENSABLE else BARRED
+        if (case := self._case(resource)) is not None and case.told.operation in (kind, HELD):
+            return case.told
+        mark = ActionResult(
+            resource=resource,
+            operation=kind,
+            call=began.call,
+            status=OpStatus.CANCELLED,
+            rc=OCF_RUNNING_PROMOTED if resource in started.promoted() else OCF_OK,
+            reason=why.reason,
+            started_ms=began.wall_ms,
+            ended_ms=began.wall_ms,
+            digest="" if is_as_started else action.digest,
+        )
+        self._begin(now, action, mark)
+        if kind == UNPROBED:  # What an earlier probe has found must not stand in for this one.
+            for operation in self._history.table.results.keys_of(resource):
+                self._history.drop(operation)
+        self._history.put(mark)
+        return mark
+
+    def on_called(self, action: Action, why: NoAnswer | None) -> bool:
+        """A single operation has a result, or a trial has ended. Has that removed a mark?"""
+        case = self._case(resource_of(action))
+        if case is None or not _is_alike(action, case.trial):
+            return False
+        if why is not None and not (why.is_lack and case.told.operation == UNPROBED):
+            return False
+        self._end(case)
+        return why is None and case.told.operation in MARKS
+
+    def take_trials(self, now: Millis) -> list[Action]:
+        """The trials that are due."""
+        due = [case for name, one in list(self._cases.items()) if one.due_ms <= now and (case := self._case(name))]
+        for case in due:
+            case.repeats += 1
+            longest_ms = MARKED_PAUSE_MS if case.told.operation in MARKS else ABSENT_PAUSE_MS
+            case.due_ms = now + backoff_ms(FIRST_PAUSE_MS, case.repeats, longest_ms)
+        return [case.trial for case in due]
+
+    def deadline(self) -> Millis | None:
+        """When the next trial is due."""
+        return min(case.due_ms for case in self._cases.values()) if self._cases else None
+
+    def _begin(self, now: Millis, action: Action, told: ActionResult) -> None:
+        if (case := self._case(told.resource)) is not None and case.told.operation in MARKS:
+            self._end(case)
+        self._cases[told.resource] = _Case(_trial_of(action), told, now + FIRST_PAUSE_MS)
+
+    def _end(self, case: _Case) -> None:
+        del self._cases[case.told.resource]
+        self._history.withdraw(operation_of(case.told))
+
+    def _case(self, resource: ResourceId) -> _Case | None:
+        case = self._cases.get(resource)
+        told = None if case is None else self._history.newest(operation_of(case.told))
+        if case is not None and (told is None or told.call != case.told.call):
+            del self._cases[resource]
+            return None
+        return case
+
+
+def why_unasked(action: Action, event: AgentEnded) -> NoAnswer | None:
+    """None if the run has a result. A fencing device is nothing but its agent: without that, it has failed."""
+    if action.agent is None or action.agent.standard == "stonith":
+        return None
+    if event.error:
+        return NoAnswer(event.error, is_lack=not event.is_shortage)
+    return no_answer(action, event.rc, event.stdout, event.stderr)
+
+
+def _is_alike(one: Action, other: Action) -> bool:
+    """Do both calls need the same agent and the same secrets?"""
+    if one.agent is None or one.agent != other.agent:
+        return False
+    return set(secret_needs(one.agent, one.parameters)) == set(secret_needs(one.agent, other.parameters))
+
+
+def _trial_of(action: Action) -> Action:
+    """A call that needs the same files, and changes nothing. Our own agents print their meta-data without Python."""
+    assert action.agent is not None, action.label
+    if action.agent.standard != "ocf":
+        return replace(action, operation="monitor", interval_ms=0, expected_rc=OCF_NOT_RUNNING, move=None)
+    operation = "validate-all" if action.agent.provider == OWN_PROVIDER else TRIAL
+    return replace(action, operation=operation, interval_ms=0, move=None)

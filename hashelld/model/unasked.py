@@ -1,0 +1,40 @@
+"""How a node reports that it cannot call the agent of a resource (hashelld-safety(7), "Could not ask" is no answer).
+
+The report is a mark among the node's results: a cancelled operation with one of these names. Older daemons and shells
+pass it on, and their plans ignore it. Its `reason` is the cause. It has a `digest` if only the configured parameters
+are at fault, and not those with which the resource runs.
+"""
+
+from typing import Final
+
+from hashelld.model.history import ActionResult, OpStatus
+
+
+HELD: Final = "cannot-manage"
+"""The resource is active on the node, and has to stay as it is. `rc` tells whether it was promoted."""
+BARRED: Final = "cannot-start"
+"""The node cannot start the resource as it is configured."""
+UNPROBED: Final = "cannot-probe"
+"""The node has not started the resource, but cannot tell whether somebody else has."""
+MARKS: Final = frozenset({HELD, BARRED, UNPROBED})
+
+TRIAL: Final = "meta-data"
+"""The operation that shows whether an OCF agent can be called with some parameters. It changes nothing."""
+
+
+def not_run(mark: ActionResult) -> ActionResult:
+    """The answer to an order that was not carried out.
+
+    It is a failed trial, so a DC of any release abandons its plan, and concludes nothing about the resource.
+    """
+    return ActionResult(resource=mark.resource, operation=TRIAL, status=OpStatus.ERROR, reason=mark.reason)
+
+
+def is_not_run(answer: ActionResult) -> bool:
+    """Is this such an answer?"""
+    return answer.operation == TRIAL and answer.is_failed
+
+
+def mark_text(mark: ActionResult, node: str) -> str:
+    """What a mark says, as a clause about its resource."""
+    return f"{node} cannot call its agent ({mark.reason})"
