@@ -33,18 +33,20 @@ class OwnProbes:
         """
         state, lrm = self._state, self._lrm
         cib = state.log.cib
-        if not cib.resources or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
+        remembered = lrm.started.probes(state.node)
+        if not (cib.resources or remembered) or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
             return []
         known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
         names = cib.derived(_probed_names)
-        if names is not None and names <= known:
-            return []  # The usual case needs no plan, for which the stops would wait.
+        if names is not None and names <= known:  # The usual case needs no plan, for which the stops would wait.
+            return [probe for probe in remembered if probe.resource not in known]
         probes = self._plans.ask(
             "probes", None, lambda usable: all_probes(usable, state.node, wall_ms), at_once=at_once
         )
         if probes is None:
             return None
-        return [probe for probe in probes if probe.resource not in known]
+        by_name = {probe.resource: probe for probe in (*remembered, *probes)}
+        return [probe for name, probe in by_name.items() if name not in known]
 
     def under_way(self) -> frozenset[ResourceId]:
         """What is being probed, and not known to be active."""

@@ -83,8 +83,6 @@ class Promises:
         """The documents that commits have replaced in the last moments, and when."""
         self._clones: dict[str, int] = {}
         """Every primitive that has been in a clone, with the highest promoted-max that it has had."""
-        self._released: dict[NodeId, set[str]] = {}
-        """What was deleted from the configuration and ran on a machine in maintenance: the cluster lets it run on."""
         self._managed_ms: dict[str, Millis] = {}
         """Since when a resource has not been managed; "" stands for maintenance-mode."""
         self._digests: dict[Version, str] = {}
@@ -117,11 +115,6 @@ class Promises:
     def promoted_max(self, instance: str) -> int:
         """On how many nodes it may be promoted."""
         return self._world.promoted_max.get(instance) or self._clones.get(instance) or 1
-
-    def known_active(self, host: Host) -> list[str]:
-        """What runs on a machine, except what was deleted in maintenance, or before its new daemon probed it."""
-        probed = self._found.get(host.name, set()) - self._released.get(host.name, set())
-        return [name for name in host.agents.active() if _base(name) in probed or self.cib.find(_base(name))]
 
     def others(self, machine: NodeId) -> list[Host]:
         """The other machines, except those that were taken for off while the configuration was UNSAFE."""
@@ -218,7 +211,7 @@ class Promises:
         if not self.protection.is_promised or victim is None or not self.protection.covers(said.node):
             return
         if said.by in (WATCHDOG, TAKEOVER_DELAY):  # Its daemon may be alive, but it must not run resources.
-            running = self.known_active(victim)
+            running = victim.agents.active()
             if running:
                 raise Violation("S5", f"{host.name} stores that {said.node} ended itself, and it runs {running}")
             return
@@ -234,10 +227,6 @@ class Promises:
     def _follow_shape(self, before: Cib) -> None:
         now = self._world.timeline.now
         self._replaced = [*(one for one in self._replaced if now - one[0] <= SETTLED_MS), (now, before)]
-        for name, host in self._world.hosts.items():
-            if any(properties(cib).is_in_maintenance or is_in_maintenance(cib, name) for cib in (before, self.cib)):
-                deleted = (one for one in map(_base, host.agents.running) if self.cib.find(one) is None)
-                self._released.setdefault(name, set()).update(deleted)
         for found in self.cib.resources:
             if isinstance(found, Primitive) and (clone := clone_of(self.cib, found.id)) is not None:
                 self._clones[found.id] = max(self._clones.get(found.id, 0), promoted_max_of(self.cib, clone.id))
@@ -410,7 +399,7 @@ class Promises:
         for host in world.hosts.values():
             if not host.is_running or world.checkers.has_quorum(host.name) or not self._must_stop(host):
                 self._unquorate_ms.pop(host.name, None)
-            elif now - self._unquorate_ms.setdefault(host.name, now) > STOPPED_WITHIN_MS and self.known_active(host):
+            elif now - self._unquorate_ms.setdefault(host.name, now) > STOPPED_WITHIN_MS and host.agents.active():
                 raise Violation("S6", f"{host.name} has no quorum for long and runs {host.agents.active()}")
 
     def _must_stop(self, host: Host) -> bool:

@@ -197,7 +197,7 @@ class StatusTruth:
             since_ms, true = self._since_ms(status, node), self._true[node]
             if view.online and self._up_ms[node] < since_ms - self._world.hosts[node].settings.restart_grace_ms:
                 yield f"{node} is online", "its daemon does not run"
-            known = map(without_number, self._world.promises.known_active(self._world.hosts[node]))
+            known = map(without_number, self._world.hosts[node].agents.active())
             running = [name for name in known if not true.was(name, (Running.NO,), since_ms)]
             if not view.online and running:
                 yield f"{node} is off", f"it runs {running}"
@@ -205,8 +205,6 @@ class StatusTruth:
     def _wrong_resources(self, status: StatusIs) -> Iterator[tuple[str, str]]:
         for one in self._instances(status):
             said = f"{one.resource} {one.role} on {list(one.nodes)}, perhaps on {list(one.may_run_on)}"
-            if one.is_removed and one.role == "Stopped":
-                continue  # What is deleted in maintenance runs on, and is no longer the cluster's.
             if one.role == UNKNOWN and not one.may_run_on:
                 yield said, "it is not said where it may run"
             for node in self._world.names if one.role == "Stopped" else one.nodes:
