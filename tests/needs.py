@@ -61,6 +61,7 @@ PACKAGES = {
     "boothd": "booth",
     "pacemaker:booth-site": "booth-pacemaker",
     "gcc": "gcc",
+    "strace": "strace",
     "spin": "spin",
     "keepalived": "keepalived",
     "killall": "psmisc",

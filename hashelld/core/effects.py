@@ -279,6 +279,8 @@ class Reply(msgspec.Struct, frozen=True):
     client: bytes
     ticket: int
     answer: Answer
+    is_prompt: bool = False
+    """It does not wait for the disk. An `AgentTold` never does."""
 
 
 class SignIn(msgspec.Struct, frozen=True):

@@ -143,6 +143,7 @@ class MachineChecked(msgspec.Struct, frozen=True):
     disks: tuple[SbdDisk, ...]
     is_complete: bool = True
     """False: the look at the files hangs, or a disk has not had the time for its first answer."""
+    disk_flaw: str = ""
     enabled: dict[Need, str] = {}
     """The units that systemd starts at boot, each with the link that makes it do so."""
     running: tuple[Need, ...] = ()

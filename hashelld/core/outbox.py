@@ -118,7 +118,7 @@ def _refused(effect: Effect) -> Effect:
 
 def _is_for_agent(effect: Effect) -> bool:
     """Queries and transient attributes need no write. If their answers waited for one, monitors would fail."""
-    return isinstance(effect, Reply) and isinstance(effect.answer, AgentTold)
+    return isinstance(effect, Reply) and (effect.is_prompt or isinstance(effect.answer, AgentTold))
 
 
 def _is_free(effect: Effect) -> bool:

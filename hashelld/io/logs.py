@@ -30,6 +30,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         "the store was damaged, and was renamed: this node does not vote until it has the log of a DC; "
         "if no other node has the log, see hashell-troubleshooting(7)",
     ),
+    "io.disk-full": (Level.WARNING, "the store's disk has no room: this node leaves when its reserve is used up"),
     "io.journal-unwritten": (
         Level.WARNING,
         "the journal of agents cannot be written: agents still run, but this node leaves if its store fails, too",

@@ -18,6 +18,7 @@ from hashelld.io.stored.disk_errors import failure_text
 from hashelld.io.stored.files import StoreUnusable, identity, lock_directory, make_directory
 from hashelld.io.stored.mark import Mark
 from hashelld.io.stored.opening import Opening
+from hashelld.io.stored.room import reserve
 from hashelld.io.stored.tables import Tables
 from hashelld.model.ids import Millis
 from hashelld.model.incident import Incident
@@ -111,6 +112,7 @@ class Store:
         failure = "the store's thread has ended"
         try:
             self._files = identity(self._path)
+            reserve(self._path)
             while (job := self._jobs.get()) is not None:
                 if isinstance(job, KeepTokens):
                     self._owed_tokens.append(job)
@@ -120,6 +122,7 @@ class Store:
                     self._write(tables, job)
                     del self._waiting[job.token]
                     self._report(Persisted(job.token))
+                    reserve(self._path)
             failure = ""
         except (sqlite3.Error, OSError, OverflowError) as found:
             failure = failure_text(self._path, found)

@@ -115,7 +115,8 @@ class World:
         self.exit: Exit | None = None
         self._failed_at_once: list[Event] = []
         self._is_announcing = True
-        self._wait_ms = file_wait_ms(config.deadtime_ms)
+        self._wait_ms = self._left_ms = file_wait_ms(config.deadtime_ms)
+        """How long the effects of one step may wait for files, and what is left of that."""
         self._sbd = SbdWatch(self._wait_ms)
         self._unnoted: deque[tuple[str, OSError]] = deque()
         self.new_keys: Call[Keys] | None = None
@@ -167,7 +168,9 @@ class World:
         self.signs = opened.enter_context(closing(Signs(self._files, config.state, self._tell_unwatched)))
         addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
         self.addresses = opened.enter_context(closing(addresses))
-        checker = Checker(self.clock, Files(config.secrets), self.inbox.wake, has_stand_in=bool(config.stand_in))
+        checker = Checker(
+            self.clock, Files(config.secrets), self.inbox.wake, has_stand_in=bool(config.stand_in), state=config.state
+        )
         self.checker = opened.enter_context(closing(checker))
 
     def _prepare_for_agents(self) -> None:
@@ -276,7 +279,11 @@ class World:
 
     def tell_unwritten(self) -> None:
         """Log it when writes begin to fail that the node can do without."""
-        now = {"io.journal-unwritten": self.journal.failure, "io.incidents-unwritten": self.store.incidents_failure}
+        now = {
+            "io.journal-unwritten": self.journal.failure,
+            "io.incidents-unwritten": self.store.incidents_failure,
+            "io.disk-full": self.checker.disk_flaw,
+        }
         for event, reason in now.items():
             if reason and reason != self._unwritten.get(event):
                 self.note(event, reason=reason)
@@ -291,6 +298,7 @@ class World:
 
     def carry_out(self, effects: list[Effect]) -> list[Event]:
         """Carry out effects in order. Returns events for those that failed or ended at once."""
+        self._left_ms = self._wait_ms
         for effect in effects:
             if self.exit is not None:
                 break
@@ -446,7 +454,9 @@ class World:
                 self._unnoted.append((event, failure))
 
         self._notes.put(event + part, write)
-        self._notes.wait(self._wait_ms)
+        began_ms = self.clock.now()
+        self._notes.wait(self._left_ms)
+        self._left_ms -= self.clock.now() - began_ms
 
     def _run_agent(self, effect: RunAgent) -> None:
         if self.config.stand_in:

@@ -78,4 +78,6 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The units of resources that systemd starts at boot. `why` is the link that makes it do so."""
     stray_units: tuple[Lack, ...] = ()
     """Those that run although the node's history says that they are stopped."""
+    disk_flaw: str = ""
+    """A sentence if the disk of its state directory is full or read-only."""
     daemon_version: str = UNREPORTED_VERSION

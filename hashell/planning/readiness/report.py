@@ -59,6 +59,7 @@ def examine(
     )
     found = Readiness(
         is_ready=not cluster.lacks.gaps
+        and not _full_disks(status)
         and all(loss.survival in (Survival.SURVIVES, Survival.WEAKENED) for loss in losses),
         summary=_summary(cluster, losses, is_whole=not names),
         losses=losses,
@@ -94,6 +95,8 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
     if failing:
         named = listed(failing, "or") if len(failing) <= NAMES_MAX else f"any of {len(failing)} parts"
         return f"the cluster would not survive the loss of {named}"
+    if full := _full_disks(cluster.status):
+        return f"{some(list(full))} may be unable to store a vote, and would then leave the cluster"
     if unexamined:
         return f"{len(unexamined)} of {len(losses)} losses were not examined"
     if cluster.lacks.gaps:
@@ -105,6 +108,10 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
     if not cluster.running.services:
         return "no service runs that could be lost"
     return f"every service{' that runs' if cluster.running.down else ''} would survive the loss of any one node"
+
+
+def _full_disks(status: StatusIs) -> dict[NodeId, str]:
+    return {node: check.disk_flaw for node, check in status.checks.items() if check.disk_flaw}
 
 
 def _missing(cluster: Cluster) -> Iterator[str]:
@@ -120,6 +127,8 @@ def _missing(cluster: Cluster) -> Iterator[str]:
         yield f"{listed(apart)} cannot reach {voters.arbiter_called}"
     for node in filter(cluster.disks.unread, cluster.nodes):
         yield cluster.disks.unread_text(node)
+    for node, flaw in _full_disks(status).items():
+        yield f"on {node}, {flaw}: make room on the disk, or repair it"
     if cluster.broken:
         yield stated(sorted(cluster.broken), "has failed")
     for link in status.setup.links if status.setup is not None else ():

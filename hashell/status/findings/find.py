@@ -69,6 +69,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     self_checks.links,
     self_checks.narrow_links,
     self_checks.sbd_disks,
+    self_checks.full_disks,
     protection.used_up,
     protection.unprotected,
     away.away,

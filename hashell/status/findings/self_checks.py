@@ -101,6 +101,14 @@ def sbd_disks(facts: Facts) -> Iterator[Finding]:
         yield Finding(WARNING, "device", "NO FENCE", text, node=node, command="cluster sbd", advice=advice)
 
 
+def full_disks(facts: Facts) -> Iterator[Finding]:
+    """Nodes and arbiters that may soon be unable to store a vote."""
+    for node, check in facts.status.checks.items():
+        if check.disk_flaw:
+            text = f"on {node}, {check.disk_flaw}: {node} leaves the cluster when it cannot store a vote or a change"
+            yield Finding(WARNING, "notice", "NOTICE", text, node=node, advice="make room on the disk, or repair it")
+
+
 def names_silent_pings(facts: Facts) -> bool:
     """Does `arbiters` say that ping nodes do not answer this node?"""
     own = _of_voters(facts).get(facts.status.node)

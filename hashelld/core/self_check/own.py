@@ -126,6 +126,7 @@ class OwnCheck:
             is_key_file_refused=self.keys.is_file_refused,
             enabled_units=lacks_of(self._needs.users, self._found.enabled)[0],
             stray_units=lacks_of(self._needs.users, strays)[0],
+            disk_flaw=self._found.disk_flaw,
             daemon_version=__version__,
         )
 

@@ -14,6 +14,7 @@ from hashelld.io.self_check.disks import DiskReader
 from hashelld.io.self_check.files import Files
 from hashelld.io.self_check.interfaces import Interfaces
 from hashelld.io.self_check.repeated import Repeated
+from hashelld.io.stored.room import disk_flaw
 from hashelld.model.ids import Millis
 from hashelld.wire.self_check import SECRET, SbdDisk
 
@@ -25,7 +26,10 @@ DISKS_TOLD_MAX: Final = 9
 class Checker:
     """The looks at this machine. With a stand-in for all agents, as in the demo, only secrets are needed."""
 
-    def __init__(self, clock: Clock, files: Files, wake: Callable[[], None], *, has_stand_in: bool = False) -> None:
+    def __init__(
+        self, clock: Clock, files: Files, wake: Callable[[], None], *, has_stand_in: bool = False, state: str = ""
+    ) -> None:
+        self._state = state
         self._clock, self._files, self._wake, self._has_stand_in = clock, files, wake, has_stand_in
         self._interfaces = Interfaces()
         self._asked: CheckMachine | None = None
@@ -65,6 +69,11 @@ class Checker:
         before, self._told = self._told, found
         return None if found == before else found
 
+    @property
+    def disk_flaw(self) -> str:
+        """That of the last `news`."""
+        return "" if self._told is None else self._told.disk_flaw
+
     def close(self) -> None:
         """Let the threads end, without waiting for them."""
         self._needs.close()
@@ -80,4 +89,5 @@ class Checker:
         assert asked is not None
         flaws = self._files.flaws(asked.needs) | self._interfaces.flaws(asked.needs)
         enabled, running = self._files.units(asked.needs)
-        return MachineChecked(asked.number, flaws, (), enabled=enabled, running=running)
+        of_disk = self._state and disk_flaw(self._state)
+        return MachineChecked(asked.number, flaws, (), disk_flaw=of_disk, enabled=enabled, running=running)

@@ -34,7 +34,12 @@ class SmallDisk:
         subprocess.run([*self.prefix, *words], check=True, env={"PATH": SYSTEM_PATH})
 
     def fill(self) -> None:
-        """Leave no free block."""
+        """Leave no free block, nor those that a store has set aside. It must not be writing."""
+        for wal in self.outside.glob("state/*-wal"):
+            os.truncate(wal, wal.stat().st_size)
+        self.take_free_blocks()
+
+    def take_free_blocks(self) -> None:
         with _until_full(), (self.outside / "filler").open("ab", buffering=0) as filler:
             while True:
                 filler.write(bytes(4096))

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, TokenIs, TokensAre
-from hashelld.wire.client import Done, Refused
+from hashelld.wire.client import Committed, Done, Refused
 from tests.e2e.disks.small_disk import SmallDisk, small_disk
 from tests.e2e.disks.steps import (
     LIMIT_S,
@@ -89,6 +89,28 @@ def test_others_take_over_after_the_node_has_stopped_its_resources(
         wait_until(lambda: len(deeds(cluster)) >= 3, LIMIT_S, "another node takes over")
         assert deeds(cluster)[:2] == [f"start {failing}", f"stop {failing}"]
         await_log(cluster[dc_of(cluster)], f"target={failing} by={'power' if has_fencing else 'takeover-delay'}")
+
+
+@pytest.mark.parametrize("kind", ["tmpfs", pytest.param("ext4", marks=WITH_EXT4)])
+def test_a_standby_with_a_full_disk_is_reported_and_still_takes_over(tmp_path: Path, kind: str) -> None:
+    with small_disk(tmp_path / "disk", kind) as disk, cluster_in(tmp_path, THREE[:2], "two_node = true") as cluster:
+        active, standby = cluster.daemons.values()
+        move_to(disk, standby)
+        cluster.start()
+        run_resource(cluster, active.name)
+        disk.take_free_blocks()
+        said = f"on node2, the disk of {disk.path}/state is full"
+        wait_until(lambda: said in str(active.status()), LIMIT_S, "the peer knows it", 0.5)
+        for line in ("check", "cluster health", "cluster readiness"):
+            ran = active.shell(*line.split())
+            assert said in " ".join(ran.out.split())
+            assert ran.code == 1
+        assert "event=io.disk-full" in standby.log.read_text()
+        active.end(signal.SIGKILL)
+        cluster.await_place("db", standby.name)
+        assert isinstance(commit(standby), Committed)
+        (disk.outside / "filler").unlink()
+        wait_until(lambda: said not in str(standby.status()), LIMIT_S, "the finding goes", 0.5)
 
 
 def test_a_store_that_is_unmounted_acknowledges_nothing(tmp_path: Path) -> None:

@@ -1,0 +1,124 @@
+"""A file that does not open, or a disk that stalls, makes only its own agent late."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import shutil
+import signal
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from pathlib import Path
+
+import pytest
+
+from hashelld.config.marks import JOURNAL_NAME
+from hashelld.core.effects import RunAgent, Urgency
+from hashelld.core.events import AgentEnded
+from hashelld.io.agents.files import AgentFiles
+from hashelld.io.clock import Clock
+from hashelld.io.journal import Journal
+from hashelld.io.process import Processes
+from tests.io.build import script, until
+
+
+TIMEOUT_MS, GRACE_MS = 1_000, 30_000
+
+
+class SetClock(Clock):
+    now_ms = 0
+
+    def now(self) -> int:
+        return self.now_ms
+
+
+@pytest.fixture
+def clock() -> SetClock:
+    return SetClock()
+
+
+@pytest.fixture
+def journal(tmp_path: Path, clock: SetClock) -> Iterator[Journal]:
+    with closing(Journal(str(tmp_path), clock)) as made:
+        yield made
+
+
+@pytest.fixture
+def processes(journal: Journal) -> Iterator[Processes]:
+    with closing(Processes(journal, share_ms=10, grace_ms=GRACE_MS)) as made:
+        yield made
+
+
+@contextmanager
+def leased(path: str) -> Iterator[int]:
+    """Whoever opens the file waits, as for a stalled disk."""
+    with Path(path).open() as opened:
+        fcntl.fcntl(opened, fcntl.F_SETSIG, signal.SIGURG)  # It is ignored, and SIGIO would end this process.
+        try:
+            fcntl.fcntl(opened, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        except OSError:
+            pytest.skip("this file system has no leases")
+        yield opened.fileno()
+        fcntl.fcntl(opened, fcntl.F_SETLEASE, fcntl.F_UNLCK)  # A new process may share the handle.
+
+
+def next_ended(processes: Processes, now: int = 0) -> AgentEnded:
+    found: list[AgentEnded] = []
+    until(lambda: processes.on_time(now) or found.extend(processes.on_ready(now)) or found)
+    (ended,) = found
+    return ended
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("times_out", [False, True])
+@pytest.mark.parametrize("slow", ["agent", "sh"])
+def test_an_agent_that_is_slow_to_load_is_late_alone(processes: Processes, tmp_path: Path, slow: str, times_out: bool):
+    agent, ran = tmp_path / "agent", tmp_path / "ran"
+    agent.write_text(f"#!{shutil.copy('/bin/sh', tmp_path)}\n: >{ran}\n")
+    agent.chmod(0o755)
+    with leased(str(tmp_path / slow)) as lease:
+        processes.spawn(0, RunAgent(run=1, argv=(str(agent),), timeout_ms=TIMEOUT_MS))
+        until(lambda: fcntl.fcntl(lease, fcntl.F_GETLEASE) != fcntl.F_WRLCK)
+        processes.spawn(0, RunAgent(run=2, argv=("/bin/cat",), stdin="other", timeout_ms=TIMEOUT_MS))
+        assert next_ended(processes).stdout == "other"
+        late = next_ended(processes, TIMEOUT_MS) if times_out else None
+    ended = late or next_ended(processes)
+    assert (ended.run, ended.rc, ended.error) == (1, None if times_out else 0, "")
+    processes.spawn(0, RunAgent(run=3, argv=("/bin/true",), timeout_ms=TIMEOUT_MS))
+    assert next_ended(processes).run == 3
+    assert ran.exists() != times_out
+
+
+@pytest.mark.parametrize(
+    ("urgency", "stall_ms", "added_ms"),
+    [(Urgency.MONITOR, 20_000, 20_000), (Urgency.STOP, 2 * GRACE_MS, GRACE_MS), (Urgency.FENCING, 20_000, 0)],
+)
+def test_a_stall_of_the_disk_extends_a_timeout(
+    processes: Processes, journal: Journal, clock: SetClock, urgency: Urgency, stall_ms: int, added_ms: int
+) -> None:
+    processes.spawn(0, RunAgent(run=1, argv=("/bin/sleep", "600"), timeout_ms=TIMEOUT_MS, urgency=urgency))
+    journal.writer.put("slow", lambda: setattr(clock, "now_ms", stall_ms))
+    until(lambda: clock.now_ms)
+    processes.on_time(TIMEOUT_MS + added_ms - 1)
+    assert processes.deadline() == TIMEOUT_MS + added_ms
+    assert next_ended(processes, TIMEOUT_MS + added_ms).rc is None
+
+
+def test_the_journal_does_not_grow_while_agents_overlap(journal: Journal, tmp_path: Path) -> None:
+    for run in range(10):
+        journal.begin(run)
+        journal.started(run, os.getpid())
+    until(lambda: len(journal.left_over()) == 10)
+    for run in range(9):
+        journal.ended(run)
+    until(lambda: (tmp_path / JOURNAL_NAME).read_text().count("\n") == 2)
+
+
+def test_the_last_text_of_an_agent_is_used_while_its_file_does_not_open(tmp_path: Path) -> None:
+    files, path = AgentFiles(wait_ms=10), script(tmp_path, "first")
+    until(lambda: files.read(path))
+    Path(f"{path}.new").write_text("second")
+    with leased(f"{path}.new"):
+        Path(f"{path}.new").replace(path)
+        assert "first" in files.read(path)
+    until(lambda: files.read(path) == "second")
