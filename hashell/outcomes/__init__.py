@@ -433,13 +433,15 @@ class Readiness(msgspec.Struct, frozen=True, kw_only=True, tag="readiness"):
     """The losses were asked for by name."""
     deep: DeepCheck | None = None
     """What --deep has found on the nodes."""
+    has_fault: bool = False
+    """It is known not to be ready, even if it would survive each loss."""
 
     @property
     def word(self) -> str:
         """The verdict in a word or two."""
         if self.is_ready:
             return "Ready"
-        is_open = bool(self.losses) and not any(loss.fails for loss in self.losses)
+        is_open = bool(self.losses) and not self.has_fault and not any(loss.fails for loss in self.losses)
         return "Readiness unknown" if is_open else "Not ready"
 
     @property

@@ -4,10 +4,22 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.effects import Announce, Exit, KillAgent, Note, Persist, Reply, RunAgent, SelfFence, Send, SetBeat
+from hashelld.core.effects import (
+    Announce,
+    Exit,
+    KeepAttributes,
+    KillAgent,
+    Note,
+    Persist,
+    Reply,
+    RunAgent,
+    SelfFence,
+    Send,
+    SetBeat,
+)
 from hashelld.core.outbox import Outbox
 from hashelld.model.ids import NO_EPOCH, NO_VERSION
-from hashelld.wire.client import Done, Refused
+from hashelld.wire.client import AgentTold, Done, Refused
 from hashelld.wire.peer import Appended, BeatContent, Body, Envelope, Pulse
 from tests.core.node_rig import FIRST, A, B
 
@@ -35,6 +47,11 @@ def test_effects_after_a_write_wait_for_it() -> None:
     outbox = Outbox()
     assert outbox.feed([NOTE, persist(1), REPLY, NOTE]) == [NOTE, persist(1)]
     assert outbox.on_persisted(1) == [REPLY, NOTE]
+
+
+@pytest.mark.parametrize("answer", [Reply(b"agent", 1, AgentTold()), Reply(b"agent", 1, Done(), is_prompt=True)])
+def test_an_agent_is_answered_during_a_write_but_after_its_attributes_are_kept(answer: Reply) -> None:
+    assert Outbox().feed([persist(1), answer, KeepAttributes(None)]) == [KeepAttributes(None), answer, persist(1)]
 
 
 def test_agents_do_not_wait_for_a_write() -> None:

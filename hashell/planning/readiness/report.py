@@ -59,7 +59,6 @@ def examine(
     )
     found = Readiness(
         is_ready=not cluster.lacks.gaps
-        and not _full_disks(status)
         and all(loss.survival in (Survival.SURVIVES, Survival.WEAKENED) for loss in losses),
         summary=_summary(cluster, losses, is_whole=not names),
         losses=losses,
@@ -70,7 +69,7 @@ def examine(
         notes=(*_missing(cluster), *_lacking(cluster, losses), *_unknown(cluster, losses)),
         is_detailed=bool(names),
     )
-    return _with_units(found, view, status)
+    return _with_full_disks(_with_units(found, view, status), status)
 
 
 def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readiness:
@@ -80,6 +79,17 @@ def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readin
     if found.is_ready and units and units[0].is_single:
         return replace(found, is_ready=False, summary=f"systemd may run a second copy of {units[0].resources[0]}")
     return found
+
+
+def _with_full_disks(found: Readiness, status: StatusIs) -> Readiness:
+    """The store has set room aside, but not every file system can do that, and it runs out."""
+    flaws = {node: check.disk_flaw for node, check in status.checks.items() if check.disk_flaw}
+    notes = (f"on {node}, {flaw}: make room on the disk, or repair it" for node, flaw in flaws.items())
+    found = replace(found, notes=(*notes, *found.notes))
+    if not flaws or any(loss.fails for loss in found.losses):
+        return found
+    summary = f"{some(list(flaws))} may be unable to store a vote, and would then leave the cluster"
+    return replace(found, is_ready=False, has_fault=True, summary=summary)
 
 
 def _demand(names: Collection[str], known: list[str]) -> None:
@@ -95,8 +105,6 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
     if failing:
         named = listed(failing, "or") if len(failing) <= NAMES_MAX else f"any of {len(failing)} parts"
         return f"the cluster would not survive the loss of {named}"
-    if full := _full_disks(cluster.status):
-        return f"{some(list(full))} may be unable to store a vote, and would then leave the cluster"
     if unexamined:
         return f"{len(unexamined)} of {len(losses)} losses were not examined"
     if cluster.lacks.gaps:
@@ -108,10 +116,6 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
     if not cluster.running.services:
         return "no service runs that could be lost"
     return f"every service{' that runs' if cluster.running.down else ''} would survive the loss of any one node"
-
-
-def _full_disks(status: StatusIs) -> dict[NodeId, str]:
-    return {node: check.disk_flaw for node, check in status.checks.items() if check.disk_flaw}
 
 
 def _missing(cluster: Cluster) -> Iterator[str]:
@@ -127,8 +131,6 @@ def _missing(cluster: Cluster) -> Iterator[str]:
         yield f"{listed(apart)} cannot reach {voters.arbiter_called}"
     for node in filter(cluster.disks.unread, cluster.nodes):
         yield cluster.disks.unread_text(node)
-    for node, flaw in _full_disks(status).items():
-        yield f"on {node}, {flaw}: make room on the disk, or repair it"
     if cluster.broken:
         yield stated(sorted(cluster.broken), "has failed")
     for link in status.setup.links if status.setup is not None else ():

@@ -13,6 +13,7 @@ from hashelld.cib.digest import digest
 from hashelld.core.clients.acl import AclCheck
 from hashelld.core.clients.earlier_nodes import EarlierNodes
 from hashelld.core.clients.history import history
+from hashelld.core.effects import Reply
 from hashelld.core.repeats import Sent
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_EPOCH, Millis, NodeId, Version
@@ -132,11 +133,11 @@ class Clients:
         elif origin.peer is not None:
             self._state.send(origin.peer, Forwarded(origin.ticket, answer))
 
-    def reply(self, client: bytes, ticket: int, answer: Answer) -> None:
+    def reply(self, client: bytes, ticket: int, answer: Answer, *, is_prompt: bool = False) -> None:
         """Answer a shell of this node with what its user may see. If the shell is gone, the answer is dropped."""
         author = self._authors.get(client)
         if author is not None:
-            self._state.reply(client, ticket, self._acl_check.shown(author, answer))
+            self._state.emit(Reply(client, ticket, self._acl_check.shown(author, answer), is_prompt))
 
     def answer_locally(self, client: bytes, ticket: int, request: Request) -> Answer | None:
         """The answer to what any node can read from its own log; None for everything else."""

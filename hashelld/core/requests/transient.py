@@ -39,7 +39,7 @@ class TransientCommands:
 
     def begin(self, now: Millis, event: ClientAsked, wish: Get | Set) -> FenceNode | SetAttribute | None:
         """Answer the agent, now or later; or return the request to carry out instead."""
-        reply = partial(self._machines.clients.reply, event.client, event.ticket)
+        reply = partial(self._machines.clients.reply, event.client, event.ticket, is_prompt=True)
         node = NodeId(wish.slot.owner) or self._machines.state.node
         if self._shared.questions.is_full:
             reply(AgentTold(ERROR, err="too many commands wait for other nodes; try again\n"))

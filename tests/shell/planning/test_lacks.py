@@ -201,7 +201,7 @@ def test_a_full_disk_is_a_finding_and_the_cluster_is_not_ready() -> None:
     shell = cluster(TWO, node2=SelfCheck(disk_flaw="the disk of /state is full"))
     (text,) = findings(shell)
     assert text.startswith("on node2, the disk of /state is full: node2 leaves")
-    assert not readiness(shell).is_ready
+    assert readiness(shell).word == "Not ready"
 
 
 def test_ping_nodes_count_only_for_a_node_that_they_answer() -> None:
