@@ -214,17 +214,22 @@ def _cluster_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
 
 
 def _fencing_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
-    """The nodes that no device can fence, and the names in host lists that are no nodes."""
+    """The nodes that no device can fence, devices for the wrong machine, and names in host lists that are no nodes."""
     if not any(is_device(cib, resource) for resource in cib.resources):
         return []  # The rules of the fencer need not be loaded.
+    from hashelld.model.abilities import abilities_of
     from hashelld.takeover.coverage import coverage_warnings
+    from hashelld.takeover.devices import configured_devices
 
     try:
         status = session.status()
     except Unreachable:  # A draft can be checked while the cluster is away.
         status = None
+    agents = {one.agent for one in configured_devices(cib) if one.agent.type.startswith("fence_")}
+    new = [one for one in agents if status and status.setup and one.type not in status.setup.agents]
+    described = {one.type: abilities_of(found) for one in new if (found := session.agents.metadata(one))}
     try:
-        return bounded(lambda: list(coverage_warnings(cib, status)))
+        return bounded(lambda: list(coverage_warnings(cib, status, described)))
     except Unplannable as failure:
         return [Diagnostic(Severity.WARNING, "unplannable", f"fencing could not be checked: {failure}")]
 

@@ -17,6 +17,7 @@ from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, OfNode, Past, S
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.resources import effective_agent, fencing_devices
+from hashelld.model.abilities import ASSUMED, Abilities, abilities_of, is_for_one_machine
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.option import Option, OptionKind
 from hashelld.model.options import META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES, OPERATION_NAMES
@@ -105,7 +106,8 @@ def parameters(scope: Scope, agent: str) -> list[Candidate]:
     metadata = scope.agents.metadata(agent) if agent else None
     is_device = agent.startswith(("stonith:", "fence_", "external/"))
     own = () if metadata is None else metadata.parameters
-    found = [*(_parameter(scope, one, is_device=is_device) for one in own), *(_of_devices(scope) if is_device else ())]
+    common = _of_devices(scope, agent, ASSUMED if metadata is None else abilities_of(metadata)) if is_device else []
+    found = [*(_parameter(scope, one, is_device=is_device) for one in own), *common]
     needed = [one.name for one in own if one.required and not one.default]
     first = [*FIRST_OF_DEVICES, *(name for name in needed if name not in SET_BY_CLUSTER)] if is_device else needed
     ranks = {f"{name}=": first.index(name) - len(first) for name in first}
@@ -172,7 +174,7 @@ def _host_map(names: tuple[str, ...]) -> list[Candidate]:
     return [*found] or [Hint("NODE:OUTLET", "a node, and what the device calls it")]
 
 
-def _of_devices(scope: Scope) -> list[Stem]:
+def _of_devices(scope: Scope, agent: str, abilities: Abilities) -> list[Stem]:
     """The parameters of every fencing device, which the cluster reads itself."""
     checks = words(
         "static-list:: the nodes of pcmk_host_list or pcmk_host_map",
@@ -182,8 +184,9 @@ def _of_devices(scope: Scope) -> list[Stem]:
     )
     actions = ("reboot", "off", "on", "monitor", "status", "list")
     verbs = words(*actions)
+    hosts = nodes if is_for_one_machine(agent.removeprefix("stonith:"), abilities, {}) else _node_list
     return [
-        Stem("pcmk_host_list=", "the nodes that the device can fence", rest=partial(_node_list, scope)),
+        Stem("pcmk_host_list=", "the nodes that the device can fence", rest=partial(hosts, scope)),
         Stem(
             "pcmk_host_map=",
             "the nodes, each with its outlet: node1:1;node2:2",

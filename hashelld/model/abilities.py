@@ -1,5 +1,6 @@
 """What a fencing agent can do, as its metadata says."""
 
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -31,6 +32,15 @@ ASSUMED: Final = Abilities(actions=_POWER)
 _ASSUMED_FABRIC: Final = Abilities(actions=_POWER - {"reboot"}, is_fabric=True)
 PLUGIN: Final = Abilities(actions=frozenset({"on", "off", "reboot", "monitor", "list"}))
 """Every plug-in of cluster-glue. Its `status` is its own, not that of a node."""
+_BOARDS: Final = (
+    *("fence_alom", "fence_amt", "fence_amt_ws", "fence_drac", "fence_idrac", "fence_imm", "fence_redfish"),
+    *("fence_ilo", "fence_ilo2", "fence_ilo3", "fence_ilo4", "fence_ilo5", "fence_ilo_mp", "fence_ilo_ssh"),
+    *("fence_ilo3_ssh", "fence_ilo4_ssh", "fence_ilo5_ssh", "fence_ipmilan", "fence_ipmilanplus", "fence_rsa"),
+    *("fence_rsb", "external/drac5", "external/ibmrsa", "external/ipmi", "external/riloe"),
+)
+"""Agents for the management board of one machine. Their names tell this where no metadata is at hand."""
+_NO_BOARDS: Final = ("fence_powerman", "fence_vmware")
+"""Their metadata is like that of a board, but they read the plug."""
 
 
 def assumed(agent_type: str) -> Abilities:
@@ -52,6 +62,13 @@ def abilities_of(metadata: "Metadata") -> Abilities:
 def briefly(abilities: Abilities) -> Abilities:
     """With only those parameters that `tells_nodes_apart` looks at."""
     return msgspec.structs.replace(abilities, parameters=abilities.parameters & {"port_as_ip", "nodename"})
+
+
+def is_for_one_machine(agent_type: str, abilities: Abilities, parameters: Mapping[str, str]) -> bool:
+    """Does a device switch the machine at its address, whichever node it is called for?"""
+    is_board = agent_type in _BOARDS or ("port_as_ip" in abilities.parameters and agent_type not in _NO_BOARDS)
+    is_plug_ignored = parameters.get("port_as_ip", "").lower() not in ("1", "yes", "on", "true")
+    return is_board and is_plug_ignored and parameters.get("pcmk_host_argument", "none") in (*_ARGUMENTS, "none")
 
 
 def tells_nodes_apart(abilities: Abilities, given: frozenset[str]) -> bool:

@@ -6,8 +6,9 @@ Pacemaker differs in one point: a node calls only the devices that may run on it
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from enum import Enum
+from functools import cached_property
 from typing import Final
 
 import msgspec
@@ -17,18 +18,20 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
 from hashelld.cib.verify.verifier import remote_nodes_of
-from hashelld.model.abilities import Abilities
+from hashelld.model.abilities import Abilities, is_for_one_machine
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed, stated
 from hashelld.takeover.devices import Level, configured_devices, levels_for, path_devices, protecting, why_unread
 from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
+from hashelld.takeover.outlets import SharedOutlet, shared_outlets
 from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import chosen_levels
 from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum, way_out
 from hashelld.wire.client import StatusIs
 
 
+RUNS_ON: Final = "a lost node could count as fenced while its services run on"
 _ADD_POWER: Final = "add a device that switches the node off"
 
 
@@ -80,13 +83,16 @@ class Stranger(msgspec.Struct, frozen=True, kw_only=True):
 class Coverage:
     """The fencing of a configuration, which may be a draft. The status tells what the configuration does not."""
 
-    def __init__(self, cib: Cib, status: StatusIs | None = None) -> None:
+    def __init__(
+        self, cib: Cib, status: StatusIs | None = None, described: Mapping[str, Abilities] | None = None
+    ) -> None:
+        """`described` has the abilities of agents that the cluster does not use yet."""
         self._cib = cib
         self._status = status
         self._is_pacemaker = status is not None and status.view is not None and bool(status.view.feature_set)
         self._is_pair = status is not None and status.quorum.two_node and not self._is_pacemaker
         self._arbiter = None if status is None else status.quorum.arbiter
-        self._agents = {} if status is None or status.setup is None else status.setup.agents
+        self._agents = {**(described or {}), **({} if status is None or status.setup is None else status.setup.agents)}
         self._pills = {} if status is None else status.pills
         self._hosts: dict[ResourceId, frozenset[NodeId]] | None = None
         configured = (node.id for node in cib.nodes if node.kind in (None, "member"))
@@ -108,6 +114,13 @@ class Coverage:
         targets = (node for node in self.nodes if node in self._remotes or not is_alone)
         covers = map(self.of, targets) if properties(self._cib).has_fencing else ()
         return tuple(cover for cover in covers if cover.means is Means.NONE)
+
+    @cached_property
+    def shared(self) -> tuple[SharedOutlet, ...]:
+        """The devices that would switch the wrong machine. The cluster would use them, so `of` counts them."""
+        if self._status is not None and self._status.is_restricted:
+            return ()  # Hidden parameters may tell the machines apart.
+        return shared_outlets((node, one) for node in self.nodes for level in self.of(node).levels for one in level)
 
     def unsafe(self) -> tuple[str, ...]:
         """For `QuorumStatus.unsafe`: the nodes whose devices would report success without fencing them."""
@@ -234,13 +247,22 @@ class Coverage:
         if not devices:
             return "there is no fencing device", "configure a stonith: primitive"
         if not mine:
-            return "it is in no host list", f"add {target} to the pcmk_host_list of the device that can switch it off"
+            return "it is in no host list", self._how_to_list(target)
         started = [one.id for one in mine if not one.is_stopped and not stopped_by(cib, one.id)]
         if not started:
             return stated((one.id for one in mine), "is stopped"), f"run resource start {mine[0].id}"
         if any(not named_hosts(one.agent, one.parameters) for one in mine) and len(started) > 1:
             return f"it is not known which of {listed(started)} is its device", "set pcmk_host_list in each"
         return stated(started, "does not switch it off"), _ADD_POWER
+
+    def _how_to_list(self, target: NodeId) -> str:
+        """A node must not be added to the device of another node's management board."""
+        devices = configured_devices(self._cib)
+        wide = [d.id for d in devices if not is_for_one_machine(d.agent.type, self._abilities(d.agent), d.parameters)]
+        if len(wide) == len(devices):
+            return f"add {target} to the pcmk_host_list of the device that can switch it off"
+        own = f"configure another device for {target}, with the address of its own board and pcmk_host_list={target}"
+        return f"{own}, or add it to {listed(wide, 'or')}" if wide else own
 
 
 def _allowed_nodes(cib: Cib, status: StatusIs) -> dict[ResourceId, frozenset[NodeId]]:
@@ -260,10 +282,13 @@ def _allowed_nodes(cib: Cib, status: StatusIs) -> dict[ResourceId, frozenset[Nod
     return allowed
 
 
-def coverage_warnings(cib: Cib, status: StatusIs | None) -> Iterator[Diagnostic]:
+def coverage_warnings(cib: Cib, status: StatusIs | None, described: Mapping[str, Abilities]) -> Iterator[Diagnostic]:
     """The warnings of `verify`. That there is no device at all is reported with the configuration's own errors."""
     devices = configured_devices(cib)
-    coverage = Coverage(cib, status)
+    coverage = Coverage(cib, status, described)
+    for shared in coverage.shared:
+        message = f"{shared.text}; {RUNS_ON}" if properties(cib).has_fencing else shared.text
+        yield Diagnostic(Severity.WARNING, "wrong-machine", message, hint=shared.advice, object=shared.devices[-1])
     for one in coverage.strangers():
         yield Diagnostic(Severity.WARNING, "unknown-host", one.text, hint=one.advice, object=one.device, word=one.name)
     for cover in coverage.unfenceable() if devices else ():

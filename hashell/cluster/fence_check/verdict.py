@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from hashell.cluster.fence_check.plan import FenceCheckPlan
 from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashelld.agents.fence import does_fence
-from hashelld.agents.outlet import target_lines, target_names, with_target
 from hashelld.cib.properties import properties
-from hashelld.model.abilities import tells_nodes_apart
-from hashelld.model.device import NULL, told_to_device
+from hashelld.model.device import NULL
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed, stated
 from hashelld.takeover.coverage import Means
-from hashelld.takeover.devices import Device
+from hashelld.takeover.outlets import shared_outlets
 from hashelld.takeover.topology import chosen_levels
 
 
@@ -48,34 +46,8 @@ def of_configuration(plan: FenceCheckPlan) -> Iterator[Finding]:
     for name in dict.fromkeys(device.id for device in plan.used.values() if device.agent.type == NULL):
         text = f"{name} is stonith:null, which reports success and fences nothing"
         yield finding(CRITICAL, text, device=name, advice="replace it with a real device: ra list stonith")
-    yield from _shared_outlets(plan.used)
-
-
-def _shared_outlets(used: Mapping[tuple[NodeId, str], Device]) -> Iterator[Finding]:
-    """Nodes for which the same outlet would be switched. All of them are on, so no answer shows this."""
-    outlets: dict[object, list[tuple[NodeId, str]]] = {}
-    for (node, name), device in used.items():
-        if outlet := _outlet(device, node):
-            outlets.setdefault((device.agent, outlet), []).append((node, name))
-    for pairs in outlets.values():
-        nodes, names = (tuple(dict.fromkeys(column)) for column in zip(*pairs, strict=True))
-        if len(nodes) > 1:
-            text = f"{listed(names)} would switch the same machine for {listed(nodes)}"
-            advice = f"give each node its own address or plug: configure edit {' '.join(names)}"
-            yield finding(CRITICAL, text, device=names[0], advice=advice)
-
-
-def _outlet(device: Device, node: NodeId) -> frozenset[tuple[str, str]]:
-    """All that tells an agent what to switch; empty if it may go by the node's name, or be for another node."""
-    abilities, given = device.abilities, told_to_device(device.parameters)
-    if device.checks or "nodename" in abilities.parameters or not device.agent.type.startswith("fence_"):
-        return frozenset()
-    if "port_as_ip" in abilities.parameters and not tells_nodes_apart(abilities, frozenset(given)):
-        return frozenset(given.items())
-    kind = device.agent.type
-    told = with_target(kind, given, target_lines(kind, device.parameters, node, device.plug))
-    same = {"plug" if name in target_names(kind) else name: value for name, value in told.items() if name != "nodename"}
-    return frozenset(same.items()) if abilities.argument and "plug" in same else frozenset()
+    for shared in shared_outlets((node, device) for (node, _), device in plan.used.items()):
+        yield finding(CRITICAL, shared.text, device=shared.devices[0], advice=shared.advice)
 
 
 def of_answers(plan: FenceCheckPlan, answers: Sequence[PowerAnswer], running: Collection[str]) -> Iterator[Finding]:

@@ -69,7 +69,7 @@ def devices(facts: Facts) -> Iterator[Finding]:
         if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
             text = f"{name} is stonith:null, which reports success and fences nothing"
             yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it with a real device: ra list stonith")
-    from hashelld.takeover.coverage import Coverage
+    from hashelld.takeover.coverage import RUNS_ON, Coverage
 
     coverage = Coverage(cib, facts.status)
     told = set(coverage.unsafe()) & set(facts.status.quorum.unsafe)
@@ -79,6 +79,10 @@ def devices(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             WARNING, "device", "NO FENCE", text, node=cover.node, resources=there, advice="see: help node power"
         )
+    for shared in coverage.shared:
+        there = tuple(one.resource for one in facts.instances if not set(shared.nodes).isdisjoint(one.nodes))
+        text = f"{shared.text}; {RUNS_ON}"
+        yield Finding(WARNING, "device", "NO FENCE", text, shared.devices[0], resources=there, advice=shared.advice)
     for one in coverage.strangers():
         command = f"configure edit {one.device}"
         yield Finding(WARNING, "device", "NO FENCE", f"{one.text}; {one.advice}", one.device, command=command)

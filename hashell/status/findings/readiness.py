@@ -21,7 +21,8 @@ def losses(facts: Facts) -> Iterator[Finding]:
     from hashelld.takeover.coverage import Coverage
 
     told = {name for one in unprotected(facts) for name in one.resources}
-    bare = {cover.node for cover in Coverage(facts.cib, facts.status).unfenceable()}
+    coverage = Coverage(facts.cib, facts.status)
+    bare = {cover.node for cover in coverage.unfenceable()}.union(*(one.nodes for one in coverage.shared))
     alike: dict[tuple[str, str], tuple[list[Loss], list[str]]] = {}
     for loss in failing:
         if loss.cause == "fencing" and loss.name in bare:
