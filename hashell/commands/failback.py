@@ -58,6 +58,7 @@ def bring_home(session: Session, resources: Sequence[str], node: NodeId | None) 
     """Carry out a failback, or tell what it would do."""
     from hashell.configuration.failback import fail_back, foresee_failback
 
-    return (foresee_failback if session.options.dry_run else fail_back)(
-        session, resources, () if node is None else (node,)
-    )
+    nodes = () if node is None else (node,)
+    if session.options.dry_run:
+        return foresee_failback(session, resources, nodes)
+    return fail_back(session, resources, nodes, may_ask=not resources)

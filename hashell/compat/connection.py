@@ -15,7 +15,7 @@ from hashell.settings import prefer
 def session_here(options: Options | None = None, ask_user: Callable[[str], bool] | None = None) -> Session:
     """A session with the cluster of this machine, or with the CIB file that CIB_file names."""
     prefer(os.environ)
-    options = options or Options(yes=True, wait=True)
+    options = options or Options(yes=True, is_force_given=False, wait=True)
     options.tells_effects, options.is_script = False, True
     return Session(connect(_back_end()), options, ask_user=ask_user)
 

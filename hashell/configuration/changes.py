@@ -8,10 +8,12 @@ import msgspec
 
 from hashell.configuration.objects import UNCHANGED, carry_out
 from hashell.outcomes import Message
+from hashell.session.draft import edited
 from hashell.session.names import refuse_new_options
 from hashell.session.session import Session
+from hashell.settings import PACEMAKER
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, apply
+from hashelld.cib.edit import Edit, Put, apply
 from hashelld.model.node import Node
 from hashelld.model.wording import shortened
 
@@ -29,8 +31,10 @@ def change_draft(session: Session, edits: tuple[Edit, ...], text: str, *, origin
     """Apply edits to the draft."""
     if not edits:
         return Message(text=UNCHANGED, data={"changed": False})
-    session.edit(edits)
-    return _changed(session, text, origin)
+    after = edited(session.draft.cib, edits)
+    held, notes = with_left_behind(session, session.draft.cib, after)
+    session.edit((*edits, *(Put(one) for one in (held.resources if notes else ()) if one != after.find(one.id))))
+    return noted(_changed(session, text, origin), notes)
 
 
 def set_at_once(session: Session, edits: tuple[Edit, ...], text: str) -> Message:
@@ -99,7 +103,9 @@ def with_other_nodes(session: Session, before: Cib, after: Cib) -> Cib:
     return Cib((*others, *after.objects))
 
 
-def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier: bool = False) -> tuple[Cib, Notes]:
+def with_agents_values(
+    session: Session, before: Cib, after: Cib, *, is_earlier: bool = False, sets_bans: bool = False
+) -> tuple[Cib, Notes]:
     """Leave what agents have written as it is in `before`; with a note for the user if that makes a difference.
 
     The same holds for the properties that Pacemaker's tools only show, and for the records of procedures. A CIB file
@@ -114,10 +120,21 @@ def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier:
     if any(map(was_shown, after.objects)):
         after = without_own(before, after, session.status().cluster)
     kept = keeping(
-        before, after, (session.live if session.shadow else session.applied()).by_agents, is_earlier=is_earlier
+        before,
+        after,
+        (session.live if session.shadow else session.applied()).by_agents,
+        is_earlier=is_earlier,
+        sets_bans=sets_bans,
     )
     note = f"Kept the values that agents wrote: {shortened(kept.names, NAMED_MAX)}."
     return with_records_of(before, kept.cib), (note,) if kept.names else ()
+
+
+def with_left_behind(session: Session, before: Cib, after: Cib) -> tuple[Cib, Notes]:
+    """Keep stopped what leaves a stopped parent, with notes for the user. On Pacemaker it starts, as with crmsh."""
+    from hashell.configuration.left_behind import still_held
+
+    return (after, ()) if session.client.software.lower() == PACEMAKER else still_held(before, after)
 
 
 def noted(said: Message, notes: Notes) -> Message:

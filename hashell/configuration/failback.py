@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.gate.sentences import as_groups
+from hashell.configuration.gate.sentences import NAMED_MAX, as_groups
 from hashell.configuration.objects import resource_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Change, Message, Outcome, Table
@@ -39,7 +39,7 @@ from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
 from hashelld.model.resource import Group
-from hashelld.model.wording import listed, stated
+from hashelld.model.wording import listed, shortened, stated
 from hashelld.policy.history.report import failure_text
 from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
@@ -50,10 +50,18 @@ BUSY_MS: Final = 30_000
 _SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 
 
-def fail_back(session: Session, resources: Sequence[str], nodes: Sequence[NodeId], past: Past | None = None) -> Message:
+def fail_back(
+    session: Session,
+    resources: Sequence[str],
+    nodes: Sequence[NodeId],
+    past: Past | None = None,
+    *,
+    may_ask: bool = False,
+) -> Message:
     """Bring home these resources (none: all) whose home is one of these nodes (none: any).
 
-    `past` is given by a caller that knows better than the cluster where they ran before.
+    `past` is given by a caller that knows better than the cluster where they ran before. With `may_ask`, a user at a
+    terminal is asked before several resources move.
     """
     _check(session, resources)
     session.options.tells_effects = False  # The report tells them, and no service is given up.
@@ -66,6 +74,14 @@ def fail_back(session: Session, resources: Sequence[str], nodes: Sequence[NodeId
         return _nothing(view, way, resources, nodes)
     if session.shows_waits and not session.options.json:
         session.progress.outcome(_table(way.planned.changes, view.cib))
+    names = tuple(dict.fromkeys(one.resource for one in way.going))
+    if may_ask and len(names) > 1 and session.is_interactive and not (session.options.yes or session.options.is_script):
+        session.confirm(f"Move {shortened(names, NAMED_MAX)} back now?")
+        session.forget()  # The answer may have taken long, and the constraints expire.
+        view = session.applied_view()
+        way = _way(session, view, names, nodes, past)
+        if not way.going:
+            return _nothing(view, way, names, nodes)
     before = session.status()
     version = _go(session, way)
     return _report(session, way, view, before, version)

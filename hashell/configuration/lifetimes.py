@@ -14,7 +14,6 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
-from hashelld.model.constraint import Location
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import AttributeSet, NvPair
@@ -121,14 +120,6 @@ def with_timed(sets: tuple[AttributeSet, ...], name: str, value: str, end: str) 
 def without_timed(sets: tuple[AttributeSet, ...], name: str) -> tuple[AttributeSet, ...]:
     """The sets without temporary values of this name."""
     return tuple(one for one in sets if not (_is_timed(one) and [pair.name for pair in one.pairs] == [name]))
-
-
-def has_expired(location: Location, now_ms: int) -> bool:
-    """Is the time over for which a move or ban was made?"""
-    from hashelld.policy.dates import date_holds
-
-    tests = (test for rule in location.rules for test in rule.conditions if isinstance(test, DateTest))
-    return any(test.operation == "lt" and not date_holds(test, now_ms) for test in tests)
 
 
 def _is_timed(attribute_set: AttributeSet) -> bool:

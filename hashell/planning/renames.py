@@ -12,15 +12,15 @@ from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive
 
 
-def restarts_by_renames(found: Forecast) -> Iterator[str]:
+def restarts_by_renames(found: Forecast, *, only_restarts: bool = False) -> Iterator[str]:
     """On hashelld: whether each renamed service restarts."""
     if found.before.feature_set:
         return
     running = {without_number(resource) for resource, _node, _role in found.placement}
     for old, new in _pairs(found, must_equal=True):
-        if old in running:
+        if old in running and not only_restarts:
             yield f"{old} becomes {new}, and does not restart now: the cluster does not stop {old}"
-        elif new in running:
+        elif old not in running and new in running:
             yield f"{old} becomes {new}, and the service restarts: {old} stops before {new} starts"
 
 

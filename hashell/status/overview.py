@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
+from hashell.planning.expiry import has_expired
 from hashell.session.session import Session
 from hashell.status.blocks import blocks_in
 from hashell.status.derived import Derived
@@ -114,6 +115,7 @@ def report_of(
                 is_ban=is_ban(c),
             )
             for c in moves_of(cib)
+            if not has_expired(c, view.now_ms)
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
         tickets=ticket_lines(view),

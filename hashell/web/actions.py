@@ -16,6 +16,8 @@ import msgspec
 from hashell.client.port import Client
 from hashell.configuration.checks import check_preview
 from hashell.configuration.gate import dry_run
+from hashell.configuration.gate.fencing import fencing_warning
+from hashell.configuration.gate.gate import Gate
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.registry import LEVELS
@@ -200,6 +202,8 @@ def _run_all(session: Session, lines: Sequence[str], agents: AgentSource | None)
     if not edits:
         return Message(text="Nothing to change.", data={"changed": False})
     warnings = check_preview(session, original.cib, cib).settle(is_forced=session.options.force)
+    session.options.yes |= any(not {"--yes", "--force"}.isdisjoint(line.split()) for line in lines)
+    session.options.tells_effects, session.gate = False, Gate().admit
     settled = session.commit(edits, base=original.version)
     warnings = tuple(dict.fromkeys(filter(None, (*of_recipes, *warnings, settled.warning))))
     said = Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
@@ -255,6 +259,8 @@ def _of_commit(
     edits = difference(session.applied().cib, after)
     session.goals = session.goals or implied_goals(session.applied().cib, edits)
     planned = dry_run.preview(session, Intent(edits=edits))
+    if (fencing := fencing_warning(session, Intent(edits=edits))) and not any(fencing in one for one in warnings):
+        warnings = (fencing, *warnings)
     warnings = tuple(dict.fromkeys((*warnings, *found, *map(str, planned.obstacles))))
     return Question(command=command, changes=planned, warnings=warnings, version=str(version))
 
@@ -264,7 +270,7 @@ def _text(outcome: Outcome | None) -> str:
     if outcome is None:
         return ""
     if isinstance(outcome, Message):
-        return "\n".join(part for part in (outcome.text, outcome.effect, *outcome.warnings) if part)
+        return "\n".join(part for part in (outcome.text, outcome.effect, *outcome.notes, *outcome.warnings) if part)
     page = StringIO()
     show(outcome, page, as_json=False, is_tty=False)
     return page.getvalue().rstrip()

@@ -7,14 +7,17 @@ What agents wrote is not rolled back).
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Final, TypeGuard
 
 import msgspec
 
 from hashelld.cib.document import Cib, Object, Properties, key_of
-from hashelld.cib.edit import Edit, Put, apply
+from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.moves import placed_as
+from hashelld.cib.resources import members_of
 from hashelld.cib.values import Name, changed_values, values_of, with_values
 from hashelld.model.constraint import Location
+from hashelld.model.ids import ResourceId
 from hashelld.model.node import Node
 from hashelld.model.pattern import pattern
 
@@ -69,23 +72,28 @@ def with_writers(
     return after if len(after) <= REMEMBERED_MAX else dict(list(after.items())[-REMEMBERED_MAX:])
 
 
-def keeping(now: Cib, wanted: Cib, by_agents: Mapping[str, bool], *, is_earlier: bool) -> Kept:
+def keeping(now: Cib, wanted: Cib, by_agents: Mapping[str, bool], *, is_earlier: bool, sets_bans: bool = False) -> Kept:
     """The wanted configuration, but with what agents have written as it is now.
 
     A file may set a value with a usual name of agents if it is new, or if a user has set it last. An earlier version
-    of the cluster (`is_earlier`) may not.
+    of the cluster (`is_earlier`) may not. With `sets_bans`, the change may be that of DRBD's handler itself.
     """
+    lifted = [] if sets_bans else _lifted_bans(now, wanted)
+    wanted = apply(wanted, tuple(map(Delete, lifted)))
     edits: list[Edit] = []
-    names: list[str] = []
+    names = [f"the removal of {name}" for name in lifted]
     follower: str | None = None
     for item in reversed(now.objects):
         before, follower = follower, key_of(item) if wanted.find(key_of(item)) else follower
         other = wanted.find(key_of(item))
         if other is None and isinstance(item, Properties):
             other = Properties(id=item.id, kind=item.kind)
-        if other is None and _is_ban_in(wanted, item):
-            edits.append(Put(item, before))
-            names.append(item.id)
+        if _is_ban(item) and (other is None or not sets_bans):
+            ban = msgspec.structs.replace(item, resource=_same_resource(item, now, wanted))
+            if ban.resource and ban != other:
+                edits.append(Put(ban, before))
+                names.append(item.id)
+            continue
         if other is None or other == item or type(other) is not type(item):
             continue
         given = values_of(other)
@@ -99,6 +107,11 @@ def keeping(now: Cib, wanted: Cib, by_agents: Mapping[str, bool], *, is_earlier:
             names += (name if isinstance(item, Properties) else f"{name} of {item.id}" for _, name in values)
     edits += (_unscored(node) for node in wanted.nodes if is_earlier and now.node(node.id) is None)
     return Kept(apply(wanted, tuple(reversed(edits))), tuple(sorted(names)))
+
+
+def without_bans(cib: Cib) -> Cib:
+    """The configuration without DRBD's bans. An old one would allow only the outdated copy to be promoted."""
+    return Cib(tuple(one for one in cib.objects if not _is_ban(one)))
 
 
 def _unscored(node: Node) -> Put:
@@ -119,8 +132,22 @@ def _with_kept(item: Object, other: Object, values: dict[Name, str | None]) -> O
     return item if with_values(result, without) == with_values(item, without) else result
 
 
-def _is_ban_in(wanted: Cib, item: Object) -> bool:
-    return isinstance(item, Location) and item.id.startswith(DRBD_BAN) and wanted.find(item.resource or "") is not None
+def _is_ban(item: Object) -> TypeGuard[Location]:
+    return isinstance(item, Location) and item.id.startswith(DRBD_BAN)
+
+
+def _lifted_bans(now: Cib, wanted: Cib) -> list[str]:
+    """The wanted bans that the cluster does not have. One that comes with a new resource is all that is known of it."""
+    bans = filter(_is_ban, wanted.objects)
+    return [one.id for one in bans if now.find(one.id) is None and _same_resource(one, wanted, now)]
+
+
+def _same_resource(ban: Location, cib: Cib, other: Cib) -> ResourceId | None:
+    """The resource of a ban in another configuration, where its clone may have another name."""
+    name = ban.resource or ""
+    if other.find(name) is not None:
+        return ban.resource
+    return next((placed_as(other, one) for one in members_of(cib, name) if other.find(one) is not None), None)
 
 
 def _key(item: Object, name: Name) -> str:

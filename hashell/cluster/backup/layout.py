@@ -17,6 +17,7 @@ from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup,
 from hashell.cluster.config_files import CONFIG_NAME
 from hashell.cluster.service import PLAIN, Service
 from hashell.errors import Refused
+from hashelld.cib.agents_values import without_bans
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import MAINTENANCE, properties
@@ -72,7 +73,7 @@ def layout_of(backup: Backup, arbiter: Service = PLAIN) -> Layout:
         saved, note = _files_for(backup, name, model)
         nodes[str(name)] = _placed(backup, name, saved, arbiter if name == backup.electorate.network_arbiter else PLAIN)
         notes += [note] if note else []
-    return Layout(nodes=nodes, configuration=_in_maintenance(backup.configuration), notes=tuple(notes))
+    return Layout(nodes=nodes, configuration=_in_maintenance(without_bans(backup.configuration)), notes=tuple(notes))
 
 
 def tie_order_of(electorate: Electorate) -> tuple[str, ...]:

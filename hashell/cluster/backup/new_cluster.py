@@ -20,6 +20,7 @@ from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashell.status.unmet_changes import troubles
+from hashelld.cib.agents_values import without_bans
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
@@ -112,7 +113,9 @@ class NewCluster:
         """The old cluster had this configuration, so its objections were overruled before."""
         session = self._session
         options, applied = session.options, session.applied()
-        session.options = replace(options, force=True, tells_effects=False, wait=False)
+        session.options = replace(
+            options, force=True, is_force_given=options.is_forced_by_user, tells_effects=False, wait=False
+        )
         try:
             session.commit(difference(applied.cib, with_records_of(applied.cib, cib)), base=applied.version)
         finally:
@@ -156,7 +159,7 @@ class NewCluster:
 
     def end_maintenance(self) -> Message:
         """Let the cluster act, and wait until it is idle. Raises `Failed` if a resource does not run that should."""
-        session, saved = self._session, self._backup.configuration
+        session, saved = self._session, without_bans(self._backup.configuration)
         if lacking_grants(session):
             held = self.in_maintenance()
             return replace(held, text=f"The maintenance was not ended, because of a ticket.\n{held.text}", is_bad=True)

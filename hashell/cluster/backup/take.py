@@ -25,7 +25,7 @@ from hashell.cluster.votes import present
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashelld import __version__
-from hashelld.cib.agents_values import keeping
+from hashelld.cib.agents_values import keeping, without_bans
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.procedures import ProcedureRecord, records_in, without_records
@@ -115,7 +115,7 @@ def _unusable(backup: Backup) -> Iterator[str]:
 def _by_agents(applied: CibIs) -> tuple[str, ...]:
     """What would stay of the configuration if only its nodes and resources were loaded."""
     bare = Cib((*(Node(id=node.id) for node in applied.cib.nodes), *applied.cib.resources))
-    return keeping(applied.cib, bare, applied.by_agents, is_earlier=False).names
+    return keeping(without_bans(applied.cib), bare, applied.by_agents, is_earlier=False).names
 
 
 def _electorate(status: StatusIs, cib: Cib, config: DaemonConfig) -> tuple[Electorate, list[str]]:

@@ -13,6 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.configuration.failback_rules import HOME, RECHECK_ID, STICKINESS, has_window
+from hashell.configuration.left_behind import left_behind
 from hashell.configuration.lifetimes import end_in
 from hashell.configuration.objects import TRACE
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
@@ -20,7 +21,7 @@ from hashelld.cib.edit import Put, apply
 from hashelld.cib.moves import is_move
 from hashelld.cib.properties import MAINTENANCE, STOP_ALL
 from hashelld.cib.references import names_in
-from hashelld.cib.resources import is_promotable, parents_of
+from hashelld.cib.resources import containers_of
 from hashelld.cib.values import values_of
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node
@@ -160,19 +161,10 @@ class _Keeper:
 
         Without this, to rename a stopped group would start all its members.
         """
-        around = [parent.id for parent in parents_of(self._wanted, primitive.id)]
-        for parent in parents_of(self._before, primitive.id):
-            named = {name for one in (parent.id, primitive.id, *around) for name in self._named.get(one, ())}
-            for name in () if parent.id in around else sorted(_OF_RESOURCES - named):
-                value = value_of(parent.meta, name)
-                if value is not None and self._holds_back(primitive.id, name, value):
-                    yield name, value
-
-    def _holds_back(self, resource: str, name: str, value: str) -> bool:
-        if name != _ROLE:
-            return parse_boolean(value) is (name != _MANAGED)
-        is_demoted = value.lower() in ("unpromoted", "slave") and is_promotable(self._wanted, resource)
-        return is_demoted or value.lower() == "stopped"
+        around = containers_of(self._wanted, primitive.id)
+        for parent, name, value in left_behind(self._before, self._wanted, primitive.id):
+            if not any(name in self._named.get(one, ()) for one in (parent, primitive.id, *around)):
+                yield name, value
 
     def _traced(self, old: Primitive, new: Primitive) -> Primitive:
         """What `resource trace` has written, with the operations that it has added."""

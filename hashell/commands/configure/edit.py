@@ -8,7 +8,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.configuration.changes import CONFIGURE, replace_draft
+from hashell.configuration.changes import CONFIGURE, replace_draft, with_left_behind
 from hashell.configuration.checks import TYPED, Origin, refuse, resolver, told
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.selection import Selector, part, selected
@@ -71,8 +71,9 @@ def take_text(session: Session, visible: Cib, text: str) -> Outcome:
         warnings = told((*found, *more), origin)
     after = {key_of(o): o for o in apply(others, edits).objects}
     kept = [after.pop(key_of(o)) for o in cib.objects if key_of(o) in after]
-    said = replace_draft(session, Cib((*kept, *after.values())), "The draft contains your edits.", origin=origin)
-    return replace(said, warnings=(*warnings, *said.warnings))
+    held, notes = with_left_behind(session, cib, Cib((*kept, *after.values())))
+    said = replace_draft(session, held, "The draft contains your edits.", origin=origin)
+    return replace(said, notes=notes, warnings=(*warnings, *said.warnings))
 
 
 Program = Annotated[str, program("a command that reads the text and writes the changed text", "program")]

@@ -7,7 +7,14 @@ from typing import Annotated
 import msgspec
 
 from hashell.commands.apply.command import ExitCode, IfVersion, Prune, ShowSecrets, Source
-from hashell.configuration.changes import CONFIGURE, noted, replace_draft, with_agents_values, with_other_nodes
+from hashell.configuration.changes import (
+    CONFIGURE,
+    noted,
+    replace_draft,
+    with_agents_values,
+    with_left_behind,
+    with_other_nodes,
+)
 from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
 from hashell.configuration.masking import shown_pair
 from hashell.configuration.selection import Selector, part, patterns_in, selected
@@ -131,8 +138,9 @@ def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
     loaded = read_text(session, path, mode)
     after = loaded.cib if mode == "update" else with_other_nodes(session, before, loaded.cib)
     after, notes = with_agents_values(session, before, after)
+    after, held = with_left_behind(session, before, after)
     done = f"Loaded {loaded.origin.name or path}: {counted(len(after.objects), 'object')}."
-    said = noted(replace_draft(session, after, done, origin=loaded.origin), notes)
+    said = noted(replace_draft(session, after, done, origin=loaded.origin), (*notes, *held))
     return msgspec.structs.replace(said, warnings=(*loaded.warnings, *said.warnings))
 
 

@@ -18,6 +18,7 @@ from hashell.session.session import Session
 from hashelld.cib import change
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
+from hashelld.cib.references import children_of
 from hashelld.model.node import Node
 from hashelld.model.resource import Primitive
 from hashelld.model.secrecy.texts import masked_value
@@ -131,6 +132,8 @@ def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade
     gone = [edit.id for edit in edits if isinstance(edit, Delete)]
     changed = [edit.object.id for edit in edits if isinstance(edit, Put)]
     also = f" Changed {' '.join(changed)}, which referred to it." if changed else ""
+    if members := [one for name in gone for one in children_of(session.draft.cib.find(name)) if one not in gone]:
+        also += f" {stated(members, 'is')} still configured."
     return change_draft(session, edits, f"Deleted {' '.join(gone)}.{also}")
 
 

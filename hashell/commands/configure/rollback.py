@@ -13,8 +13,10 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
 from hashell.session.session import Session
 from hashell.status.entries import at_version, find, listed_or_named
-from hashelld.cib.edit import Put, apply, touched
+from hashelld.cib.agents_values import DRBD_BAN
+from hashelld.cib.edit import Delete, Put, apply, touched
 from hashelld.cib.procedures import SET_IDS
+from hashelld.model.constraint import Location
 from hashelld.model.wording import stated
 from hashelld.wire.client import HistoryEntry
 
@@ -45,6 +47,11 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
         what = stated(unknown, "was then")
         raise Refused(f"The log is too short to show what {what}. With --force, that stays as it is now.")
     left = tuple(o for o in session.live.cib.objects if o.id in unknown)
+    by_handler = (step.changed for step in steps_of(entries[at + 1 :]) if step.is_automatic)
+    outdated = {name for names in by_handler for name in names if name.startswith(DRBD_BAN)}
+    # Of a resource that was deleted since, only the log tells that its ban is out of date.
+    gone = (one for one in then.constraints if isinstance(one, Location) and one.id in outdated)
+    then = apply(then, tuple(Delete(one.id) for one in gone if session.live.cib.find(one.resource or "") is None))
     after = with_members(session, session.draft.cib, apply(then, tuple(map(Put, left))))
     after, notes = with_agents_values(session, session.draft.cib, after, is_earlier=True)
     said = replace_draft(session, after, f"The configuration is that of version {entries[at].version}.")
@@ -78,7 +85,8 @@ def configure_revert(session: Session, version: VersionRef) -> Outcome:
         raise Refused(
             f"This has left nothing in the configuration: {step.told}\n  To move back what it has moved: {back}"
         )
-    return replace_draft(session, reverted, f"Took back version {step.version}: {step.command}")
+    reverted, notes = with_agents_values(session, session.draft.cib, reverted, is_earlier=True)
+    return noted(replace_draft(session, reverted, f"Took back version {step.version}: {step.command}"), notes)
 
 
 def _before_newest(entries: tuple[HistoryEntry, ...], at: int, version: str) -> str:

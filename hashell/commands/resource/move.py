@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Annotated
 
 import msgspec
@@ -9,7 +10,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_lifetime_request
 from hashell.configuration.objects import carry_out, check_runnable, resource_of, settle
-from hashell.errors import Failed, Refused, Usage
+from hashell.errors import Failed, Refused, TimedOut, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -102,8 +103,15 @@ def resource_move(
             return replace(said, text=f"{moved} runs on {target} and stays there {_told_end(resource, destination)}")
         return said
     session.intend(edits=edits)
-    said = carry_out(session, edits, "", wait=True)
-    return _finish_move(session, moved, target, said)
+    left = f"{preference_id(resource)} may still bind {resource} to {target}. To delete it: resource clear {resource}"
+    try:
+        return _finish_move(session, moved, target, carry_out(session, edits, "", wait=True))
+    except TimedOut as late:
+        raise TimedOut(f"{late}\n  {left}", problems=late.problems) from None
+    except KeyboardInterrupt:  # To delete the constraint now could send the resource back halfway.
+        with suppress(OSError):
+            session.progress.warn(left)
+        raise
 
 
 @command(

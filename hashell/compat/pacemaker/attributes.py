@@ -1,6 +1,6 @@
 """`crm_attribute`, `crm_master`, `attrd_updater` and values of `crm_resource`, in a file or a shadow.
 
-In a running cluster the daemon answers these.
+In a running cluster the daemon answers these, except for a change that might get a node fenced.
 """
 
 from __future__ import annotations
@@ -43,8 +43,8 @@ def _get(view: ClusterView, program: str, request: Get) -> FixedAnswer:
 
 
 def _set(cluster: Cluster, program: str, request: Set) -> FixedAnswer:
-    view = cluster.view()
-    edits = edits_of(view.cib, request, _node(view, request.slot))
+    view, status = cluster.view(), cluster.status() if cluster.is_running else None
+    edits = edits_of(view.cib, request, _node(view, request.slot) if status is None else status.node)
     if edits is None:
         return no_owner(program, request.slot)
     if edits:

@@ -86,7 +86,12 @@ class CibFile:
             raise ToolFailed(INVALID, f"{self._path}: {refusal}") from None
 
     def change(
-        self, change: Callable[[Element], None], *, is_copy: bool = False, is_forced: bool = False
+        self,
+        change: Callable[[Element], None],
+        *,
+        is_copy: bool = False,
+        sets_bans: bool = False,
+        is_forced: bool = False,
     ) -> tuple[str, ...]:
         """Change the file, and raise its epoch. A file has no agents."""
         tree = self.document()

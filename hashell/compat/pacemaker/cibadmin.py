@@ -41,7 +41,8 @@ def answer(cluster: Cluster, options: Options) -> Answer:
             )
 
     is_copy = command == "patch" or (command == "replace" and given is not None and given.tag != "nvpair")
-    notes = cluster.change(change, is_copy=is_copy, is_forced="force" in options)
+    sets_bans = command == "patch" or (given is not None and given.tag in ("rsc_location", "rule", "expression"))
+    notes = cluster.change(change, is_copy=is_copy, sets_bans=sets_bans, is_forced="force" in options)
     return Answer(err="".join(f"cibadmin: {note}\n" for note in notes))
 
 

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, NOT_CONNECTED, TIMED_OUT, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
+from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.times import LastChange, last_change
@@ -40,12 +41,18 @@ class Cluster(Protocol):
         """The same as a `<cib>`."""
 
     def change(
-        self, change: Callable[[Element], None], *, is_copy: bool = False, is_forced: bool = False
+        self,
+        change: Callable[[Element], None],
+        *,
+        is_copy: bool = False,
+        sets_bans: bool = False,
+        is_forced: bool = False,
     ) -> tuple[str, ...]:
         """Change the configuration as this function changes the `<cib>`. Returns notes for the user.
 
         With `is_copy`, the change comes from an earlier copy: what agents have written stays as it is.
-        With `is_forced`, it may bring in what hashelld refuses to run.
+        With `sets_bans`, it may add and change DRBD's bans all the same.
+        With `is_forced`, it may bring in what hashelld refuses to run, and get a node fenced.
         """
 
     def commit(self, edits: tuple[Edit, ...], command: str = "cibadmin") -> None:
@@ -130,11 +137,16 @@ class LiveCluster:
         return document_of(shown, self.session.applied().version.serial)
 
     def change(
-        self, change: Callable[[Element], None], *, is_copy: bool = False, is_forced: bool = False
+        self,
+        change: Callable[[Element], None],
+        *,
+        is_copy: bool = False,
+        sets_bans: bool = False,
+        is_forced: bool = False,
     ) -> tuple[str, ...]:
         """Commit what the function changes in the `<cib>`."""
         from hashell.compat.pacemaker.documents import as_stored, parsed
-        from hashell.configuration.changes import with_agents_values, with_members
+        from hashell.configuration.changes import with_agents_values, with_left_behind, with_members
         from hashell.configuration.checks import check_supported
         from hashelld.cib.diff import difference
 
@@ -143,13 +155,22 @@ class LiveCluster:
         before, after = session.applied().cib, _answered(lambda: as_stored(session, parsed(tree)))
         notes: tuple[str, ...] = ()
         if is_copy:
-            after, notes = _answered(lambda: with_agents_values(session, before, with_members(session, before, after)))
+            after, notes = _answered(
+                lambda: with_agents_values(session, before, with_members(session, before, after), sets_bans=sets_bans)
+            )
+        if session.client.software:
+            after, held = with_left_behind(session, before, after)
+            notes += held
         notes += _answered(lambda: check_supported(session, before, after, is_forced=is_forced))
-        self.commit(difference(before, after))
+        self.commit(difference(before, after), is_forced=is_forced)
         return notes
 
-    def commit(self, edits: tuple[Edit, ...], command: str = "cibadmin") -> None:
+    def commit(self, edits: tuple[Edit, ...], command: str = "cibadmin", *, is_forced: bool = False) -> None:
         """Change the configuration by these edits. The history names the command."""
+        from hashell.configuration.gate.fencing import to_confirm
+
+        if not is_forced and (warning := _answered(lambda: to_confirm(self.session, Intent(edits=edits)))):
+            _answered(lambda: self.session.confirm(f"{warning} Do it anyway?"))
         self.session.command_line = self.session.command_line or command
         _answered(lambda: self.session.commit(edits))
 

@@ -7,7 +7,8 @@ import time
 from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, EXISTS, USAGE, ToolFailed
-from hashell.configuration.lifetimes import has_expired, moment_of
+from hashell.configuration.lifetimes import moment_of
+from hashell.planning.expiry import has_expired
 from hashelld.agents.shims.options import Options
 from hashelld.answers.crm_resource import named
 from hashelld.answers.results import Reply

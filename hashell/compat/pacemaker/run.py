@@ -83,13 +83,14 @@ def _is_for_daemon(name: str, words: tuple[str, ...]) -> bool:
 
 
 def _of_daemon(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:
-    """Calls that the daemon answers come here if a variable had to be looked at."""
-    if not cluster.is_running:
-        from hashell.compat.pacemaker import attributes
+    """Calls that the daemon answers come here if a variable had to be looked at, or if they may cause a fencing."""
+    if cluster.is_running:
+        told = cluster.ask(AgentAsk(words=(name, *words), resource=_instance()))
+        if not (isinstance(told, AgentTold) and told.is_for_shell):
+            return Answer(told.out, told.err, told.code) if isinstance(told, AgentTold) else Answer()
+    from hashell.compat.pacemaker import attributes
 
-        return attributes.answer(cluster, name, understand((name, *words), _instance()))
-    told = cluster.ask(AgentAsk(words=(name, *words), resource=_instance()))
-    return Answer(told.out, told.err, told.code) if isinstance(told, AgentTold) else Answer()
+    return attributes.answer(cluster, name, understand((name, *words), _instance()))
 
 
 def _instance() -> str:

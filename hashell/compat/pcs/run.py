@@ -19,7 +19,7 @@ from hashell.compat.pcs.options import HARMLESS, admitted
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.compat.pcs.version import version_text
-from hashell.configuration.changes import with_agents_values
+from hashell.configuration.changes import with_agents_values, with_left_behind
 from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of
 from hashell.configuration.objects import settle
@@ -207,6 +207,9 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
     """
     if changed.is_copy:
         cib, notes = with_agents_values(session, job.cib, changed.cib)
+        changed = Changed(cib, (*changed.notes, *notes))
+    if not job.is_file:
+        cib, notes = with_left_behind(session, job.cib, changed.cib)
         changed = Changed(cib, (*changed.notes, *notes))
     edits = difference(job.cib, changed.cib)
     if not edits:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hashell import files
 from hashell.configuration.checks import check_commit, check_preview
 from hashell.configuration.gate.cautions import cautions
+from hashell.configuration.gate.fencing import fencing_warning
 from hashell.configuration.gate.refusals import refuse_impossible
 from hashell.configuration.gate.sentences import deed_of
 from hashell.configuration.masking import shown_pair
@@ -75,6 +76,7 @@ def preview(session: Session, intent: Intent) -> Planned:
     if status.quorum == HIDDEN_QUORUM:
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
     warnings += (_PART,) if status.is_restricted else ()
+    warnings += (fencing,) if (fencing := fencing_warning(session, intent)) else ()
     try:
         found = forecast_of_dc(session, view, intent) or forecast(view, intent, session.meant_to_stop, status=status)
     except Unplannable as failure:

@@ -2,6 +2,7 @@
 
 With --dry-run the command ends here, with a preview. Otherwise a user at a terminal is asked before a service would run
 nowhere, and the command's message then says what the cluster does, and what keeps it from the command's goals.
+A change that would get a node fenced needs a confirmation everywhere.
 """
 
 from __future__ import annotations
@@ -29,7 +30,7 @@ WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is n
 class Gate:
     """Sees the changes of one command."""
 
-    __slots__ = ("_forecast", "_implies_goals", "_is_told", "_seen", "_unforeseen", "settings")
+    __slots__ = ("_agreed", "_forecast", "_implies_goals", "_is_told", "_seen", "_unforeseen", "settings")
 
     def __init__(self, *, implies_goals: bool = False) -> None:
         self._implies_goals = implies_goals
@@ -40,6 +41,8 @@ class Gate:
         self._unforeseen = ""
         """Why there is no forecast. That hinders no change: it may be the one that lets the cluster plan again."""
         self._is_told = False
+        self._agreed = ""
+        """The warning of a fencing to which the user has said yes."""
         self.settings: list[SetAttribute | SetTicket] = []
         """What was set without a commit, so that no version shows when the cluster has it."""
 
@@ -60,12 +63,17 @@ class Gate:
             from hashell.configuration.gate.refusals import refuse_too_early
 
             refuse_too_early(session, intent)
-        question = intent.question
+        from hashell.configuration.gate.fencing import to_confirm
+
+        fencing, question = to_confirm(session, intent), intent.question
         if intent.concerns_cluster and not self._is_told and (view := _view(session)) is not None:
             self._is_told = intent.is_whole
             question = self._look(session, view, intent)
+        if fencing and fencing != self._agreed:
+            question = f"{fencing} {question or 'Do it anyway?'}"
         if question:
             session.confirm(question)
+        self._agreed = fencing
         self.settings += (request for request in intent.requests if isinstance(request, SetAttribute | SetTicket))
         if self.settings and session.options.wait and session.client.has_cluster:
             session.before = session.before or session.status()
@@ -90,9 +98,11 @@ class Gate:
             return intent.question
         from hashell.configuration.gate.cautions import dangers
         from hashell.configuration.gate.sentences import groups_of, losses
+        from hashell.planning.renames import restarts_by_renames
 
         sentences = (f"{text[:1].upper()}{text[1:]}." for text in dangers(found))
-        lost = " ".join((*sentences, losses(found.planned, "would", groups_of(found)))).strip()
+        restarts = (f"{text}." for text in restarts_by_renames(found, only_restarts=True))
+        lost = " ".join((*restarts, *sentences, losses(found.planned, "would", groups_of(found)))).strip()
         return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:

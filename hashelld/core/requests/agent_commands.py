@@ -24,12 +24,15 @@ from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.crossing import Disturbance, crossing
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit
+from hashelld.cib.edit import Edit, apply
 from hashelld.cib.moves import ban, move_edits
 from hashelld.cib.numbers import node_numbers
+from hashelld.cib.properties import FENCING, MAINTENANCE, MANAGED_BY_DEFAULT
 from hashelld.core.properties import counts_on_watchdogs
+from hashelld.core.requests.unknown import nodes_of
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secrecy.texts import masked_words
+from hashelld.takeover.at_risk import is_any_at_risk
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
 from hashelld.wire.log import BY_TOOL, FOR_RESOURCE
 
@@ -39,6 +42,9 @@ if TYPE_CHECKING:
 
 
 _RESOURCE_SHOWN_MAX: Final = 200
+_DECIDE_FENCING: Final = frozenset(
+    {FENCING, "fencing-enabled", MAINTENANCE, MANAGED_BY_DEFAULT, "maintenance", "is-managed", "on-fail"}
+)
 
 
 class AgentCommands:
@@ -142,7 +148,15 @@ class AgentCommands:
         edits = edits_of(self._cib, wish, self._own)
         if edits is None:
             return _told(no_owner(ask.words[0], wish.slot))
+        if edits and not ask.resource and self._may_fence(wish, edits):
+            return AgentTold(is_for_shell=True)
         return self._commit(ask, *edits) if edits else AgentTold()
+
+    def _may_fence(self, wish: Set, edits: tuple[Edit, ...]) -> bool:
+        """Might a person's command without --force get a node fenced? Only a plan tells, so the shell has to decide."""
+        if wish.is_exact or wish.slot.name not in _DECIDE_FENCING:
+            return False
+        return is_any_at_risk(apply(self._cib, edits), nodes_of(self._machines))
 
     def _ban(self, ask: AgentAsk, resource: str, node: str) -> AgentTold | MakeCommit:
         found = configured_resource(self._cib, resource)

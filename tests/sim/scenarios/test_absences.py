@@ -88,7 +88,7 @@ def test_a_node_that_is_still_away_when_its_maintenance_ends_is_fenced_first(nod
     world, away = in_maintenance(nodes)
     end(world, away)
     world.run(LONG_MS)
-    say(world, f"node ready {away}")
+    say(world, f"node ready {away} --force")
     world.until(lambda: world.active_on("alpha") not in ([], [away]), LONG_MS, "alpha runs elsewhere")
     assert [target for _, target in shots(world)] == [away]
 

@@ -10,7 +10,8 @@ import msgspec
 from hashell.compat.pcs.job import Changed, Job, Reply, own, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.foresight import effect_of, nodes_of, with_members
-from hashell.configuration.lifetimes import has_expired, moment_of
+from hashell.configuration.lifetimes import moment_of
+from hashell.planning.expiry import has_expired
 from hashelld.cib import moves
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, apply

@@ -155,7 +155,7 @@ MOVING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "node online": (("node standby node1", "node online node1"), "move web from node2 to node1"),
     "cluster stop": (("cluster stop node1",), "move web from node1 to node2"),
     "configure primitive": (("configure primitive x ocf:test:Dummy",), "start x on node3"),
-    "configure rename": (("configure rename web www",), "stop web on node1; start www on node1"),
+    "configure rename": (("configure rename web www --yes",), "stop web on node1; start www on node1"),
     "configure erase": (("configure erase --yes",), "stop "),
     "script run": (("script run service id=www unit=nginx ip=10.0.0.9 --force",), "start www"),
     "undo": (("resource stop web", "undo -1 --yes"), "start web on node1"),

@@ -262,7 +262,6 @@ def test_a_standby_until_reboot_asks_before_its_first_node() -> None:
     [
         ((), "resource stop web"),
         ((), "resource stop apps"),
-        ((), "configure rename web www"),
         (("resource stop web",), "configure delete web --cascade"),
         (("configure primitive f stonith:fence_x --force",), "configure delete f"),
         (("maintenance on",), "node standby --all"),
