@@ -111,6 +111,11 @@ class ClientSocket:
             os.umask(mask)
         self._calls.begin(lambda: _give_to_group(path, with_folder=self._is_folder_new)).wait(START_WAIT_MS)
 
+    def adopt(self, listener: socket.socket) -> None:
+        """Accept connections from this socket of `listen_at`, too. That touches no file."""
+        self._router.set(zmq.USE_FD, listener.detach())
+        self._router.bind(f"ipc://{self._path}")
+
     @property
     def socket(self) -> Opened:
         """For the poller."""
@@ -281,6 +286,18 @@ class ClientSocket:
         self._late.pop(name, None)
         if client.own is not None:
             yield ClientGone(name)
+
+
+def listen_at(path: str) -> socket.socket:
+    """A new socket in place of one whose file was deleted. Raises `OSError` or `SocketTaken`, and may hang."""
+    is_folder_new = _prepare(path)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as listener:
+        listener.bind(path)
+        with suppress(OSError):  # The daemon's own user can connect in any case.
+            Path(path).chmod(0o660)
+            _give_to_group(path, with_folder=is_folder_new)
+        listener.listen()
+        return socket.socket(fileno=listener.detach())
 
 
 def _credentials_of(frame: zmq.Frame) -> Credentials | None:

@@ -44,6 +44,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         "this machine lacks an address that hashelld.toml gives it: the link is not used until the address is added",
     ),
     "io.address-present": (Level.INFO, "this machine now has the address that was missing: the link is used"),
+    "io.restored": (Level.WARNING, "a file or directory of the daemon was deleted, and has been created again"),
     "io.no-realtime": (Level.WARNING, "the system does not allow real-time priority: beats may be late under load"),
     "io.few-files": (Level.WARNING, "the hard limit of open files is low: only so many agents run at the same time"),
     "io.no-memory-lock": (Level.WARNING, "the system does not allow locked memory: swapping may delay beats"),

@@ -261,6 +261,7 @@ class Loop:
         world.watchdog.pet(self._clock.now())
         world.tell_unwritten()
         world.follow_addresses(now)
+        world.restore_files(now)
         self._judge_disk(now)
         offset_ms = self._clock.offset_ms()
         if abs(offset_ms - self._offset_ms) > WALL_JUMP_MS:

@@ -77,6 +77,7 @@ from hashelld.io.journal import Journal
 from hashelld.io.key_changes import KeyChanges, Keys
 from hashelld.io.logs import MESSAGES, Log
 from hashelld.io.own_addresses import OwnAddresses
+from hashelld.io.own_files import OwnFiles
 from hashelld.io.pinging import Pinger
 from hashelld.io.privileges import lock_memory, raise_threads, share_interpreter
 from hashelld.io.process import Processes
@@ -218,6 +219,7 @@ class World:
             self._cannot_start(str(failure), failure.__cause__)
             self.clients = ClientSocket(context, "", config.node)
         opened.callback(self.clients.close, FLUSH_MS)
+        self._own_files = OwnFiles(config, self._calls, self.clients)
         self.key_changes = KeyChanges(accepted, config.deadtime_ms, self.beats.key_of)
 
     def _await_own_address(self) -> None:
@@ -237,6 +239,11 @@ class World:
             self.peers.speak_from(self._own.sources)
             self.beats.speak_from(self._own.sources)
             self._tell_missing()
+
+    def restore_files(self, now: Millis) -> None:
+        """Create the socket and the agents' files again if they were deleted."""
+        for path in () if self.failure else self._own_files.restored(now):
+            self.note("io.restored", path=path)
 
     def _tell_missing(self) -> None:
         missing = self._own.sources.missing
