@@ -37,6 +37,8 @@ class NoAnswer(NamedTuple):
     reason: str
     is_lack: bool
     """The node lacks a usable file. Otherwise it is short of something, or systemd does not answer."""
+    needs_probe: bool = False
+    """The agent itself can be called, so its meta-data does not show when the cause has ended."""
 
 
 def no_answer(action: Action, rc: int | None, stdout: str, stderr: str) -> NoAnswer | None:

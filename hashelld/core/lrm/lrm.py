@@ -37,6 +37,7 @@ from hashelld.core.lrm.queues import (
     Wakes,
     resource_of,
 )
+from hashelld.core.lrm.refusals import Refusals
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
     UNRECORDED,
@@ -98,6 +99,7 @@ class Lrm:
         self._calls = 0
         self._wakes = Wakes()
         self._watches = Watches()
+        self._refusals = Refusals(self._history.started)
         self._unasked = Unasked(self._history)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._out: list[LrmOutput] = []
@@ -144,7 +146,7 @@ class Lrm:
         self._out += said(run, event)
         if not run.is_cancelled:
             self.last_words.take(run.job.action, event, wall_ms)
-        why = why_unasked(run.job.action, event)
+        why = why_unasked(run.job.action, event) or self._refusals.missing_program(run.job.action, event)
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
         elif run.job.is_own_trial:
@@ -155,7 +157,7 @@ class Lrm:
             run.job.word = "reload"
             queue.jobs.appendleft(run.job)
         else:
-            self._on_answer(now, wall_ms, run, event)
+            self._on_answer(now, wall_ms, run, self._refusals.judge(run.job.action, event))
         if run.job not in queue.jobs:
             self._schedule_next(now, run)
         self._pump(now, wall_ms, resource)

@@ -91,7 +91,7 @@ class Unasked:
     def on_absent(self, now: Millis, began: Began, wall_ms: int, why: NoAnswer) -> ActionResult:
         """The result of such a probe, for the history. It is taken back when the agent can be called."""
         result = result_of(began, wall_ms, OpStatus.ERROR, OCF_ERR_INSTALLED, why.reason)
-        self._begin(now, began.action, result)
+        self._begin(now, _trial_of(began.action, why), result)
         return result
 
     def mark(self, now: Millis, began: Began, why: NoAnswer) -> ActionResult:
@@ -118,7 +118,7 @@ class Unasked:
             ended_ms=began.wall_ms,
             digest="" if is_as_started else action.digest,
         )
-        self._begin(now, action, mark)
+        self._begin(now, _trial_of(action, why), mark)
         if kind == UNPROBED:  # What an earlier probe has found must not stand in for this one.
             for operation in self._history.table.results.keys_of(resource):
                 self._history.drop(operation)
@@ -148,10 +148,10 @@ class Unasked:
         """When the next trial is due."""
         return min(case.due_ms for case in self._cases.values()) if self._cases else None
 
-    def _begin(self, now: Millis, action: Action, told: ActionResult) -> None:
+    def _begin(self, now: Millis, trial: Action, told: ActionResult) -> None:
         if (case := self._case(told.resource)) is not None and case.told.operation in MARKS:
             self._end(case)
-        self._cases[told.resource] = _Case(_trial_of(action), told, now + FIRST_PAUSE_MS)
+        self._cases[told.resource] = _Case(trial, told, now + FIRST_PAUSE_MS)
 
     def _end(self, case: _Case) -> None:
         del self._cases[case.told.resource]
@@ -182,10 +182,10 @@ def _is_alike(one: Action, other: Action) -> bool:
     return set(secret_needs(one.agent, one.parameters)) == set(secret_needs(one.agent, other.parameters))
 
 
-def _trial_of(action: Action) -> Action:
+def _trial_of(action: Action, why: NoAnswer) -> Action:
     """A call that needs the same files, and changes nothing. Our own agents print their meta-data without Python."""
     assert action.agent is not None, action.label
-    if action.agent.standard != "ocf":
+    if action.agent.standard != "ocf" or why.needs_probe:
         return replace(action, operation="monitor", interval_ms=0, expected_rc=OCF_NOT_RUNNING, move=None)
     operation = "validate-all" if action.agent.provider == OWN_PROVIDER else TRIAL
     return replace(action, operation=operation, interval_ms=0, move=None)
