@@ -24,6 +24,7 @@ from hashell.status.findings import (
     resources,
     self_checks,
     tickets,
+    unasked,
 )
 from hashell.status.findings.facts import Facts, Source
 from hashell.status.findings.labels import LABELS
@@ -54,6 +55,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.doubles,
     resources.failures,
     resources.crash_loops,
+    unasked.unasked,
     resources.ignored_failures,
     resources.blocked_by_failure,
     resources.not_running,
