@@ -28,8 +28,8 @@ from hashelld.model.wording import counted
 from hashelld.policy.active import plain_name
 from hashelld.policy.graph import Transition
 from hashelld.policy.simulate import execute, without_departures
-from hashelld.takeover.coverage import Cover, Coverage
-from hashelld.takeover.unfenced import without_fencing
+from hashelld.takeover.coverage import Cover
+from hashelld.takeover.unfenced import not_fenced, without_fencing
 
 
 def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, picture: str | None) -> Outcome:
@@ -41,7 +41,7 @@ def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, pict
         view = session.view()
         assumed = assumptions.of(view)
         is_live = session.client.has_cluster or bool(session.shadow)
-        unfenceable = Coverage(view.cib, session.status()).unfenceable() if is_live else ()
+        unfenceable = not_fenced(view, session.status()) if is_live else ()
         found = [simulated(name, assumed.apply(view), assumed, unfenceable=unfenceable)]
     else:
         is_brief = session.options.json and picture is None

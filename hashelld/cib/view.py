@@ -44,6 +44,8 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The devices used as `fencing-device` that can cut the node off. If one has failed, the node is fenced instead."""
     outdated: tuple[ResourceId, ...] = ()
     """Resources that it has reported as stopped, but that a live migration may have brought here since."""
+    unstoppable: tuple[ResourceId, ...] = ()
+    """Primitives whose stop still fails here after several fencings. They are blocked, and it is not fenced again."""
     was_fenced: bool = False
     """It is a remote node that was fenced after its connection was lost."""
     was_in_maintenance: bool = False

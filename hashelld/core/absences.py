@@ -1,4 +1,4 @@
-"""What nodes have left behind when their daemons ended: resources that run on in maintenance, and shutdown locks.
+"""What nodes have left behind when their daemons ended: resources in maintenance, shutdown locks, and failed stops.
 
 The DC writes these records. All nodes keep them in memory, and tell a new DC of them when they join. If no node has
 them any more, the cluster does what it does without them: it fences the node, or starts the resources elsewhere.
@@ -17,6 +17,7 @@ from msgspec.structs import replace
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.core.log import Log
 from hashelld.model.ids import Incarnation, NodeId, ResourceId
+from hashelld.wire.fencing import StopFencings
 from hashelld.wire.peer import Absence, LeftRunning
 
 
@@ -42,6 +43,10 @@ class Absences:
         """The resources that wait for a node, and since when (wall-clock milliseconds)."""
         return self._of(node).locks
 
+    def stop_fencings(self, node: NodeId) -> StopFencings | None:
+        """How often in a row the node was fenced for a failed stop."""
+        return self._of(node).stop_fencings
+
     def left_running(self, node: NodeId) -> LeftRunning | None:
         """What runs on a node whose daemon has ended in maintenance; None if that is not so, or not certain."""
         left = self._of(node).left
@@ -61,8 +66,14 @@ class Absences:
 
     def write(self, epoch: int, node: NodeId, *, locks: dict[ResourceId, int], left: LeftRunning | None = None) -> None:
         """The DC of the epoch with this number replaces the record of a node."""
-        stamp = (epoch, self._of(node).stamp[1] + 1)
-        self._records[node] = Absence(node=node, stamp=stamp, locks=locks, left=left)
+        self._write(epoch, replace(self._of(node), locks=locks, left=left))
+
+    def write_stop_fencings(self, epoch: int, node: NodeId, counted: StopFencings | None) -> None:
+        """The same for the count of its fencings."""
+        self._write(epoch, replace(self._of(node), stop_fencings=counted))
+
+    def _write(self, epoch: int, record: Absence) -> None:
+        self._records[record.node] = replace(record, stamp=(epoch, record.stamp[1] + 1))
 
     def _of(self, node: NodeId) -> Absence:
         return self._records.get(node) or Absence(node=node)

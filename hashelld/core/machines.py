@@ -16,6 +16,7 @@ from hashelld.core.consensus.two_node import TwoNodeClaim
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.role import DcRole
 from hashelld.core.effects import Stored
+from hashelld.core.fencing.delegates import DelegatedCalls, Delegates
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.pills import Pills
 from hashelld.core.fencing.watchdog import WatchdogFencing
@@ -55,9 +56,11 @@ class Machines:
         inherited = with_secrets(stored.started, (stored.checkpoint, stored.entries))
         self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited)
         self.pills = Pills(state)
+        self.delegates = Delegates(state, self._is_joined)
         self.fencer = Fencer(
-            settings, runs.take, lambda high_ms: draw(0, high_ms), WatchdogFencing(state), self._unread
+            settings, runs.take, lambda high_ms: draw(0, high_ms), WatchdogFencing(state), self._unread, self.delegates
         )
+        self.delegated_calls = DelegatedCalls(state, self.fencer.agents, runs.take, self._followed)
         self.alerts = Alerts(state, runs.take)
         self.claim = TwoNodeClaim(state, self.fencer, self._claim_delay_ms)
         self.stop_all = StopAll(state, self.lrm)
@@ -69,6 +72,12 @@ class Machines:
 
     def _unread(self, node: NodeId) -> str:
         return self.pills.objection(node)
+
+    def _is_joined(self, node: NodeId) -> bool:
+        return self.role.dc is not None and self.role.dc.nodes.is_joined(node)
+
+    def _followed(self) -> NodeId | None:
+        return self.member.dc if self.member.dc == self.role.heard else None
 
     def _last_node(self, name: str) -> NodeId | None:
         return None if self.role.dc is None else self.role.dc.recorder.last_node(name)

@@ -9,6 +9,7 @@ from hashelld.core.lrm.member import NOT_JOINED
 from hashelld.model.ids import Epoch, Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.client import GetLog, SetAttribute
+from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled
 from hashelld.wire.peer import (
     Append,
     Appended,
@@ -51,7 +52,7 @@ if TYPE_CHECKING:
 
 _OF_DC: Final = (
     Append, Install, JoinRequest, Order, ResultHeard, ReportMissed, Picture, PictureChange, LeaveGranted, Handover,
-    EndYourself, ExpectMigration,
+    EndYourself, ExpectMigration, CallDevice, AskDeviceCall,
 )  # fmt: skip
 """In an epoch, only its own node sends these."""
 
@@ -162,7 +163,7 @@ class Messages:
             case _:
                 pass
 
-    def _on_message_to_member(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901, PLR0912 - a case a message
+    def _on_message_to_member(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901, PLR0912, PLR0915 - one case each
         peer, epoch, body = event.envelope.sender, event.envelope.epoch, event.envelope.body
         if isinstance(body, _OF_DC) and epoch.node != peer:
             return
@@ -197,6 +198,12 @@ class Messages:
                 self._machines.state.end(reason)
             case ExpectMigration():
                 self._machines.member.on_expect_migration(peer, epoch, body)
+            case CallDevice():
+                self._machines.delegated_calls.on_call(epoch, body)
+            case AskDeviceCall():
+                self._machines.delegated_calls.on_asked(epoch, body)
+            case DeviceCalled():
+                self._machines.delegates.on_answer(peer, epoch, body)
             case Handover():
                 self._machines.election.stand_by_handover(now, peer)
             case Forwarded(ticket=ticket, answer=answer):

@@ -345,6 +345,8 @@ class Node:
             self._on_lrm(now, machines.lrm.on_agent_ended(now, wall_ms, event))
         elif machines.fencer.owns(event.run):
             self._on_stonith(now, machines.fencer.on_agent_ended(now, event, self._objection))
+        elif machines.delegated_calls.owns(event.run):
+            machines.delegated_calls.on_agent_ended(event)
         elif machines.alerts.owns(event.run):
             machines.alerts.on_agent_ended(event)
 
@@ -410,6 +412,7 @@ class Node:
         self._on_stonith(now, machines.fencer.on_deadline(now, self._objection))
         self.role.judge(now)
         self._listen(now)
+        machines.delegated_calls.on_time()
         if self.role.dc is None:
             self._without_office(now)
         if machines.election.is_elected:

@@ -13,8 +13,8 @@ from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.unfinished import Restarts
-from hashelld.takeover.coverage import Cover, Coverage
-from hashelld.takeover.unfenced import until_fenced, without_fencing
+from hashelld.takeover.coverage import Cover
+from hashelld.takeover.unfenced import not_fenced, until_fenced, without_fencing
 from hashelld.takeover.unpromised import with_starts_held
 from hashelld.wire.client import StatusIs
 
@@ -36,9 +36,9 @@ def transitions_until_idle(
 ) -> tuple[list[Transition], ClusterView]:
     """All transitions until the cluster is idle, and the view after them. Each event comes when it is idle.
 
-    With the cluster's `status`, nodes that nothing can fence are not fenced. A restricted user may not see the devices.
+    With the cluster's `status`, nodes that nothing can fence, or whose fencing keeps failing, are not fenced.
     """
-    unfenceable = () if status is None or status.is_restricted else Coverage(view.cib, status).unfenceable()
+    unfenceable = () if status is None else not_fenced(view, status)
     transitions: list[Transition] = []
     for event in (None, *events):
         view = view if event is None else event(view)

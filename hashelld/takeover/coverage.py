@@ -59,10 +59,14 @@ class Cover(msgspec.Struct, frozen=True, kw_only=True):
     advice: str = ""
     is_unread: bool = False
     """It has only devices that write poison pills, and does not read them."""
+    is_failing: bool = False
+    """It has devices, and the cluster is trying them in vain."""
 
     @property
     def text(self) -> str:
         """That nothing can fence the node, and why."""
+        if self.is_failing:
+            return f"the fencing of {self.node} has to succeed first, and has failed: {self.why}"
         return f"no device can fence {self.node}: {self.why}"
 
 

@@ -3,13 +3,37 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
 from msgspec.structs import replace
 
+from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.policy.graph import Blocked, Transition
-from hashelld.takeover.coverage import Cover
+from hashelld.takeover.coverage import Cover, Coverage, Means
+from hashelld.wire.client import NODE_LEVEL, StatusIs
+
+
+RETRIED_WITHIN_MS: Final = 60_000
+"""The DC has begun its next attempt this long after a failure, if it still wants the fencing."""
+
+
+def not_fenced(view: ClusterView, status: StatusIs) -> tuple[Cover, ...]:
+    """The nodes that a forecast must not count as fenced: their fencing keeps failing, or they have no device.
+
+    A restricted user may not see the devices. A new request to fence a node is a new attempt.
+    """
+    asked = {one.node for one in view.nodes if one.fence_requested}
+    asked -= {one.node for one in status.nodes if one.fence_requested}
+    is_trying = view.is_of_hashelld and status.phase != "idle"
+    newest = {one.target: one for one in status.fenced if is_trying and one.level == NODE_LEVEL}
+    failing = (
+        Cover(node=node, means=Means.NONE, why=one.reason, is_failing=True)
+        for node, one in newest.items()
+        if not one.ok and node not in asked and status.wall_ms - one.ended_ms < RETRIED_WITHIN_MS + one.duration_ms
+    )
+    return (*failing, *(() if status.is_restricted else Coverage(view.cib, status).unfenceable()))
 
 
 def without_fencing(transition: Transition, unfenceable: Iterable[Cover]) -> Transition:

@@ -328,6 +328,8 @@ class Fenced(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """RESOURCE_LEVEL means that a fabric device only cut off the node's access or (`on`) restored it."""
     survived: str = ""
     """The incarnation of the target that was alive although the devices had reported success."""
+    ordered_by: NodeId | None = None
+    """The DC, if it had another node call the devices."""
 
 
 class WatchdogStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -392,6 +394,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The answering daemon obeys `FenceNode.operation`, or refuses the request."""
     can_take_large_commits: bool = False
     """The answering daemon takes more than `OLDER_REQUEST_BYTES`. An older one would end the connection."""
+    device_callers: tuple[NodeId, ...] = ()
+    """The full nodes that call fencing devices for each other. Older daemons do not."""
     can_forecast: bool = False
     """The answering daemon and the DC take `GetForecast` from the user who asked."""
     older_agents: tuple[NodeId, ...] | None = None

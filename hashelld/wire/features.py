@@ -35,6 +35,8 @@ COMMAND_RECORDS: Final = "command-records"
 """It takes a forwarded `RecordCommand`."""
 FORECASTS: Final = "forecasts"
 """It takes a forwarded `GetForecast`."""
+DEVICE_CALLS: Final = "device-calls"
+"""It runs fencing agents for the DC (`wire.fencing`)."""
 LARGE_PACKETS: Final = "large-packets"
 """It takes padded beats, and answers a padded `Pulse`."""
 
@@ -51,6 +53,7 @@ FEATURES: Final = frozenset(
         ATTRIBUTES,
         CHOSEN_FENCING,
         COMMAND_RECORDS,
+        DEVICE_CALLS,
         DIFFERENCES,
         FORECASTS,
         LARGE_PACKETS,

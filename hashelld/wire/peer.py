@@ -12,6 +12,7 @@ from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttrib
 from hashelld.wire.client import Answer, Request
 from hashelld.wire.differences import StatusChange
 from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING
+from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled, StopFencings
 from hashelld.wire.log import Author, Checkpoint, Entry
 from hashelld.wire.self_check import SelfCheck
 
@@ -182,6 +183,7 @@ class Absence(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     locks: dict[ResourceId, int] = {}
     """The resources that wait for the node (shutdown-lock), and since when (wall-clock milliseconds)."""
     left: LeftRunning | None = None
+    stop_fencings: StopFencings | None = None
 
 
 class WatchdogPromise(msgspec.Struct, frozen=True, array_like=True):
@@ -416,6 +418,9 @@ Body = (
     | AttributeAnswer
     | CheckTold
     | CheckHeard
+    | CallDevice
+    | AskDeviceCall
+    | DeviceCalled
 )
 UNORDERED = (Pulse, CheckTold, CheckHeard)
 """These promise nothing. They overtake what waits for the disk, and have no sequence number and no epoch."""

@@ -11,7 +11,9 @@ from hashell.planning.forecasts import Forecast
 from hashell.planning.renames import dangers_of_renames, restarts_by_renames
 from hashell.session.session import Session
 from hashelld.cib.resources import mirrored
+from hashelld.model.action import ActionKind
 from hashelld.model.unplannable import Unplannable
+from hashelld.model.wording import listed
 
 
 BUDGET_S: Final = 0.2
@@ -22,7 +24,7 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if session.options.stages_failure:
         return ()
-    return (*restarts_by_renames(found), *dangers(found), *_exposed(session, found))
+    return (*restarts_by_renames(found), *dangers(found), *_held_by_fencing(found), *_exposed(session, found))
 
 
 def dangers(found: Forecast) -> Iterator[str]:
@@ -32,6 +34,17 @@ def dangers(found: Forecast) -> Iterator[str]:
         from hashell.planning.stale_copies import left_with_stale_copies
 
         yield from left_with_stale_copies(found.before, found.after)
+
+
+def _held_by_fencing(found: Forecast) -> Iterator[str]:
+    """A fencing that was open before the change may take long, or fail."""
+    wanted = {one.node for one in found.before.nodes if one.unclean or one.fence_requested}
+    if not wanted or not found.before.is_of_hashelld:
+        return
+    actions = found.planned.transition.actions
+    fenced = {one.node for one in actions if one.kind is ActionKind.FENCE and one.operation != "on"}
+    if names := wanted & (fenced | {one.node for one in found.after.nodes if one.unclean or one.fence_requested}):
+        yield f"moves, starts and restarts wait until the fencing of {listed(sorted(names))} has succeeded"
 
 
 def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:

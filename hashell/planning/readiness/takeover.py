@@ -128,21 +128,26 @@ class Cluster:
         return after
 
     def cover(self, node: NodeId, side: frozenset[NodeId], broken: Iterable[str] = ()) -> Cover:
-        """How these voters would fence a node. Only the DC calls devices, so the least able candidate counts."""
-        if shared := next((one for one in self.coverage.shared if node in one.nodes), None):
-            return Cover(node=node, means=Means.NONE, why=shared.text, advice=shared.advice)
+        """How these voters would fence a node. The most able one counts, unless an older daemon may be DC."""
         failed, off = self.broken.union(broken), frozenset(self.coverage.nodes) - side
-        worst = whole = self.coverage.of(node, failed, off)
+        whole = self.coverage.of(node, failed, off)
         used = [device.id for level in whole.levels for device in level]
-        callers = self.voters.possible_dcs(side)
-        for caller in [one for one in callers if one != node] or callers:
-            if unusable := {name: found for name in used if (found := self._why_unusable(caller, name))}:
-                cover = self.coverage.of(node, failed.union(unusable), off)
-                if cover.means is Means.NONE:
-                    why, advice = next(iter(unusable.values()))
-                    return replace(cover, why=why + ", and it may be the next DC" * (len(callers) > 1), advice=advice)
-                worst = min(worst, cover, key=lambda one: len(one.levels))
-        return worst
+
+        def cover_by(caller: NodeId) -> Cover:
+            unusable = {name: found for name in used if (found := self._why_unusable(caller, name))}
+            cover = self.coverage.of(node, failed.union(unusable), off) if unusable else whole
+            if unusable and cover.means is Means.NONE:
+                why, advice = next(iter(unusable.values()))
+                return replace(cover, why=why, advice=advice)
+            return cover
+
+        dcs = self.voters.possible_dcs(side)
+        callers = [one for one in self.status.device_callers if one in side and one != node]
+        best = max(map(cover_by, callers), key=lambda one: len(one.levels), default=whole)
+        covers = [best if dc in callers else cover_by(dc) for dc in [one for one in dcs if one != node] or dcs]
+        worst = min(covers, key=lambda one: len(one.levels), default=whole)
+        is_chance = worst.means is Means.NONE and any(one.levels for one in covers)
+        return replace(worst, why=f"{worst.why}, and it may be the next DC") if is_chance else worst
 
     def _why_unusable(self, caller: NodeId, device: str) -> tuple[str, str] | None:
         """Why a node cannot call a device, and what to do."""

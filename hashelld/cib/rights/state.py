@@ -61,7 +61,7 @@ def _seen(view: NodeView, rights: Rights) -> NodeView | None:
         past_failures=tuple(one for one in status.past_failures if reader.operation(one)),
     )
     if is_own:
-        return replace(view, status=seen)
+        return replace(view, unstoppable=tuple(filter(resources.__contains__, view.unstoppable)), status=seen)
     is_empty = not (seen.operations or seen.failures or seen.attributes or seen.agents)
     if is_empty:
         return None

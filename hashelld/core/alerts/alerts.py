@@ -18,16 +18,19 @@ from hashelld.core.alerts.recipients import Recipient, Recipients, recipients_of
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.core.fencing.retries import SERIES_GAP_MS
 from hashelld.core.membership.presence import Presence, PresenceChanged
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId
+from hashelld.wire.client import Fenced
 
 
 AT_ONCE_MAX: Final = 4
 """So many alert agents run at the same time."""
 WAITING_MAX: Final = 500
 """So many calls may wait; of more than these, the oldest are dropped."""
+FAILURES_KEPT: Final = 64
 
 
 class Alerts:
@@ -45,6 +48,8 @@ class Alerts:
         self._summary = b""
         self._fenced: frozenset[tuple[NodeId, int]] | None = None
         """The fencings that the DC named last, by target and time."""
+        self._failed_ms: dict[tuple[str, ...], Millis] = {}
+        """The failures of fencings that are being repeated, each with when it was last reported."""
 
     # -- what happened
 
@@ -52,6 +57,8 @@ class Alerts:
         """A node is heard for the first time or again, or it is lost."""
         is_member = change.after is Presence.ALIVE and change.before not in (Presence.ALIVE, Presence.SUSPECT)
         is_lost = change.after is Presence.LOST and change.before is not Presence.NEVER
+        if is_member:
+            self._forget_failures(change.peer)
         if (is_member or is_lost) and self._has_recipients(now):
             number = self._number(change.peer)
             self._tell(messages.of_node(self._wall_ms(now), change.peer, number, is_member=is_member))
@@ -79,7 +86,21 @@ class Alerts:
         fenced = {(done.target, done.ended_ms): done for done in last_summary(summary).fenced}
         before, self._fenced = self._fenced, frozenset(fenced)
         if before is not None:
-            self._tell(*(messages.of_fencing(done) for key, done in fenced.items() if key not in before))
+            new = (done for key, done in fenced.items() if key not in before)
+            self._tell(*(messages.of_fencing(done) for done in new if self._is_news(now, done)))
+
+    def _is_news(self, now: Millis, done: Fenced) -> bool:
+        """Of equal failures in a row only the first is, whichever node was DC."""
+        if done.ok:
+            self._forget_failures(done.target)
+            return True
+        key = done.target, done.operation, done.level, done.reason
+        last_ms = self._failed_ms.pop(key, None)
+        self._failed_ms = dict([*self._failed_ms.items(), (key, now)][-FAILURES_KEPT:])
+        return last_ms is None or (done.times == 1 and now - last_ms >= 2 * done.duration_ms + SERIES_GAP_MS)
+
+    def _forget_failures(self, node: NodeId) -> None:
+        self._failed_ms = {key: at_ms for key, at_ms in self._failed_ms.items() if key[0] != node}
 
     # -- agents
 

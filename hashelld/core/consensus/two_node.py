@@ -27,8 +27,10 @@ import msgspec
 from hashelld.cib.properties import properties
 from hashelld.core import clean_stops
 from hashelld.core.effects import Effect, Level
+from hashelld.core.fencing.failed_stops import stays_off
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
+from hashelld.core.fencing.retries import Retries
 from hashelld.core.log import DAMAGED_STORE, EMPTY_STORE, MAINTENANCE, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
@@ -38,8 +40,6 @@ from hashelld.takeover.devices import leaves_running
 from hashelld.wire import work
 
 
-RETRY_MS: Final = 5_000
-"""The pause after a failed fencing. The claim never gives up, so it only spares the device."""
 _SILENT: Final = "claim-ping"
 
 
@@ -64,7 +64,7 @@ class TwoNodeClaim:
         """
         self._is_begun = False
         self._is_fencing = False
-        self._retry_ms: Millis | None = None
+        self._retries = Retries()
         self._unqualified_ms: Millis | None = None
         """When the ping nodes were last known not to answer since the peer was lost. Waiting times count from here:
         until then, this node may have been the one that was cut off.
@@ -201,8 +201,8 @@ class TwoNodeClaim:
         if peer is None or not self._is_begun or self.confirmed is not None:
             return None
         is_fencing = properties(self._state.log.cib).has_fencing
-        moments = (self._retry_ms, self._heard_by_ms) if is_fencing else (self._takeover_ms(peer),)
-        return min((moment for moment in moments if moment is not None and moment > now), default=None)
+        moments = (self._retries.due_ms(peer), self._heard_by_ms) if is_fencing else (self._takeover_ms(peer),)
+        return min((moment for moment in moments if moment > now), default=None)
 
     def waiting(self, peer: NodeId) -> tuple[str, Millis | None]:
         """What a claim that is wanted waits for (`Takeover.waits_for`), and until when if time ends the wait."""
@@ -243,21 +243,24 @@ class TwoNodeClaim:
             # If it stayed in the history as a success, `_has_fenced` would believe it at the next attempt.
             failed = msgspec.structs.replace(done, ok=False, reason=reason, is_survived=True)
             self._fencer.history.correct(now, done, failed)
-        state.note("claim.failed", peer=done.target, reason=reason)
+        level = self._retries.on_failed(now, done.target, done.began_ms, reason)
+        state.note("claim.failed", level, peer=done.target, reason=reason)
         state.notices["claim"] = f"fencing of {done.target} failed ({reason}); resources are frozen"
-        self._retry_ms = now + RETRY_MS
 
     def _fence(self, now: Millis, peer: NodeId, incarnation: Incarnation) -> None:
-        if self._is_fencing or (self._retry_ms is not None and now < self._retry_ms):
+        if self._is_fencing or now < self._retries.due_ms(peer):
             return
         device = self._has_fenced(peer, incarnation)
         if device:
             self._confirm(peer, incarnation, device)
             return
-        self._is_fencing, self._retry_ms = True, None
+        self._is_fencing = True
         cib = self._state.log.cib
-        operation, delay_ms = properties(cib).fence_operation, self._delay_ms(now, peer)
-        outcomes = self._fencer.request(now, cib, peer, incarnation, operation, delay_ms, has_to_end=True)
+        operation = "off" if stays_off(self._state, peer) else properties(cib).fence_operation
+        delay_ms, is_repeat = self._delay_ms(now, peer), self._retries.is_repeat(now, peer)
+        outcomes = self._fencer.request(
+            now, cib, peer, incarnation, operation, delay_ms, has_to_end=True, is_repeat=is_repeat
+        )
         self.carry_out(now, outcomes)
 
     def _has_fenced(self, peer: NodeId, incarnation: Incarnation) -> str:
@@ -291,7 +294,8 @@ class TwoNodeClaim:
         """End the claim and withdraw its fencing request: it is not wanted any more, or this node is DC."""
         if self._is_fencing and self.peer is not None:
             self._fencer.cancel(self.peer, self._state.incarnation_of(self.peer))
-        self.confirmed, self._is_begun, self._is_fencing, self._retry_ms = None, False, False, None
+        self.confirmed, self._is_begun, self._is_fencing = None, False, False
+        self._retries.clear()
         self._unqualified_ms = None
         self._drop_notices()
 

@@ -132,7 +132,7 @@ class Controller:
             return Phase.EXECUTING
         if not self.nodes.replication.has_barrier:
             return Phase.JOINING
-        waiting = self.orders or self._fencer.in_progress() or self.nodes.needs_plan
+        waiting = self.orders or self._fencer.in_progress() or self.nodes.needs_plan or self.dc_fencing.retry_ms
         return Phase.WAITING if waiting or any(one.due_ms for one in self._takeovers(now)) else Phase.IDLE
 
     def is_on_course(self) -> bool:
@@ -212,6 +212,8 @@ class Controller:
             moments.append(told_ms)
         if self._has_to_plan:
             moments.append(max(self._earliest_plan_ms, now))
+        if self.dc_fencing.retry_ms is not None:
+            moments.append(self.dc_fencing.retry_ms)
         if self._disproof:
             moments.append(self._probing_ends_ms)
         if self._wake_wall_ms is not None:
@@ -237,7 +239,8 @@ class Controller:
             # A node with an earlier release has not masked the reason.
             known = Known(secrets_in(order.action), self._state.configured)
             reason = known.masked_free(result.reason)[:200]
-            self._state.note("action.failed", action=order.action.label, rc=result.rc, reason=reason)
+            level = self.dc_fencing.plan_level if order.index == _SWITCH else None
+            self._state.note("action.failed", level, action=order.action.label, rc=result.rc, reason=reason)
         if order.index == _SWITCH:
             self.dc_fencing.on_switched(peer, result)
             return
@@ -328,6 +331,11 @@ class Controller:
     def wait_for(self, serial: int, index: int) -> None:
         """An action of this transition is done when the entry with this serial is acknowledged."""
         self._entries[serial] = (self.transition_number, index)
+
+    def leave_out(self, index: int) -> None:
+        """Go on without an action that has begun, and without all that waits for it."""
+        if self._execution is not None:
+            self._execution.give_up(index)
 
     def rest_until(self, moment: Millis) -> None:
         """Make no plan before this time."""
@@ -433,7 +441,7 @@ class Controller:
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         transition = self.notifications.adopt(made.transition, view.cib, notifying)
         self._restarts.on_plan(transition, made.implied)
-        self.dc_fencing.on_plan(transition.actions)
+        self.dc_fencing.on_plan(transition.actions, self.plan_reasons)
         self._transition = transition
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
@@ -441,6 +449,7 @@ class Controller:
             self._execution = TransitionRun(transition, self._pace.limits(view))
             self._state.note(
                 "plan.made",
+                self.dc_fencing.plan_level,
                 number=self.transition_number,
                 actions=len(transition.actions),
                 epoch=str(self.nodes.replication.epoch),
@@ -455,7 +464,7 @@ class Controller:
         self.notifications.close()
         self.migration_targets.drop()
         self._execution, self._is_abandoned, self._disproof = None, True, ""
-        self._state.note("plan.aborted", number=self.transition_number, reason=reason)
+        self._state.note("plan.aborted", self.dc_fencing.plan_level, number=self.transition_number, reason=reason)
 
     def _walk(self, now: Millis, wall_ms: int) -> None:
         """Begin the actions that are ready, and those that become ready because others end at once."""
@@ -470,7 +479,7 @@ class Controller:
                 else:
                     self._begin(now, wall_ms, index, action)
             if execution.is_finished and self._execution is execution:
-                self._state.note("plan.done", number=self.transition_number)
+                self._state.note("plan.done", self.dc_fencing.plan_level, number=self.transition_number)
                 self._execution, self._disproof = None, ""
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
                 if self._has_changed_something(execution) or self._has_news:
@@ -548,8 +557,7 @@ class Controller:
         may_end = not running or may_leave_running(state.log.cib, action.node, has_watchdog=self.nodes.has_watchdog)
         if why := self.migration_targets.why_kept(now, action.node, is_running=bool(running)):
             self.nodes.kept[action.node] = f"{CANNOT_LEAVE}: {why}"
-            if self._execution is not None:
-                self._execution.give_up(index)  # The migration and the probes after it may need further plans.
+            self.leave_out(index)  # The migration and the probes after it may need further plans.
             return  # `MigrationTargets` asks for a new plan when that is over.
         if action.node == state.node and may_end:
             self.may_exit, self.may_leave_running = True, bool(running)
@@ -559,8 +567,8 @@ class Controller:
             self.nodes.leave_running(action.node, running)
             if may_end:
                 self.finished(self.transition_number, index, is_ok=True)
-            elif self._execution is not None:
-                self._execution.give_up(index)  # It waits for a change, and each change brings a new plan.
+            else:
+                self.leave_out(index)  # It waits for a change, and each change brings a new plan.
             return
         if not self._voters.let_go(action.node, wall_ms):
             self._plan_after_ms = now + state.settings.again_ms

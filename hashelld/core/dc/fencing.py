@@ -9,6 +9,7 @@ Fencing:
 - A node whose daemon has restarted is not fenced for its old status, before it has reported what it runs now
   (hashelld-safety(7), A confirmation holds for one incarnation).
 - The planned action is done when the entry about the success is acknowledged, not when the device answers.
+- After a failure, plans go on without the fencing until its pause is over (`Retries`). So they do with an unfencing.
 
 Unfencing:
 
@@ -30,7 +31,10 @@ from hashelld.agents.fence import PLUG
 from hashelld.cib.properties import properties
 from hashelld.core.dc.handover import Wait
 from hashelld.core.dc.survivors import Survivors
+from hashelld.core.effects import Level
+from hashelld.core.fencing.failed_stops import count_fencing, stays_off
 from hashelld.core.fencing.requests import FencingDone
+from hashelld.core.fencing.retries import Retries
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult
@@ -50,8 +54,7 @@ if TYPE_CHECKING:
     from hashelld.core.state import NodeState
 
 
-FENCE_RETRY_MS: Final = 5_000
-"""After the fencing or the unfencing of a node has failed, the next plan waits this long."""
+_RETRY: Final = "a failed fencing is tried again"
 _NOBODY: Final = ResourceId("")
 
 
@@ -132,6 +135,9 @@ class Steps(Protocol):
     def finished(self, transition: int, index: int, *, is_ok: bool) -> None:
         """An action of a transition ended."""
 
+    def leave_out(self, index: int) -> None:
+        """Go on without an action that has begun, and without all that waits for it."""
+
     def rest_until(self, moment: Millis) -> None:
         """Make no plan before this time."""
 
@@ -158,11 +164,17 @@ class DcFencing:
         self.survivors = Survivors(state, fencer.history)
         self._is_queuing = False
         """A planned fencing waits for that of another node to end."""
+        self._retries, self._unfencing_retries = Retries(), Retries()
+        self.retry_ms: Millis | None = None
+        """When the first pause ends for which the newest plan has left something out."""
+        self.plan_level: Level | None = None
+        """The level at which to log the newest plan; None: the usual one."""
 
     # -- against a node
 
-    def on_plan(self, actions: Iterable[Action]) -> None:
-        """A new plan has these actions."""
+    def on_plan(self, actions: Iterable[Action], reasons: tuple[str, ...]) -> None:
+        """A new plan has these actions, and was made for these reasons."""
+        self.retry_ms, self.plan_level = None, Level.DEBUG if reasons == (_RETRY,) else None
         fencings = (one for one in actions if one.kind is ActionKind.FENCE and one.operation != "on")
         self.targets = tuple(one.node for one in fencings if one.node is not None)
 
@@ -170,6 +182,9 @@ class DcFencing:
         """Carry out a planned action."""
         assert action.node is not None
         device = self._device(action.node, action)
+        if self.survivors.follow_devices():
+            self._retries.clear()
+            self._unfencing_retries.clear()
         if action.operation == "on" and self._fencer.is_called(action.node):
             # A device may still be acting against the node: an order for it would interfere, whichever ends first.
             self._rest(now, index)
@@ -185,8 +200,23 @@ class DcFencing:
             self._nodes.fence_requests.pop(action.node, None)  # This action waits until the cluster changes.
         elif device is None and self._has_to_queue(action.node):
             self._is_queuing = True
-        elif self._may_touch(now, index, action.node):
+        elif self._may_touch(now, index, action.node) and (
+            device or self._is_due(now, index, action.node, self._retries)
+        ):
             self._fence(now, wall_ms, action, action.node, device)
+
+    def _is_due(self, now: Millis, index: int, node: NodeId, retries: Retries) -> bool:
+        """Is the pause after the last failure over? If not, the action is left to a later plan."""
+        due_ms = retries.due_ms(node)
+        if now < due_ms:
+            self.retry_ms = min(due_ms, self.retry_ms or due_ms)
+            self._steps.leave_out(index)
+        return now >= due_ms
+
+    def on_requested(self, node: NodeId) -> None:
+        """An administrator asks for the fencing of a node: it is tried at once, with all devices."""
+        self.survivors.pardon(node)
+        self._retries.forget(node)
 
     def _awaits_report(self, now: Millis, node: NodeId) -> bool:
         """Does the plan still see what the node's last daemon ran? A fencing would hit a machine that has just booted.
@@ -232,18 +262,35 @@ class DcFencing:
 
     def _fence(self, now: Millis, wall_ms: int, action: Action, node: NodeId, path: Device | None) -> None:
         state = self._state
-        state.note("fence.requested", target=node, reason=action.reason)
+        level = self._retries.level(now, node)
+        state.note("fence.requested", level, target=node, reason=action.reason)
         self.reasons[node] = action.reason
         self._doubt(node, wall_ms, path)
         incarnation = state.incarnation_of(node)
         extra_ms = 0 if path is not None else delay_of(action)
-        operation = (self._nodes.fence_requests.get(node) if path is None else "") or action.operation
-        outcomes = self._fencer.request(now, state.log.cib, node, incarnation, operation, extra_ms, path=path)
+        operation = (self._chosen_operation(node) if path is None else "") or action.operation
+        outcomes = self._fencer.request(
+            now, state.log.cib, node, incarnation, operation, extra_ms, path=path, is_repeat=level is not None
+        )
         for outcome in outcomes:
             if isinstance(outcome, FencingDone):
                 self.on_fenced(now, wall_ms, outcome)
             else:
                 state.emit(outcome)
+
+    def _chosen_operation(self, node: NodeId) -> str:
+        """The operation that takes the place of stonith-action, if any. This counts a fencing for a failed stop."""
+        state, nodes = self._state, self._nodes
+        if node in nodes.fence_requests:
+            return nodes.fence_requests[node]
+        if nodes.is_joined(node):
+            devices = [one for level in levels_for(state.log.cib, node, self._fencer.agents.caller) for one in level]
+            has_switch = any(one.ends_daemon and not one.is_pill for one in devices)
+            may_stay_off = (
+                has_switch and all(one.can("off") for one in devices) and all(map(nodes.is_there, nodes.places))
+            )
+            count_fencing(state, nodes.status_of(node), may_stay_off=may_stay_off)
+        return "off" if stays_off(state, node) else ""
 
     def _device(self, node: NodeId, action: Action) -> Device | None:
         """The fabric device that the action names; None if it names none, or one that the node does not have."""
@@ -269,7 +316,8 @@ class DcFencing:
             return 0
         incarnation = self._state.incarnation_of(node)
         word = state.value if state is not None else "open"
-        self._state.note("path.changed", target=node, devices=" ".join(names), state=word)
+        level = None if state in (None, PathState.CUT) else self.plan_level
+        self._state.note("path.changed", level, target=node, devices=" ".join(names), state=word)
         change = PathChange(node=node, incarnation=incarnation, devices=names, state=state)
         return self._nodes.replication.order(change, wall_ms).serial
 
@@ -284,11 +332,15 @@ class DcFencing:
 
     def on_restarted(self, node: NodeId) -> None:
         """A node's daemon restarted. If a device was called, an administrator's request to fence it is fulfilled."""
+        self._retries.forget(node)
+        self._unfencing_retries.forget(node)
         if self._fencer.is_called(node) or self.survivors.is_in_doubt(node):
             self._nodes.fence_requests.pop(node, None)
 
     def on_returned(self, now: Millis, node: NodeId) -> None:
         """A lost node is heard again, in the same incarnation: it may have been confirmed off."""
+        if self._state.membership.is_heard(node):
+            self._retries.forget(node)
         fabric = frozenset(device.id for device in self._nodes.fabric_paths.devices(node))
         by = self.survivors.returned(now, node, fabric)
         if by:
@@ -317,14 +369,20 @@ class DcFencing:
             return
         # A node with an earlier release has not masked the reason.
         reason = Known(secrets_in(state.log.cib), state.configured).masked_free(done.reason)
-        state.note("fence.failed", target=done.target, reason=reason)
+        if done.path is None:
+            level = self._retries.on_failed(now, done.target, done.began_ms or now, reason)
+        else:
+            level = self._retries.level(done.began_ms, done.target)
+        state.note("fence.failed", level, target=done.target, reason=reason)
         if done.is_survived and cluster_nodes.is_joined(done.target):
             self._tell_survivor(done.target, done.device)
         if done.path is not None:
             cluster_nodes.fabric_paths.failed(done.target, done.path)
         else:
             cluster_nodes.fabric_paths.settled(done.target)
-            steps.rest_until(now + FENCE_RETRY_MS)
+        if level is not None:
+            cluster_nodes.replan(_RETRY, is_routine=True)  # That abandons the transition, too.
+            return
         if waiting is not None:
             steps.finished(steps.transition_number, waiting, is_ok=False)
         cluster_nodes.replan(f"fencing of {done.target} failed", is_routine=True)
@@ -341,13 +399,15 @@ class DcFencing:
             if known.stage is Stage.TOLD:
                 self._tell(now, wall_ms, node, known)
             return
+        if not self._is_due(now, index, node, self._unfencing_retries):
+            return
         devices = self._nodes.fabric_paths.devices(node)
         unfencing = NodeUnfencing(action, number, index, incarnation, devices)
         unfencing.began_ms = now
         unfencing.closed = frozenset(self._nodes.fabric_paths.closed(node))
         unfencing.names = tuple(dict.fromkeys((*(device.id for device in devices), *sorted(unfencing.closed))))
         self._restorations[node] = unfencing
-        self._state.note("unfence.begun", target=node, reason=action.reason)
+        self._state.note("unfence.begun", self._unfencing_retries.level(now, node), target=node, reason=action.reason)
         if unfencing.names:
             serials = [
                 self._say(
@@ -387,6 +447,9 @@ class DcFencing:
 
     def on_time(self, now: Millis, wall_ms: int) -> None:
         """Conclude the fencings that `Survivors` has judged by now, and continue each unfencing that is not waiting."""
+        if self.retry_ms is not None and now >= self.retry_ms:
+            self.retry_ms = None
+            self._nodes.replan(_RETRY, is_routine=True)
         for done in self.survivors.settled(now):
             self._conclude(now, wall_ms, done)
         for node, unfencing in list(self._restorations.items()):
@@ -434,12 +497,16 @@ class DcFencing:
     def _fail(self, now: Millis, wall_ms: int, node: NodeId, unfencing: NodeUnfencing) -> None:
         steps = self._steps
         del self._restorations[node]
-        self._state.note("unfence.failed", target=node, reason=f"{unfencing.devices[0].id}: {unfencing.reason}")
+        reason = f"{unfencing.devices[0].id}: {unfencing.reason}"
+        level = self._unfencing_retries.on_failed(now, node, unfencing.began_ms, reason)
+        self._state.note("unfence.failed", level, target=node, reason=reason)
         self._end(now, node, unfencing, ok=False)
         for state in (PathState.UNCERTAIN, None):
             names = tuple(name for name in unfencing.names if (name in unfencing.closed) is (state is not None))
             self._say(node, names, state, wall_ms)
-        steps.rest_until(now + FENCE_RETRY_MS)
+        if level is not None:
+            self._nodes.replan(_RETRY, is_routine=True)
+            return
         steps.finished(unfencing.transition, unfencing.index, is_ok=False)
         self._nodes.replan(f"unfencing of {node} failed", is_routine=True)
 

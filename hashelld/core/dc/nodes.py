@@ -33,6 +33,7 @@ from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
 from hashelld.core.effects import Level
 from hashelld.core.fencing.agents import FenceAgents
+from hashelld.core.fencing.failed_stops import with_unstoppable
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
@@ -473,7 +474,7 @@ class ClusterNodes:
         self._planned_for = frozenset(state.members)
         views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
         views = [replace(one, is_remote_member=True) if state.is_remote(one.node) else one for one in views]
-        views = with_locks(state, views, wall_ms)
+        views = with_locks(state, [with_unstoppable(state, now, one) for one in views], wall_ms)
         nodes = tuple(map(self.fabric_paths.shown, self.arrivals.shown(views, state.log.cib)))
         return ClusterView(
             cib=state.log.cib,

@@ -467,12 +467,13 @@ class Recorder:
             node=done.target,
             operation=done.operation if done.path is None else f"access {done.operation}",
             device=done.device,
-            by=state.node,
+            by=done.delegate or state.node,
             reason=self._dc_fencing.reasons.get(done.target, f"{done.target} was lost"),
             error=done.reason,
             outcome=DONE if done.ok else FAILED,
         )
-        before = [incident for incident in self.incident_log.about(FENCING) if incident.node == done.target][-1:]
+        of_node = (incident for incident in self.incident_log.about(FENCING) if incident.node == done.target)
+        before = [incident for incident in of_node if incident.operation == noticed.operation][-1:]
         if ended.times > 1 and before and (before[0].error, before[0].outcome) == (noticed.error, FAILED):
             self.incident_log.write(replace(before[0], ended_ms=ended_ms, times=before[0].times + 1))
         else:

@@ -102,7 +102,7 @@ class Survivors:
 
     def has_given_up(self, node: NodeId) -> bool:
         """Were devices wrong about this node so often that no device is called any more (`stonith-max-attempts`)?"""
-        self._look()
+        self.follow_devices()
         return self._times(node) - self._pardoned.get(node, 0) >= properties(self._state.log.cib).fencing_attempts
 
     def pardon(self, node: NodeId) -> None:
@@ -112,12 +112,14 @@ class Survivors:
     def _times(self, node: NodeId) -> int:
         return sum(self._history.wrong(node, self._state.incarnation_of(node)).values())
 
-    def _look(self) -> None:
-        """Forget the mistakes of devices if the devices, templates or fencing levels have changed."""
+    def follow_devices(self) -> bool:
+        """Forget the mistakes of devices if the devices, templates or fencing levels have changed; returns whether."""
         before, self._cib = self._cib, self._state.log.cib
-        if before is not None and before is not self._cib and _devices(before) != _devices(self._cib):
+        has_changed = before is not None and before is not self._cib and _devices(before) != _devices(self._cib)
+        if has_changed:
             self._history.forgive()
             self._pardoned.clear()
+        return has_changed
 
 
 def is_alive(device: str, node: NodeId) -> str:

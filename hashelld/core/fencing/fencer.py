@@ -5,6 +5,7 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
 - After every delay, and before every further device and attempt, it asks again whether the node may be fenced. These
   take time, in which this node may have lost its quorum, or the target may have come back.
 - A level succeeds only if all of its devices do. An `off` or `reboot` that times out has failed.
+- When all levels have failed on a DC, they are tried again from each member in turn (`delegates`).
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
   attempt has failed.
 - A poison pill has failed if its target said at any time during the call that it reads none.
@@ -27,6 +28,7 @@ from hashelld.cib.document import Cib
 from hashelld.core.effects import Effect, KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
+from hashelld.core.fencing.delegates import Delegates
 from hashelld.core.fencing.device_queries import Answer, Questions
 from hashelld.core.fencing.early import Early, EarlyRequests
 from hashelld.core.fencing.history import History
@@ -63,8 +65,10 @@ class Fencer:
         draw: Draw,
         watchdog_fencing: WatchdogFencing | None = None,
         unread: Objection = lambda _: "",
+        delegates: Delegates | None = None,
     ) -> None:
         self._unread = unread
+        self._delegates = delegates
         self._settings = settings
         self._watchdog_fencing = watchdog_fencing
         self._next_run = next_run
@@ -92,6 +96,7 @@ class Fencer:
         *,
         has_to_end: bool = False,
         path: Device | None = None,
+        is_repeat: bool = False,
     ) -> list[StonithOutput]:
         """Fence this incarnation of a node: `off`, `reboot`, or `on`. The caller makes sure that it may be fenced now.
 
@@ -101,6 +106,7 @@ class Fencer:
         `path`, only one device is asked to do that, whatever else happens to the target.
         """
         asked = Request(target, incarnation, operation, (), extra_ms, now, path.id if path is not None else None)
+        asked.is_repeat = is_repeat
         early = Early(asked, cib, path, has_to_end=has_to_end)
         runs = self.agents.look(cib)
         if not self.agents.is_reading:
@@ -168,6 +174,8 @@ class Fencer:
         for done, began_ms in () if self._watchdog_fencing is None else self._watchdog_fencing.on_time(now, objection):
             self.history.add(now, done, began_ms)
             out.append(done)
+        for ended in () if self._delegates is None else self._delegates.take_ended(now):
+            out += self.on_agent_ended(now, ended, objection)
         for request in self._requests.values():
             if request.run is not None and request.is_pill:
                 request.unread = request.unread or self._unread(request.target)
@@ -177,7 +185,11 @@ class Fencer:
             if request.is_to_be_killed:
                 assert request.run is not None
                 request.is_killed = True
-                out += [request.note("fence.ended", {}), KillAgent(request.run)]
+                out.append(request.note("fence.ended", {}))
+                if self._delegates is None or request.delegate is None:
+                    out.append(KillAgent(request.run))
+                else:
+                    self._delegates.cancel(now, request.run)
         return [*out, *self._serve(now, objection)]
 
     def deadline(self) -> Millis | None:
@@ -207,7 +219,7 @@ class Fencer:
             return []
         if request.is_called:
             request.is_withdrawn = True
-            request.is_void = heard.counter > request.incarnation.counter
+            request.is_void = request.is_void or heard.counter > request.incarnation.counter
             return []
         del self._requests[request.key]
         self._queue = [waiting for waiting in self._queue if waiting is not request]
@@ -251,6 +263,8 @@ class Fencer:
 
     def _approach(self, now: Millis, request: Request) -> list[StonithOutput]:
         """It is a device's turn: ask it whether it can fence the target, if that is unknown."""
+        if request.current.is_afterwards:
+            _, request.delegate = request.cut[request.device.id]
         if request.current.is_afterwards or not request.device.checks:
             return self._delay(now, request)
         return self._ask(now, request, 0)
@@ -278,10 +292,10 @@ class Fencer:
         return [failed, *self._next_level(now, request)]
 
     def _delay(self, now: Millis, request: Request) -> list[StonithOutput]:
-        """The device can fence the target: call it, after its delay unless the call switches the target on."""
+        """The device can fence the target: call it, after its delay unless that has passed already."""
         request.stage, request.tries, request.is_resent = Stage.ACTING, 0, False
         device, delay = request.device, 0
-        if request.current.operation != "on":
+        if request.current.operation != "on" and not (request.delegate and request.is_called):
             delay = device.delay_base_ms + self._draw(device.delay_max_ms - device.delay_base_ms)
             assert 0 <= delay <= device.delay_max_ms
             delay += request.extra_ms if request.level == request.step == 0 else 0
@@ -322,15 +336,24 @@ class Fencer:
         if request.unread:
             return [self._device_failed(request, request.unread), *self._next_level(now, request)]
         try:
-            called = request.invocation(self._settings)
+            runs = self._call(now, request)
         except AgentRefused as refusal:
             return [self._device_failed(request, str(refusal)), *self._next_level(now, request)]
-        request.run = self._next_run()
         request.tries += request.stage is not Stage.VERIFYING
         is_act = request.stage is Stage.ACTING
         request.is_called = request.is_called or is_act
-        run = RunAgent.of(called, request.run, f"stonith-{request.target}-{request.doing}", Urgency.FENCING)
-        return [request.note("fence.called" if is_act else "fence.asked", {"attempt": request.tries}), run]
+        return [request.note("fence.called" if is_act else "fence.asked", {"attempt": request.tries}), *runs]
+
+    def _call(self, now: Millis, request: Request) -> list[RunAgent]:
+        """Run the agent here, or on the request's delegate. Raises `AgentRefused`."""
+        run, runs = self._next_run(), []
+        if self._delegates is None or request.delegate is None:
+            label = f"stonith-{request.target}-{request.doing}"
+            runs.append(RunAgent.of(request.invocation(self._settings), run, label, Urgency.FENCING))
+        else:
+            self._delegates.call(now, run, request)
+        request.run = run
+        return runs
 
     def _go_on(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:
         match request.stage:
@@ -380,15 +403,20 @@ class Fencer:
         return self._next_level(now, request)
 
     def _next_level(self, now: Millis, request: Request) -> list[StonithOutput]:
-        """A device has failed, and its level with it: begin the next level.
+        """A device has failed, and its level with it: begin the next level, or give the next member its turn.
 
         If the result is reported already, only power is being restored, and the remaining devices still get their turn.
         """
         if request.is_told:
             return self._step_done(now, request)
-        if request.level + 1 == len(request.levels):
-            return [self._failed(now, request, request.failure), *self._end(now, request)]
-        request.level += 1
+        if request.level + 1 < len(request.levels):
+            request.level += 1
+            return self._enter(now, request)
+        request.failures[request.delegate] = request.failure
+        delegate = None if self._delegates is None else self._delegates.next_for(request)
+        if delegate is None:
+            return self._stop(now, request, request.told_failures)
+        request.delegate, request.level = delegate, 0
         return self._enter(now, request)
 
     def _step_done(self, now: Millis, request: Request) -> list[StonithOutput]:
@@ -396,30 +424,32 @@ class Fencer:
 
         The report does not wait until the power is restored: the takeover needs only that the target was off.
         """
-        out: list[StonithOutput] = []
-        is_last = request.step + 1 == len(request.steps)
-        if not request.is_told and (is_last or request.steps[request.step + 1].is_afterwards):
-            request.is_told = True
+        later = request.steps[request.step + 1 :]
+        for step in later:
+            if step.is_afterwards and step.device.id == request.device.id:
+                request.cut[step.device.id] = step, request.delegate
+        if not request.is_told and (not later or later[0].is_afterwards):
             devices = ",".join(device.id for device in request.levels[request.level])
-            out.append(self._tell(now, request, request.result(ok=True, device=devices, reason=request.stays_off)))
-        if is_last:
-            return [*out, *self._end(now, request)]
+            done = self._tell(now, request, request.result(ok=True, device=devices, reason=request.stays_off))
+            return [done, *self._restore(now, request)]
+        if not later:
+            return self._end(now, request)
         request.step += 1
-        return [*out, *self._approach(now, request)]
+        return self._approach(now, request)
 
     def _stop(self, now: Millis, request: Request, reason: str) -> list[StonithOutput]:
-        """End a request whose target must not be fenced any more.
+        """End a request that has failed, or whose target must not be fenced any more."""
+        return [self._failed(now, request, reason), *self._restore(now, request)]
 
-        Devices of this level that have cut the power for a reboot restore it, or the node would be left with only some
-        of its power supplies.
+    def _restore(self, now: Millis, request: Request) -> list[StonithOutput]:
+        """The result is reported: the devices that have cut the power for a reboot restore it.
+
+        Those of levels that have failed do so, too, or the node would be left with only some of its power supplies.
         """
-        failed = self._failed(now, request, reason)
-        cut = {step.device.id for step in request.steps[: request.step]}
-        restoring = tuple(step for step in request.steps if step.is_afterwards and step.device.id in cut)
-        if not restoring:
-            return [failed, *self._end(now, request)]
-        request.steps, request.step, request.is_told = restoring, 0, True
-        return [failed, *self._approach(now, request)]
+        if not request.cut:
+            return self._end(now, request)
+        request.steps, request.step, request.is_told = tuple(step for step, _ in request.cut.values()), 0, True
+        return self._approach(now, request)
 
     def _end(self, now: Millis, request: Request) -> list[StonithOutput]:
         """The request is over; the one that waited for it begins."""

@@ -53,8 +53,10 @@ class History:
     def add(self, now: Millis, done: FencingDone, began_ms: Millis) -> None:
         """A request ended."""
         times = 1
-        if self._ended and self._ended[-1].is_like(done):
-            times += self._ended.pop().times
+        about = (one for one in reversed(self._ended) if (one.done.target, one.done.path) == (done.target, done.path))
+        if (last := next(about, None)) is not None and last.is_like(done):
+            self._ended.remove(last)
+            times += last.times
         self._ended.append(Ended(done, now, now - began_ms, times))
         self._unrecorded.append(self._ended[-1])
 
@@ -96,7 +98,7 @@ class History:
 
     def adopt(self, reported: tuple[Fenced, ...]) -> None:
         """Take over what the previous DC reported, except this node's own requests, which would count twice."""
-        self._others = tuple(fenced for fenced in reported if fenced.by != self._node)
+        self._others = tuple(fenced for fenced in reported if (fenced.ordered_by or fenced.by) != self._node)
 
     def told(self, wall_offset_ms: int) -> tuple[Fenced, ...]:
         """The list for people and for the next DC, newest last."""
@@ -108,7 +110,8 @@ class History:
         return Fenced(
             target=done.target,
             operation=done.operation,
-            by=self._node,
+            by=done.delegate or self._node,
+            ordered_by=self._node if done.delegate else None,
             device=done.device,
             ok=done.ok,
             reason=done.reason,

@@ -8,7 +8,7 @@ confirmation holds for one incarnation).
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 from typing import Final, TypeAlias
 
@@ -16,6 +16,7 @@ import msgspec
 
 from hashelld.agents.fence import fencing, listing, reason_of
 from hashelld.agents.kinds import Invocation
+from hashelld.core import effects
 from hashelld.core.effects import Note
 from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
@@ -62,6 +63,8 @@ class FencingDone(msgspec.Struct, frozen=True, kw_only=True):
     """Nothing runs any more on a node that these devices fenced. If it is heard afterwards, they were wrong."""
     is_survived: bool = False
     """The devices had reported success, but the target was alive. `History` holds this against them."""
+    delegate: NodeId | None = None
+    """The member whose call has succeeded, if it was not this node's own."""
 
 
 class Stage(Enum):
@@ -117,6 +120,14 @@ class Request:
     """Why the pill of the call under way may not be read. It stays set, because a new sbd erases a pill that waits."""
     is_resent: bool = False
     """The call under way sends a reset, because `off` has not waited for its pill to be read."""
+    is_repeat: bool = False
+    """The last request for this target has failed, so the steps of this one are logged only for debugging."""
+    delegate: NodeId | None = None
+    """The member whose turn it is to run the agents; None: this node."""
+    failures: dict[NodeId | None, str] = field(default_factory=dict)
+    """The callers that have tried all levels, each with its last failure."""
+    cut: dict[ResourceId, tuple[Step, NodeId | None]] = field(default_factory=dict)
+    """The devices that have cut the power for a reboot, each with the call that restores it, and its caller."""
 
     @property
     def current(self) -> Step:
@@ -188,30 +199,36 @@ class Request:
         is_shot = self.stage is Stage.ACTING and not self.current.is_afterwards
         return self.is_void and is_shot and self.run is not None and not self.is_killed
 
+    @property
+    def timeout_ms(self) -> Millis:
+        """The timeout of its next agent."""
+        timeout_ms = self.device.timeout_ms(self.doing)
+        return min(timeout_ms, VERIFY_TIMEOUT_MS) if self.stage is Stage.VERIFYING else timeout_ms
+
+    @property
+    def is_reset(self) -> bool:
+        """Is its next agent to send a reset, whatever the operation is?"""
+        return self.is_resent and self.stage is Stage.ACTING
+
+    @property
+    def told_failures(self) -> str:
+        """Why it has failed on this node, and on each member that had another reason."""
+        told: dict[str, str] = {}
+        for node, failure in self.failures.items():
+            told.setdefault(failure, failure if node is None else f"on {node}: {failure}")
+        return "; ".join(told.values())
+
     def invocation(self, settings: Settings) -> Invocation:
         """How to call its next agent."""
-        device, operation = self.device, self.doing
-        timeout_ms = device.timeout_ms(operation)
-        if operation == "list":
-            return listing(device.agent, device.parameters, settings.node, settings, timeout_ms)
-        if self.stage is Stage.VERIFYING:
-            timeout_ms = min(timeout_ms, VERIFY_TIMEOUT_MS)
-        is_reset = self.is_resent and self.stage is Stage.ACTING
-        return fencing(
-            device.agent,
-            device.parameters | ({f"pcmk_{operation}_action": "reboot"} if is_reset else {}),
-            operation,
-            self.target,
-            device.plug,
-            settings.node,
-            settings,
-            timeout_ms,
-        )
+        return invocation_of(self.device, self.doing, self.target, settings, self.timeout_ms, is_reset=self.is_reset)
 
     def note(self, event: str, fields: dict[str, object]) -> Note:
         """A log event about it."""
         common: dict[str, object] = {"node": self.target, "operation": self.doing, "device": self.device.id}
-        return Note(event, common | fields, MESSAGES[event][0])
+        if self.delegate is not None:
+            common["by"] = self.delegate
+        is_quiet = self.is_repeat and not self.is_told
+        return Note(event, common | fields, effects.Level.DEBUG if is_quiet else MESSAGES[event][0])
 
     def result(self, *, ok: bool, device: str = "", reason: str = "") -> FencingDone:
         """The result of this request, with the current level."""
@@ -225,7 +242,18 @@ class Request:
             path=self.path,
             began_ms=self.began_ms,
             ends_daemon=bool(self.levels) and any(member.ends_daemon for member in self.levels[self.level]),
+            delegate=self.delegate if ok else None,
         )
+
+
+def invocation_of(
+    device: Device, operation: str, target: NodeId, settings: Settings, timeout_ms: Millis, *, is_reset: bool
+) -> Invocation:
+    """How this node calls a device's agent."""
+    if operation == "list":
+        return listing(device.agent, device.parameters, settings.node, settings, timeout_ms)
+    parameters = device.parameters | ({f"pcmk_{operation}_action": "reboot"} if is_reset else {})
+    return fencing(device.agent, parameters, operation, target, device.plug, settings.node, settings, timeout_ms)
 
 
 def why_failed(device: Device, operation: str, event: AgentEnded) -> str:

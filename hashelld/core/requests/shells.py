@@ -410,7 +410,7 @@ class Requests:
                 return Refused("invalid", why)
             if request.node == state.node:
                 self._own_end = author, request
-            dc.controller.dc_fencing.survivors.pardon(request.node)
+            dc.controller.dc_fencing.on_requested(request.node)
             requests = dc.nodes.fence_requests
             requests[request.node] = request.operation or requests.get(request.node, "")
             dc.nodes.replan(f"fencing of {request.node} was requested")

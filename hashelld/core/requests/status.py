@@ -16,6 +16,8 @@ from hashelld.core.consensus.new_arbiters import lacks_feature
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.consensus.remotes import told_of_remotes
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
+from hashelld.core.fencing.delegates import device_callers
+from hashelld.core.fencing.failed_stops import told_of_failed_stops
 from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import counts_on_watchdogs, self_fence_ms, unsafe_reasons
@@ -137,6 +139,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         can_acknowledge=True,
         can_choose_fencing=True,
         can_take_large_commits=True,
+        device_callers=device_callers(state),
         can_forecast=can_forecast(machines),
         older_agents=older_peers(machines),
         without_address=_without_address(machines),
@@ -165,6 +168,7 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ..
         *_unpromised(machines, summary),
         *_cut_off(picture),
         *_vain(picture, summary),
+        *told_of_failed_stops(state, picture),
         *_told_of_nodes(machines),
         *_waits_for(machines),
         *(summary.waits if is_told(machines) else ()),

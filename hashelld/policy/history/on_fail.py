@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
+from hashelld.model.ids import without_number
 from hashelld.policy.state.failures import SEVERITY
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -37,6 +38,12 @@ def on_fail_of(situation: Situation, item: Item, operation: str, interval_ms: in
     if operation == "stop":
         return "fence" if situation.settings.has_fencing else "block"
     return "restart"
+
+
+def is_fenced_in_vain(situation: Situation, item: Item, node: Node) -> bool:
+    """Has fencing not cured its failed stop? Without a ticket it is needed anyway: another site may start the item."""
+    is_unstoppable = node.view is not None and without_number(item.history_id) in node.view.unstoppable
+    return is_unstoppable and all(one.is_granted and not one.is_standby for one in situation.view.tickets.values())
 
 
 def _written(item: Item, operation: str, op: Op) -> str:

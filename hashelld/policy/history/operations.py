@@ -20,7 +20,7 @@ from hashelld.model.history import (
 from hashelld.policy.history.fail_counts import heed_parameters, is_expired
 from hashelld.policy.history.migrations import Migrating
 from hashelld.policy.history.observation import Observation, ban, block, call_order
-from hashelld.policy.history.on_fail import can_fence, is_graver, on_fail_of
+from hashelld.policy.history.on_fail import can_fence, is_fenced_in_vain, is_graver, on_fail_of
 from hashelld.policy.state.failures import Failure, failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -207,7 +207,7 @@ class Reading:
 
     def _fail(self, result: ActionResult, status: OpStatus, *, is_moot: bool) -> None:
         item, node = self.item, self.node
-        on_fail = on_fail_of(self.notes.situation, item, result.operation, result.interval_ms)
+        on_fail = self._on_fail_of(result)
         if is_moot and on_fail == "stop":
             on_fail = "restart"
         text = failure_text(result, node.id)
@@ -228,6 +228,11 @@ class Reading:
             ban(item, node.index, text)
         elif status is OpStatus.FATAL:
             ban(item, None, text)
+
+    def _on_fail_of(self, result: ActionResult) -> str:
+        situation = self.notes.situation
+        on_fail = on_fail_of(situation, self.item, result.operation, result.interval_ms)
+        return "block" if on_fail == "fence" and is_fenced_in_vain(situation, self.item, self.node) else on_fail
 
     def _fail_connection(self) -> None:
         """Mark the connection to the remote node as failed, because the node could not be reached."""

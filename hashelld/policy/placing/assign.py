@@ -158,7 +158,8 @@ class Placer(Placement):
         if parent is None and item.ties_with:
             self._assign_chain(item)
         self._apply_ties(item)
-        if not self.situation.view.may_start:
+        view = self.situation.view
+        if not view.may_start or (view.tickets and view.is_of_hashelld):
             inherit_lack(item, self.colocations.this_with(item))
         if not item.is_assigned:
             self._decide(item, prefer, is_trial=is_trial)

@@ -22,6 +22,7 @@ from hashelld.policy.reasons.blocked import ON_HOLD
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind
+from hashelld.policy.transition.fencing_first import put_fencing_first
 from hashelld.policy.transition.places import same_node
 from hashelld.policy.transition.write_actions import Writer
 
@@ -50,6 +51,7 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
         _hold_rounds(kept, closing)
         _drop_announcements(kept)
         before = _predecessors(situation, kept, [pair for pair in former if kept.keys() >= set(pair)])
+    put_fencing_first(situation, kept, before)
     _contract_events(kept, before)
     sequence = _sorted(kept, before)
     place_of = {index: at for at, index in enumerate(sequence)}

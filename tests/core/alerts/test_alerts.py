@@ -106,6 +106,26 @@ def test_a_fencing_is_told_once_and_not_if_it_is_older_than_the_daemon():
     assert [of(call)["timestamp_usec"] for call in calls] == ["124000"]
 
 
+def test_equal_failures_of_a_fencing_are_told_once_whichever_node_is_dc():
+    told = Told("alert log /log.sh select fencing to x")
+    told.alerts = Alerts(told.node.state, iter(range(100, 200)).__next__)
+    told.alerts.on_summary(told.now, summary())
+    attempts = [
+        ("n1", "no route"),
+        ("n1", "no route"),
+        ("n3", "no route"),
+        ("n3", "denied"),
+        ("n3", ""),
+        ("n3", "denied"),
+    ]
+    for at, (by, reason) in enumerate(attempts):
+        done = msgspec.structs.replace(FENCED, by=by, ok=not reason, reason=reason, ended_ms=AT_MS + at)
+        told.alerts.on_summary(told.now + at * 30_000, summary(done))
+    told.alerts.go_on()
+    calls = [one for one in told.node.state.take() if isinstance(one, RunAgent)]
+    assert [of(call)["timestamp_usec"] for call in calls] == ["123000", "126000", "127000", "128000"]
+
+
 def test_few_agents_run_at_once_and_too_many_events_are_dropped_with_a_warning():
     told = Told("alert log /log.sh to x")
     for _ in range(WAITING_MAX + 10):

@@ -6,8 +6,11 @@ from typing import Any
 
 import pytest
 
-from hashelld.core.consensus.two_node import RETRY_MS, Confirmed
+from hashelld.core.backoff import PAUSE_MAX_MS
+from hashelld.core.consensus.two_node import Confirmed
+from hashelld.core.effects import Level, Note
 from hashelld.core.fencing.history import HISTORY_MAX
+from hashelld.core.fencing.retries import RETRY_MS
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.wire import work
 from hashelld.wire.log import ElectorateChange
@@ -116,18 +119,18 @@ def test_a_device_that_was_wrong_is_not_believed_however_often_it_is_called() ->
     rig.lose_peer()
     for _ in range(2 * HISTORY_MAX):
         rig.device_succeeds()
-        rig.step(RETRY_MS)
+        rig.step(PAUSE_MAX_MS)
         assert rig.claim.confirmed is None
 
 
 def test_a_failed_fencing_is_repeated_after_each_pause() -> None:
     rig = ClaimRig(cib="")
     rig.lose_peer()
-    for _ in range(3):
-        assert rig.claim.deadline(rig.now) == rig.now + RETRY_MS
-        assert rig.claim.deadline(rig.now + RETRY_MS) is None
-        assert rig.step(RETRY_MS - 1) == []
-        assert rig.step(1).notes == ["claim.failed"]
+    for pause_ms in (5_000, 10_000, 20_000, 30_000, 30_000):
+        assert rig.claim.deadline(rig.now) == rig.now + pause_ms
+        assert rig.claim.deadline(rig.now + pause_ms) is None
+        assert rig.step(pause_ms - 1) == []
+        assert [(one.event, one.level) for one in rig.step(1).of(Note)] == [("claim.failed", Level.DEBUG)]
 
 
 def test_no_repeat_is_due_once_the_cluster_is_no_pair() -> None:

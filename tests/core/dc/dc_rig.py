@@ -72,6 +72,7 @@ class RecordedSteps:
         self.index: int | None = INDEX
         self.awaited: list[tuple[int, int]] = []
         self.ended: list[tuple[int, int, bool]] = []
+        self.left_out: list[int] = []
         self.rests_until_ms: Millis | None = None
         self.orders: list[tuple[int, NodeId | None]] = []
         self.switches: list[str] = []
@@ -84,6 +85,9 @@ class RecordedSteps:
 
     def finished(self, transition: int, index: int, *, is_ok: bool) -> None:
         self.ended.append((transition, index, is_ok))
+
+    def leave_out(self, index: int) -> None:
+        self.left_out.append(index)
 
     def rest_until(self, moment: Millis) -> None:
         self.rests_until_ms = moment

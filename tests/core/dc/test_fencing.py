@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from hashelld.core.dc.fencing import FENCE_RETRY_MS
 from hashelld.core.effects import RunAgent
 from hashelld.core.fencing.requests import FencingDone
+from hashelld.core.fencing.retries import RETRY_MS
 from hashelld.model.action import Action, ActionKind
 from hashelld.wire.log import Confirmation, Departure, PathState
 from tests.core.dc.dc_rig import INDEX, IPMI, NAS, SAN, FencingDc, access
@@ -107,6 +107,7 @@ def test_a_device_that_is_wrong_is_called_up_to_stonith_max_attempts(attempts, e
     dc = FencingDc(f"{IPMI}property stonith-max-attempts={attempts}")
     dc.nodes.fence_requests[C] = ""
     outlive(dc)
+    dc.now += RETRY_MS
     dc.begin()
     assert (calls(dc), dc.nodes.fence_requests) == expected
 
@@ -171,7 +172,7 @@ def test_the_targets_of_a_plan_are_the_nodes_that_it_fences():
     actions = [
         Action(kind=ActionKind.FENCE, node=node, operation=how) for node, how in ((B, "on"), (C, "off"), (None, "off"))
     ]
-    dc.fencing.on_plan([*actions, Action(kind=ActionKind.RESOURCE, node=A, operation="stop")])
+    dc.fencing.on_plan([*actions, Action(kind=ActionKind.RESOURCE, node=A, operation="stop")], ())
     assert dc.fencing.targets == (C,)
 
 
@@ -236,12 +237,13 @@ def test_a_device_that_was_wrong_does_not_confirm_the_loss_of_the_same_incarnati
     assert (dc.ordered(), dc.nodes.survivors) == ([], {})
 
 
-@pytest.mark.parametrize(("fields", "until_ms"), [({}, START_MS + FENCE_RETRY_MS), (CUT, None)], ids=["fencing", "cut"])
-def test_the_next_plan_waits_after_a_failed_fencing_but_not_after_a_failed_cut(fields, until_ms):
+@pytest.mark.parametrize(("fields", "until_ms"), [({}, START_MS + RETRY_MS), (CUT, None)], ids=["fencing", "cut"])
+def test_the_next_attempt_waits_after_a_failed_fencing_but_not_after_a_failed_cut(fields, until_ms):
     dc = FencingDc(IPMI + SAN)
     dc.join(C)
     report(dc, ok=False, **fields)
-    assert (dc.steps.rests_until_ms, dc.nodes.is_joined(C)) == (until_ms, True)
+    dc.begin()
+    assert (dc.fencing.retry_ms, dc.nodes.is_joined(C)) == (until_ms, True)
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from hashelld.core.dc.fencing import FENCE_RETRY_MS
+from hashelld.core.fencing.retries import RETRY_MS
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire.log import Barrier, PathState
@@ -90,7 +90,9 @@ def test_a_cut_stays_uncertain_when_a_device_has_failed_all_its_attempts(said, r
     assert dc.steps.switches == ["c: san on"] * 2 + ["c: nas on"] * 2
     assert dc.ordered() == [access(PathState.UNCERTAIN), access(None, "nas")]
     assert (dc.steps.orders, dc.steps.ended) == ([], [(1, INDEX, False)])
-    assert (dc.steps.rests_until_ms, history(dc)) == (dc.now + FENCE_RETRY_MS, [(False, "nas", reason)])
+    dc.begin("on")
+    assert dc.steps.left_out == [INDEX]
+    assert (dc.fencing.retry_ms, history(dc)) == (dc.now + RETRY_MS, [(False, "nas", reason)])
 
 
 def test_a_device_that_cannot_give_access_is_not_called():

@@ -78,6 +78,9 @@ TO_NEWER_ONLY = frozenset(
         "picture?",
         "expect",
         "expect-heard",
+        "call-device",
+        "call-device?",
+        "device-called",
         "self-check",
         "self-check-heard",
     )

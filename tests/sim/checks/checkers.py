@@ -258,6 +258,8 @@ class Checkers:
             raise Violation("R1", f"{machine} is a remote node, and fences {target}")
         if target == world.arbiter:
             raise Violation(6, f"{machine} fences the arbiter")
+        if fencer.daemon is not None and (dc := fencer.daemon.node.role.heard) is not None and dc != target:
+            machine = dc  # A member calls devices only for its DC, whose links have to justify that.
         if self._is_cut_off(machine, target):
             raise Violation(6, f"{machine} fences {target}, and is cut off from the ping node as well")
         if victim is None or action == "on" or self.causes.has_own(victim):
