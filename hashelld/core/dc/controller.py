@@ -34,6 +34,7 @@ from hashelld.core.dc.replanning import ReplacedPlans, failure_reason
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Reports
 from hashelld.core.dc.takeovers import takeovers_of, unpromised_of
+from hashelld.core.dc.trials import with_trials
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect, Level
 from hashelld.core.fencing.fencer import Fencer
@@ -252,7 +253,7 @@ class Controller:
     def _hold(self, peer: NodeId, action: Action, result: ActionResult) -> None:
         """The node's status may come later. Without the result, a plan would see neither the order nor its effect."""
         held = self.nodes.statuses.get(peer)
-        if held is not None and action.kind is ActionKind.RESOURCE and action.operation not in UNRECORDED:
+        if held is not None and action.kind is ActionKind.RESOURCE and result.operation not in UNRECORDED:
             held.merge(result)
         elif held is not None and action.kind is ActionKind.CANCEL:
             held.drop(result)
@@ -439,7 +440,7 @@ class Controller:
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
             self.nodes.replan("attributes or results of monitors changed while the plan was made")
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
-        transition = self.notifications.adopt(made.transition, view.cib, notifying)
+        transition = with_trials(self.notifications.adopt(made.transition, view.cib, notifying), view)
         self._restarts.on_plan(transition, made.implied)
         self.dc_fencing.on_plan(transition.actions, self.plan_reasons)
         self._transition = transition

@@ -19,6 +19,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId
+from hashelld.model.unasked import MARKS
 from hashelld.wire.differences import Operation, StatusChange
 
 
@@ -144,6 +145,8 @@ class Surprises:
         return (result for result in self._before.operations if _operation(result) not in kept)
 
     def _is_removed_by_order(self, gone: ActionResult) -> bool:
+        if gone.operation in MARKS:
+            return False
         if gone.resource in self._cleared or gone.status is OpStatus.CANCELLED or gone.operation in RELOADS:
             return True  # The last two are answers that the DC has noted, and that a node does not keep.
         if not gone.interval_ms:

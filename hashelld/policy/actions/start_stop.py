@@ -87,7 +87,7 @@ class _Planner:
             course = None
         if busy:
             require_under_way(self._maker, item, busy)
-        elif not is_halfway:
+        elif not (is_halfway or item.why_unasked):
             self._recurring.add(item, changed)
         if course is not None and course.migrates and course.present is not None:
             add_migration(self._maker, item, course.present)
