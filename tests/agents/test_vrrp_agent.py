@@ -51,6 +51,16 @@ def test_scripts_are_called_once_for_each_change(tmp_path: Path):
     assert sorted(path.name for path in node.attributes.iterdir()) == ["a", "b"]
 
 
+@pytest.mark.gate
+def test_a_master_is_told_again_when_another_master_was_demoted(tmp_path: Path):
+    node = calling(tmp_path, "notify")
+    for operation in ("start", "promote"):
+        node.after(operation)
+        for when, what in (("pre", "demote"), ("post", "demote"), ("post", "promote"), ("post", "start")):
+            node.after("notify", CRM_meta_notify_type=when, CRM_meta_notify_operation=what)
+    assert [line.split()[-2] for line in calls(tmp_path)] == ["BACKUP", "MASTER", "MASTER"]
+
+
 def test_a_monitor_that_is_killed_for_a_promotion_loses_no_call(tmp_path: Path):
     node = calling(tmp_path, "notify_master", "notify")
     (node.attributes / "a").write_text("0")

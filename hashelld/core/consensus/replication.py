@@ -16,11 +16,12 @@ This is Raft's log replication; "acknowledged" is Raft's "committed".
   acknowledged before it tells anybody, so that the version it shows does not go back after a restart.
 
 Acknowledged entries are replaced only after a force-start, a split of two nodes without fencing, or the loss of stored
-data. The node that had them keeps them aside, and reports that history is lost.
+data. The node that had them keeps them aside. If a commit is among them, it reports that history is lost.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from itertools import dropwhile
 from typing import Final
 
@@ -367,8 +368,8 @@ class MemberReplication:
             state.send(peer, Appended(message.checkpoint.version, matches=True))
             return ()
         was_empty = log.is_empty
-        if _is_lost_by(message.checkpoint, log.acknowledged):
-            self._lose_history()
+        if _is_lost_by(message.checkpoint, log.acknowledged) or _has_gone_on_alone(log, state.node):
+            self._lose_history(message.checkpoint.commits.values())
         log.install(message.checkpoint)
         if was_empty:  # A full log does not bring back the votes that this node may have forgotten.
             state.may_vote = False
@@ -394,7 +395,7 @@ class MemberReplication:
         state = self._state
         log = state.log
         base, entries = advance(None, message.entries[0]), message.entries[1:]
-        self._lose_history()
+        self._lose_history([entry.version for entry in entries])
         log.install(base)
         state.on_truncated()
         for entry in entries:
@@ -417,7 +418,7 @@ class MemberReplication:
         truncate_after: Version | None = None
         if log.version.serial > before:
             if log.acknowledged.serial > before:
-                self._lose_history()
+                self._lose_history([version for version in _commits(log) if version.serial <= before])
             log.truncate_after(before)
             state.on_truncated()
             truncate_after = log.version
@@ -436,9 +437,12 @@ class MemberReplication:
             state.note("log.fault", version=str(state.log.version))
         state.notices["log-fault"] = notice
 
-    def _lose_history(self) -> None:
+    def _lose_history(self, kept: Collection[Version]) -> None:
+        """Set acknowledged entries aside. Users are told unless the DC has `kept` the last commit, and so all."""
         state = self._state
         self.history_lost = True
+        if (last := max(_commits(state.log), default=None)) is None or last in kept:
+            return
         state.notices["history-lost"] = (
             f"history lost: entries up to {state.log.acknowledged} were acknowledged here, but the "
             "cluster does not have them; "
@@ -557,6 +561,16 @@ def _fits(log: Log, message: Append) -> bool:
     if fresh:
         return log.has(version, fresh[0].previous)
     return not repeated or log.has(version, digest(repeated[-1]))
+
+
+def _commits(log: Log) -> Collection[Version]:
+    """The versions of the newest acknowledged commits."""
+    return () if log.applied is None else log.applied.commits.values()
+
+
+def _has_gone_on_alone(log: Log, node: NodeId) -> bool:
+    """Is this node the only voter in its log? Then another node can only be DC in another history, as after a split."""
+    return log.is_settled and log.tail is not None and list(log.tail.electorate.votes) == [node]
 
 
 def _is_lost_by(checkpoint: Checkpoint, acknowledged: Version) -> bool:

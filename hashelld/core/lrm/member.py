@@ -238,6 +238,9 @@ class Member:
         """Repeat messages that may have been lost; continue a join or a departure that waits."""
         dc = self.dc
         self._ask_to_join(now)
+        if self.joined == self._state.epoch and self._wants_join is None:
+            # The DC knows what runs here, and stops what must not. A later join is no reason to stop anything.
+            self._member_replication.history_lost = False
         if self._wants_join is not None and not self._stop_all.is_needed():
             self.on_join_request(now, self._wants_join, self._state.epoch, self._void)
         if dc is None or dc == self._state.node:

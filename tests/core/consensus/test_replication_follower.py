@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.core.effects import Persist, Send
-from hashelld.wire.log import Operation
+from hashelld.wire.log import Commit, Operation
 from hashelld.wire.peer import Append, Appended
 from tests.core.consensus.replication_rig import Follower
 from tests.core.log_rig import Changes, crowded, epoch, founded_by, log_of, outline, reform, version
@@ -19,9 +19,9 @@ def has_log(node: Follower, text: str) -> bool:
     return outline(node.state.log) == outline(log_of(text))
 
 
-def assert_history(node: Follower, effects: Effects, *, is_lost: bool) -> None:
+def assert_history(node: Follower, effects: Effects, *, is_lost: bool, is_told: bool = False) -> None:
     signs = node.replication.history_lost, "history-lost" in node.state.notices, "log.history-lost" in effects.notes
-    assert signs == (is_lost,) * 3
+    assert signs == (is_lost, is_told, is_told)
 
 
 def stored_votes(effects: Effects) -> list[bool]:
@@ -132,7 +132,17 @@ def test_a_new_entry_that_names_another_predecessor_is_a_fault() -> None:
     assert (effects.notes, effects.writes, effects.sent) == (["log.fault"], [], [])
 
 
-def test_a_follower_reports_lost_history_if_acknowledged_entries_are_replaced() -> None:
+@pytest.mark.parametrize("serial", [2, 3])
+@pytest.mark.parametrize(("log", "message"), [("1122|", "11|(5)"), ("1122]", "(1155|5)"), ("1122|", "115555]")])
+def test_after_a_split_only_a_lost_commit_is_reported(log: str, message: str, serial: int) -> None:
+    commit = Commit(id="mark", author=ADMIN, edits=(), base=version("1"))
+    node = Follower(log, {serial: commit, 4: reform("a")})
+    theirs: Changes = {3: reform("b")} | ({2: commit} if serial == 2 else {})
+    effects = (node.install if "]" in message else node.append)(message, theirs)
+    assert_history(node, effects, is_lost=True, is_told=serial == 3)
+
+
+def test_a_follower_has_lost_history_if_acknowledged_entries_are_replaced() -> None:
     node = Follower("13|3")
     assert_history(node, node.append("1|(5)"), is_lost=True)
     assert has_log(node, "1|5")

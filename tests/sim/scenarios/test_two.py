@@ -280,6 +280,18 @@ def test_two_unsafe_heal_history_lost() -> None:
     assert any("history" in notice for notice in status_of(world, loser).notices)
 
 
+def test_two_unsafe_heal_without_a_commit_leaves_nothing_behind() -> None:
+    """Nobody is warned, and the node whose log was replaced stops nothing when it joins a later DC."""
+    world = settled(2, stonith=False)
+    world.isolate("n1")
+    for name in world.names:
+        stand_alone(world, name)
+    finish(world)
+    for name in world.names:
+        assert not world.daemon(name).node.machines.member_replication.history_lost
+        assert not status_of(world, name).notices
+
+
 def test_two_peer_dies_and_returns() -> None:
     """A simple failover: the survivor takes over the peer's resources after fencing it, once."""
     world = settled(2)
