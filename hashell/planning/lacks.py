@@ -10,7 +10,7 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED
+from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
 from hashelld.model.wording import by_count, shortened
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 _NAMED_MAX: Final = 4
 _UNCALLABLE: Final = (AGENT, SECRET)
-"""Without these the daemon cannot call the agent at all, so that a stop fails, too."""
+"""Without these the daemon cannot call the agent at all."""
 
 
 class Missing(msgspec.Struct, frozen=True):
@@ -55,8 +55,8 @@ class Missing(msgspec.Struct, frozen=True):
         return self._remedy + f", then run resource cleanup {self.resources[0]} {self.node}" * self.has_failed
 
     @property
-    def fails_stop(self) -> bool:
-        """Does every operation fail, and not only the start?"""
+    def is_uncallable(self) -> bool:
+        """Is every operation impossible, and not only the start?"""
         return self.lack.kind in _UNCALLABLE
 
     def rc_of(self, action: Action) -> int:
@@ -111,6 +111,7 @@ class Lacks:
             if view.node in self.nodes
             for one in view.status.operations
             if one.is_failed or one.rc in CANNOT_RUN
+            if one.status is not OpStatus.ERROR or one.operation != "monitor"  # The node repeats such a probe itself.
         }
 
     @property
@@ -138,7 +139,7 @@ class Lacks:
         if found is None or action.operation in ("start", "migrate_from"):
             return found
         is_device = action.agent is not None and action.agent.standard == "stonith"
-        return found if found.fails_stop and not is_device else None
+        return found if found.is_uncallable and not is_device else None
 
     def against_moves(
         self, before: Iterable[tuple[str, str, str]], after: Iterable[tuple[str, str, str]]
@@ -147,7 +148,7 @@ class Lacks:
         old, new = set(before), set(after)
         active = {(name, node) for name, node, _ in old}
         found = ((self.of(node, name), (name, node) in active) for name, node, _ in sorted(old ^ new))
-        return tuple(dict.fromkeys(one for one, ran in found if one and (not ran or one.fails_stop)))
+        return tuple(dict.fromkeys(one for one, ran in found if one and (not ran or one.is_uncallable)))
 
     def that_matter(self, cib: Cib, prospects: Prospects) -> Iterator[Missing]:
         """What the nodes say that they lack for the resources that they may get, and the devices that they may call."""

@@ -311,6 +311,12 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "For fencing devices: a node must be unfenced (the device's `on` action) before resources that require it may "
         "start there.",
     ),
+    _integer(
+        "monitor-retries",
+        "0",
+        "So many times in a row, a monitor may fail or time out before that counts. A resource that is not running is "
+        "recovered at once. Not with Pacemaker.",
+    ),
     _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _text(
         COMPARE_FILES,

@@ -400,6 +400,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The answering daemon and the DC take `GetForecast` from the user who asked."""
     older_agents: tuple[NodeId, ...] | None = None
     """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
+    without_retries: tuple[NodeId, ...] | None = None
+    """The nodes that ignore `monitor-retries`. None: the answering daemon is one of them."""
     without_address: tuple[NodeId, ...] | None = None
     """The peers whose hashelld lacks the agents Address and Process; None if the answering daemon lacks them."""
     refusals: dict[str, str] = {}

@@ -39,6 +39,8 @@ DEVICE_CALLS: Final = "device-calls"
 """It runs fencing agents for the DC (`wire.fencing`)."""
 LARGE_PACKETS: Final = "large-packets"
 """It takes padded beats, and answers a padded `Pulse`."""
+RETRIES: Final = "monitor-retries"
+"""It carries out the meta attribute of this name."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -57,6 +59,7 @@ FEATURES: Final = frozenset(
         DIFFERENCES,
         FORECASTS,
         LARGE_PACKETS,
+        RETRIES,
         SELF_CHECK,
         WATCHDOG_PROMISE,
         *OF_ALL_NODES,

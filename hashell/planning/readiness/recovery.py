@@ -14,8 +14,10 @@ from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.durations import Durations
 from hashelld.cib.view import ClusterView
 from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
-from hashelld.model.action import ActionKind
+from hashelld.model.action import Action, ActionKind
+from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.unasked import BARRED, HELD
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
@@ -100,9 +102,31 @@ def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | 
     return undone
 
 
+def _is_given_back(action: Action) -> bool:
+    """Without its agent, a probe finds the resource stopped, and a fencing device fails."""
+    is_probe = action.operation == "monitor" and not action.interval_ms
+    return not is_probe and action.agent is not None and action.agent.standard != "stonith"
+
+
+def _with_mark(view: ClusterView, action: Action, missing: Missing) -> ClusterView:
+    assert action.resource is not None, action.label
+    kind = BARRED if action.operation == "start" else HELD
+    mark = ActionResult(resource=action.resource, operation=kind, status=OpStatus.CANCELLED, reason=missing.text)
+    nodes = (
+        replace(node, status=replace(node.status, operations=(*node.status.operations, mark)))
+        if node.node == action.node
+        else node
+        for node in view.nodes
+    )
+    return replace(view, nodes=tuple(nodes))
+
+
 def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str], lacks: Lacks | None) -> ClusterView:
     """Instances that have started get the lowest promotion score: one that runs already is preferred."""
     undone = _undone(transition, lacks)
+    for at, missing in undone.items():
+        if missing and missing.is_uncallable and _is_given_back(transition.actions[at]):
+            view, undone[at] = _with_mark(view, transition.actions[at], missing), None
     failures = {
         transition.actions[at].label: missing.rc_of(transition.actions[at]) for at, missing in undone.items() if missing
     }

@@ -234,13 +234,13 @@ class Cluster:
         return replace(found, waits=tuple(wait for wait in waits if wait.ms > 0))
 
     def _with_fenced(self, found: Takeover, recovery: Recovery, lost: tuple[NodeId, ...]) -> Takeover:
-        """A node that cannot call an agent fails at the stop, too. It is fenced for that, which may cost the quorum."""
+        """With on-fail=fence, a node is fenced for a start that fails, which may cost the quorum."""
         missing = tuple(dict.fromkeys(recovery.failed.values()))
         off = {node.node for node in recovery.view.nodes if not node.online}
-        fenced = {one.node: one for one in sorted(missing, key=lambda one: one.fails_stop) if one.node in off}
+        fenced = {one.node: one for one in missing if one.node in off}
         if fenced and found.obstacle is None:
             first, side = next(iter(fenced.values())), self.voters.present.difference(lost, fenced)
-            text = f"{first.text}; the stop fails there, so {stated(fenced, 'is fenced')}"
+            text = f"{first.text}; the start fails there, so {stated(fenced, 'is fenced')}"
             if obstacle := self.without_quorum(side):
                 obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", first.advice, is_midway=True)
                 found = self._stopped(side, (*lost, *fenced), obstacle)

@@ -42,6 +42,7 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
+from hashelld.model.unasked import HELD
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -426,7 +427,13 @@ class ClusterNodes:
     def told_kept(self) -> tuple[str, ...]:
         """A line for people about each node that cannot leave, with the reason."""
         stuck = {node: why for node in self.leaving if (why := self._why_stuck(node))}
-        return tuple(f"{node}: {why}" for node, why in {**stuck, **self.kept}.items())
+        held = {
+            node: f"{CANNOT_LEAVE}: it cannot call the agent of {one.resource} ({one.reason}); correct that"
+            for node in self.kept
+            for one in self.status_of(node).operations
+            if one.operation == HELD
+        }
+        return tuple(f"{node}: {why}" for node, why in {**stuck, **self.kept, **held}.items())
 
     def _why_stuck(self, node: NodeId) -> str:
         """Why a node cannot leave, if the stop of a resource failed there; otherwise empty."""

@@ -51,7 +51,7 @@ class Started:
         self._unprobed = set(self._records)
         """What only an earlier daemon has seen."""
         self._replaced: dict[ResourceId, StartRecord | None] = {}
-        """For each start under way, the record before it."""
+        """For each start or promotion under way, the record before it."""
         self._unwritten: dict[ResourceId, StartRecord | None] = {}
         for resource, record in self._records.items():
             table.agents.put(resource, record.agent)
@@ -149,10 +149,13 @@ class Started:
         return None
 
     def on_begun(self, action: Action) -> None:
-        """An agent is about to run. A start may take effect even if this daemon does not see its end."""
+        """An agent is about to run. A start or promotion may take effect even if this daemon does not see its end."""
         if action.operation in _STARTING:
             self._replaced.setdefault(resource_of(action), self._records.get(resource_of(action)))
             self._define(action, StopTerms())
+        elif action.operation == "promote" and (record := self._records.get(resource_of(action))) is not None:
+            self._replaced.setdefault(record.resource, record)
+            self._set(record.resource, replace(record, is_promoted=True))
 
     def withdraw(self, resource: ResourceId) -> None:
         """The agent was not run after all."""

@@ -38,7 +38,7 @@ from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, FORECASTS, OF_ALL_NODES
+from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, FORECASTS, OF_ALL_NODES, RETRIES
 
 
 if TYPE_CHECKING:
@@ -58,10 +58,10 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
     return tuple(found)
 
 
-def _without_address(machines: Machines) -> tuple[NodeId, ...]:
+def _without(machines: Machines, feature: str) -> tuple[NodeId, ...]:
     """A peer that is away counts as what it was: it will probably return with the same release."""
     state, peers = machines.state, machines.state.membership
-    known = (one for one in peers.lacking(ADDRESS_AND_PROCESS) if peers.content(one) is not None)
+    known = (one for one in peers.lacking(feature) if peers.content(one) is not None)
     return tuple(one for one in known if not state.is_arbiter(one))
 
 
@@ -142,7 +142,8 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         device_callers=device_callers(state),
         can_forecast=can_forecast(machines),
         older_agents=older_peers(machines),
-        without_address=_without_address(machines),
+        without_address=_without(machines, ADDRESS_AND_PROCESS),
+        without_retries=_without(machines, RETRIES),
         refusals={name: _refusal(machines, name) for name in OF_ALL_NODES if name in state.settings.features},
         pills=machines.pills.known(),
         unpromised=summary.unpromised,

@@ -101,13 +101,15 @@ class Obstacles:
         return ""
 
     def _is_unasked(self, step: Step) -> bool:
-        """Is it a probe on a node that has not joined yet?"""
+        """Is it a probe on a node that has not joined yet, or that cannot call the agent?"""
         is_look = step.is_probe and not step.is_runnable and step.node is not None
-        return is_look and self._situation.nodes[step.node or 0].is_pending
+        node = self._situation.nodes[step.node or 0]
+        return is_look and (node.is_pending or (step.item is not None and step.item.history_id in node.unasked))
 
     def _unknown_at(self, probe: Step) -> str:
         assert probe.node is not None
-        return f"{self._situation.node_id(probe.node)}{_JOINING}"
+        node = self._situation.nodes[probe.node]
+        return f"{node.id}{_JOINING}" if node.is_pending else f"{node.id} cannot probe it, so it may be running there"
 
     def _under_way(self, item: Item) -> str:
         """`its start is under way on n1`, `a probe is under way on n2`."""

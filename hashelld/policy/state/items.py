@@ -73,6 +73,7 @@ class Item(msgspec.Struct, eq=False):
     is_interleaved: bool = False
     allows_migration: bool = False
     is_watched: bool = True
+    monitor_retries: int = 0
     allows_unhealthy: bool = False
     is_device: bool = False
     is_remote_connection: bool = False

@@ -43,6 +43,7 @@ def settle(item: Item, settings: ClusterProperties, *, has_unfencing: bool, is_p
     item.is_managed = is_managed and not item.is_maintenance
     item.notifies = truth(meta.get("notify"), default=False)
     item.is_watched = truth(meta.get("watch"), default=True)
+    item.monitor_retries = max(0, score_of(meta.get("monitor-retries"), 0))
     item.allows_unhealthy = truth(meta.get("allow-unhealthy-nodes"), default=False)
     item.allows_migration = truth(meta.get("allow-migrate"), default=item.is_remote_connection)
     item.needs = needs_of(item, settings, has_unfencing=has_unfencing)

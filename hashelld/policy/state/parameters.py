@@ -84,4 +84,7 @@ def own_operation_digest(situation: Situation, item: Item, op: Op, node: int) ->
     own = own_digest(situation, item, node)
     origin = (op.origin,) if op.origin else ()  # Without one, the digest is that of earlier releases.
     unwatched = () if item.is_watched else (UNWATCHED,)
-    return digest((own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params, *origin, *unwatched))
+    retries = (item.monitor_retries,) if item.monitor_retries else ()
+    return digest(
+        (own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params, *origin, *unwatched, *retries)
+    )

@@ -61,7 +61,7 @@ class _Propagation:
         self._wholes: list[CollectiveEvent | None] = [None] * len(graph.steps)
         self._above: dict[int, list[CollectiveEvent]] = {}
         """By part: the events that stand for it."""
-        self._holds = Holds(self._wholes, is_own=not situation.view.feature_set)
+        self._holds = Holds(graph, self._wholes, is_own=not situation.view.feature_set)
 
     def run(self) -> None:
         self._sum_up()

@@ -52,12 +52,17 @@ def hold(item: Item, reason: str) -> None:
 class Holds:
     """Follows orderings from stuck resources to all that they need."""
 
-    def __init__(self, collectives: list[CollectiveEvent | None], *, is_own: bool) -> None:
+    def __init__(self, graph: Graph, collectives: list[CollectiveEvent | None], *, is_own: bool) -> None:
         self._collectives = collectives
         self._is_own = is_own
         """The cluster runs hashelld. Pacemaker follows neither demotes nor single instances."""
-        self._kept = {part.index for whole in collectives if whole for part in whole.parts if _is_unasked(part)}
-        """Steps that cannot happen because something stuck needs what they would stop."""
+        self._kept = {
+            step.index for step in graph.steps if step.item and step.item.why_unasked and step.task in GOING_DOWN
+        }
+        """Steps that cannot happen because something stuck needs what they would stop.
+
+        A resource whose agent cannot be called may be healthy, so it keeps all that it needs.
+        """
 
     def behind(self, first: Step, then: Step) -> Iterator[tuple[Step, Step, bool]]:
         """The steps that a binding edge makes impossible: each with its cause, and whether it newly holds others.
@@ -113,12 +118,7 @@ class Holds:
             yield from self._keep(part, cause)
 
     def _is_kept(self, step: Step) -> bool:
-        return step.index in self._kept or _is_unasked(step) or any(map(self._is_kept, self._parts(step)))
-
-
-def _is_unasked(step: Step) -> bool:
-    """Such a resource may be healthy, so it keeps all that it needs."""
-    return step.item is not None and bool(step.item.why_unasked) and step.task in GOING_DOWN
+        return step.index in self._kept or any(map(self._is_kept, self._parts(step)))
 
 
 def _is_stuck(step: Step) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashelld.model.action import FINAL_STOP, INTERVAL_ORIGIN, UNWATCHED, Action, ActionKind
+from hashelld.model.action import FINAL_STOP, INTERVAL_ORIGIN, MONITOR_RETRIES, UNWATCHED, Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.digests import all_digest
 from hashelld.policy.history.on_fail import like_monitor
@@ -104,6 +104,8 @@ class Writer:
             meta["on_fail"] = "block"  # The only inherited value that Pacemaker passes on.
         if step.interval_ms and not item.is_watched:
             meta[UNWATCHED] = "true"
+        if step.interval_ms and item.monitor_retries:
+            meta[MONITOR_RETRIES] = str(item.monitor_retries)
         _add_options(meta, op)
         if step.expected_rc:
             meta["op_target_rc"] = str(step.expected_rc)

@@ -104,18 +104,13 @@ def test_a_start_that_fails_leaves_a_service_down_or_sends_it_on(kind: str) -> N
 
 
 @pytest.mark.parametrize("kind", [AGENT, SECRET])
-@pytest.mark.parametrize(("votes", "nodes"), [(TWO, ()), (THREE, ()), (FIVE, (N3,))])
-def test_a_stop_that_fails_costs_the_node_and_its_vote(kind: str, votes: Electorate, nodes: tuple[str, ...]) -> None:
+@pytest.mark.parametrize(("votes", "nodes"), [(TWO, ()), (THREE, (N3,)), (FIVE, (N3,))])
+def test_a_node_that_cannot_call_the_agent_is_skipped(kind: str, votes: Electorate, nodes: tuple[str, ...]) -> None:
     shell = cluster(votes, POWER + "location last web 10: node3\n" * bool(nodes), node2=lacking(kind))
     found = loss(shell)
-    assert f"node2 lacks the {kind} x, which web needs; the stop fails there, so node2 is fenced" in found.text
+    assert nodes or found.services[0].why == f"node2 lacks the {kind} x, which web needs"
     assert (found.services[0].nodes, found.fails) == (nodes, not nodes)
     assert examine(shell.session.view(), shell.session.status(), is_quick=True).verdict == readiness(shell).verdict
-
-
-def test_without_fencing_a_stop_that_fails_blocks_the_service() -> None:
-    found = loss(cluster(THREE, "property stonith-enabled=false", node2=lacking(AGENT)))
-    assert (found.fails, found.services[0].why) == (True, "node2 lacks the agent x, which web needs")
 
 
 def test_a_node_without_the_secret_of_a_device_cannot_fence() -> None:
@@ -269,7 +264,7 @@ def test_a_node_with_an_older_daemon_is_named_and_taken_to_have_everything() -> 
 
 def test_a_quorum_that_is_lost_during_a_takeover_fails_it_whatever_would_run_on() -> None:
     more = "clone webs web meta clone-max=2\nlocation far webs 70: node3\nproperty no-quorum-policy=ignore"
-    shell = cluster(THREE, POWER + more, node2=lacking(AGENT))
+    shell = cluster(THREE, POWER + "op_defaults on-fail=fence\n" + more, node2=lacking(UNIT))
     assert (loss(shell).fails, loss(shell).services[0].nodes) == (True, (N3,))
 
 

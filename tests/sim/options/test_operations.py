@@ -208,3 +208,13 @@ def test_on_fail_of_a_resource_in_a_container(setting: str, expected: str) -> No
     trial.configure(f"primitive inner Dummy meta container=web {WATCHED} {setting}")
     trial.crash("inner", "n2")
     assert (trial.changes("web"), trial.changes("inner")) == (expected, "stop n2, start n2")
+
+
+@outcomes("meta", {"monitor-retries=0": 1, "monitor-retries=2": 3})
+def test_so_many_monitors_fail_before_a_recovery(setting: str, expected: int) -> None:
+    trial = Trial(web("op monitor interval=1s"))
+    trial.watch()
+    trial.configure(web(f"meta {setting} op monitor interval=1s"))
+    trial.agents("n2").broken.add(("web", "monitor"))
+    trial.world.until(lambda: bool(trial.called("stop")), 5_000, "web is recovered")
+    assert sum(call.rc == 1 for call in trial.called("monitor")) == expected

@@ -47,8 +47,10 @@ CASES = {
     "agent-never-installed": Case(harm=f"rm {AGENT}", is_early=True, named=f"the agent {OCF}"),
     "agent-removed": Case(harm=f"rm {AGENT}", named=f"the agent {OCF}"),
     "agent-not-executable": Case(harm=f"chmod -x {AGENT}", named=f"the agent {OCF}"),
-    "agent-removed-of-three": Case(nodes=3, harm=f"rm {AGENT}", named=f"the agent {OCF}"),
-    "agent-removed-no-fencing": Case(nodes=3, more="property stonith-enabled=false", harm=f"rm {AGENT}", named=OCF),
+    "agent-removed-of-three": Case(nodes=3, harm=f"rm {AGENT}", named=f"the agent {OCF}", ends_on="node3"),
+    "agent-removed-no-fencing": Case(
+        nodes=3, more="property stonith-enabled=false", harm=f"rm {AGENT}", named=OCF, ends_on="node3"
+    ),
     "agent-on-remote-node": Case(nodes=3, remote="node2", harm=f"rm {AGENT}", named=OCF, ends_on="node3"),
     "agent-not-needed": Case(
         nodes=3, more="location no app -inf: node2", harm=f"rm {AGENT}", named="", ends_on="node3"

@@ -1,0 +1,206 @@
+"""An agent that could not be called says nothing: nothing is stopped, started twice or fenced for it."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pytest
+
+from hashell.outcomes import StatusReport
+from hashelld.core.events import Terminate
+from hashelld.wire.self_check import AGENT, SECRET
+from tests.sim.machines.equipment import PROCESSES
+from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
+from tests.sim.scenarios.steps import leave, say, switch_off_all_but
+
+
+pytestmark = pytest.mark.gate
+
+WHILE_MS: Final = 8_000
+SECRETIVE: Final = "params passwd=secret:pw"
+WEB: Final = web(f"{SECRETIVE} {WATCHED}")
+BETWEEN: Final = "primitive fs Dummy\nprimitive ip Dummy\ngroup g fs web ip\n"
+PROMOTABLE: Final = (
+    DATABASE.replace(" op ", f" {SECRETIVE} op ", 1)
+    + "\nclone dbs db meta promotable=true notify=true\nlocation first dbs role=Promoted 100: n2\nprimitive ip Dummy"
+    + "\ncolocation with inf: ip dbs:Promoted\norder then Mandatory: dbs:promote ip:start"
+)
+
+
+class Lacking(Trial):
+    def take(self, *nodes: str, thing: tuple[str, str] = (SECRET, "pw")) -> Lacking:
+        self.watch()
+        for node in nodes:
+            self.agents(node).equipment.take(*thing)
+        return self
+
+    def do(self, line: str = "") -> None:
+        if line:
+            say(self.world, line)
+        self.world.run(WHILE_MS)
+
+    def mend(self) -> None:
+        """Give everything back. The cluster was at rest before, and has nothing left to tell afterwards."""
+        controller = self.world.daemon(self.world.dc()).node.machines.role.dc.controller
+        plans = controller.transition_number
+        self.world.run(2_000)
+        assert controller.transition_number == plans
+        for host in self.world.hosts.values():
+            host.agents.equipment.give_all()
+        self.do()
+        assert not self.told()
+
+    def told(self) -> list[str]:
+        report = say(self.world, "status")
+        assert isinstance(report, StatusReport)
+        return [one.text for one in report.findings if one.label in ("BLOCKED", "FAILED")]
+
+    def restart_daemon(self, node: str) -> None:
+        self.do("maintenance on")
+        leave(self.world, node)
+        self.world.host(node).start_daemon()
+        self.do()
+        self.do("maintenance off")
+
+    @property
+    def is_untouched(self) -> bool:
+        return not self.called(*CHANGES) and not self.fenced()
+
+
+@pytest.mark.parametrize("thing", [(SECRET, "pw"), (AGENT, "ocf:heartbeat:Dummy"), (PROCESSES, "")])
+def test_a_service_stays_when_no_node_can_call_its_agent_and_is_monitored_again_afterwards(thing):
+    trial = Lacking(WEB + BETWEEN).take("n1", "n2", "n3", thing=thing)
+    trial.do()
+    assert trial.is_untouched
+    assert trial.told()[0].startswith("web is left as it is, unmonitored: n2 cannot call its agent (")
+    trial.mend()
+    assert trial.is_untouched
+    trial.crash("web", "n2")
+    assert trial.changes("web") == "stop n2, start n2"
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_nothing_stops_for_a_restart_with_a_secret_that_the_node_lacks(is_undone):
+    trial = Lacking(WEB + BETWEEN).take("n2", "n3", thing=(SECRET, "new"))
+    trial.configure(WEB.replace(":pw", ":new"), WHILE_MS)
+    assert trial.is_untouched
+    assert trial.called("monitor")[-1].ended_ms > trial.world.timeline.now - 2_000
+    assert trial.told()[0].startswith("web cannot start or restart on n2")
+    if is_undone:
+        trial.configure(WEB)
+        assert not trial.told()
+    trial.mend()
+    assert trial.changes("web") == ("" if is_undone else "stop n2, start n2")
+
+
+@pytest.mark.parametrize("text", [WEB + BETWEEN, PROMOTABLE], ids=["group", "promotable"])
+@pytest.mark.parametrize("is_restarted", [False, True], ids=["refreshed", "restarted"])
+def test_a_probe_that_never_ran_starts_no_second_copy(text, is_restarted):
+    trial = Lacking(text)
+    trial.do()
+    trial.take("n2")
+    if is_restarted:
+        trial.restart_daemon("n2")
+    else:
+        trial.do("resource refresh")
+    assert trial.told()
+    trial.mend()
+    assert trial.is_untouched
+
+
+@pytest.mark.parametrize(
+    "below", ["group g fs web", "group g fs\norder o Mandatory: g web", "clone c web\norder o Mandatory: fs c"]
+)
+def test_a_stop_that_never_ran_keeps_what_the_resource_needs_and_holds_up_nothing_else(below):
+    others = "primitive fs Dummy\nprimitive other Dummy\nlocation a fs 9: n2\nlocation b other 9: n2\n"
+    trial = Lacking(web(f"{SECRETIVE} op stop on-fail=ignore") + others + below).take("n2")
+    trial.do("node standby n2")
+    assert (trial.agents("n2").active(), trial.fenced()) == (["fs", "web"], [])
+    assert trial.places("other")
+    trial.mend()
+    assert not trial.agents("n2").active()
+    assert "n3" in trial.places("web")
+
+
+def test_a_start_that_never_ran_needs_neither_a_stop_nor_a_cleanup():
+    trial = Lacking(WEB)
+    trial.do("resource stop web")
+    trial.take("n1", "n2", "n3").do("resource start web")
+    assert trial.is_untouched
+    trial.mend()
+    assert trial.places("web") == "n2"
+
+
+def test_the_service_of_a_lost_node_skips_a_node_that_cannot_start_it():
+    trial = Lacking(WEB).take("n2", "n3")
+    trial.do()
+    trial.world.host("n2").power_cut()
+    trial.do()
+    assert (trial.changes("web"), trial.fenced()) == ("start n1", ["reboot n2"])
+
+
+@pytest.mark.parametrize(("thing", "meanwhile"), [((AGENT, "ocf:heartbeat:Dummy"), "n3"), ((PROCESSES, ""), "")])
+def test_a_first_probe_counts_as_stopped_only_if_the_node_lacks_a_file(thing, meanwhile):
+    trial = Lacking().take("n2", thing=thing)
+    trial.configure(WEB)
+    assert trial.places("web") == meanwhile
+    trial.mend()
+    assert trial.places("web") == "n2"
+
+
+def test_no_instance_is_promoted_beside_one_that_cannot_be_demoted():
+    trial = Lacking(PROMOTABLE)
+    trial.do()
+    trial.take("n2").configure("location first dbs role=Promoted 100: n3", WHILE_MS)
+    assert (trial.promoted(), trial.places("ip")) == (["n2"], "n2")
+    trial.mend()
+    assert (trial.promoted(), trial.fenced()) == (["n3"], [])
+
+
+def test_a_failover_promotes_the_instance_that_can_be_asked():
+    trial = Lacking(PROMOTABLE + "\nlocation next dbs role=Promoted 50: n3")
+    trial.do()
+    trial.take("n3").world.host("n2").power_cut()
+    trial.do()
+    assert (trial.promoted(), trial.places("ip"), trial.fenced()) == (["n1"], "n1", ["reboot n2"])
+
+
+@pytest.mark.parametrize("node", ["n2", "n3"])
+def test_a_migration_goes_on_when_the_agent_is_back(node):
+    trial = Lacking(web("meta allow-migrate=true op monitor interval=1h")).take(node, thing=(AGENT, "Dummy"))
+    trial.configure("location second web 500: n3")
+    trial.mend()
+    assert trial.changes("web") == "migrate_to n2, migrate_from n3, stop n2"
+
+
+def test_a_daemon_ends_only_when_it_could_stop_its_service():
+    trial = Lacking(WEB).take("n2")
+    trial.world.daemon("n2").take(Terminate())
+    trial.do()
+    assert trial.is_untouched
+    trial.mend()
+    assert (trial.world.host("n2").daemon, trial.places("web"), trial.fenced()) == (None, "n3", [])
+
+
+def test_without_quorum_the_stop_is_tried_again():
+    trial = Lacking(WEB + BETWEEN).take("n2")
+    switch_off_all_but(trial.world, "n2")
+    trial.do()
+    assert trial.agents("n2").active() == ["fs", "web"]
+    trial.agents("n2").equipment.give_all()
+    trial.do()
+    assert not trial.agents("n2").active()
+
+
+def test_without_quorum_the_watchdog_ends_what_cannot_be_stopped():
+    trial = Lacking(WEB, watchdog=WATCHDOG).take("n2")
+    switch_off_all_but(trial.world, "n2")
+    trial.world.until(lambda: not trial.places("web"), 15_000, "n2 is reset")
+
+
+def test_a_new_id_waits_for_the_stop_of_the_old_one():
+    trial = Lacking(WEB).take("n2")
+    trial.do("configure rename web shop --force")
+    assert trial.is_untouched
+    trial.mend()
+    assert (trial.places("web"), trial.places("shop")) == ("", "n2")
