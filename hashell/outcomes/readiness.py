@@ -113,3 +113,4 @@ class QuickReadiness(msgspec.Struct, frozen=True):
     placement: tuple[tuple[str, str, str], ...]
     assumed: tuple[str, ...]
     notes: tuple[str, ...]
+    has_fault: bool = False

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Hashable
+from queue import SimpleQueue
 from typing import Final
 
 from hashelld.io.clock import Clock
@@ -21,28 +22,28 @@ class Writer:
 
     def __init__(self, clock: Clock, name: str) -> None:
         self._clock = clock
-        self._changed = threading.Condition(threading.Lock())
+        self._keys: SimpleQueue[Hashable | None] = SimpleQueue()
         self._waiting: dict[Hashable, Callable[[], None]] = {}
-        self._asked = self._done = 0
         self._times: tuple[Millis, Millis | None] = (0, None)
         """The stalls that have ended, and when the write under way began. They change together."""
-        self._is_closed = False
         self._thread = threading.Thread(target=self._run, name=name, daemon=True)
         self._thread.start()
 
     def put(self, key: Hashable, write: Callable[[], None]) -> None:
         """Have this called in the thread. It must handle its own errors."""
         assert self._thread.is_alive(), f"the thread '{self._thread.name}' has ended"
-        with self._changed:
-            self._waiting[key] = write
-            self._asked += 1
-            self._changed.notify_all()
+        self._waiting[key] = write
+        self._keys.put(key)
 
     def wait(self, span_ms: Millis = STALL_MS) -> None:
         """Wait for the writes so far. The time that the disk has been silent counts, so a stall costs it only once."""
-        asked, left_ms = self._asked, span_ms - self.silent_ms(self._clock.now())
-        with self._changed:
-            self._changed.wait_for(lambda: self._done >= asked, max(0, left_ms) / 1000)
+        left_ms = span_ms - self.silent_ms(self._clock.now())
+        if left_ms > 0 and (self._waiting or self._times[1] is not None):
+            reached = threading.Lock()
+            reached.acquire()
+            self._waiting[reached] = reached.release
+            self._keys.put(reached)
+            reached.acquire(timeout=left_ms / 1000)
 
     def silent_ms(self, now: Millis) -> Millis:
         """How long the write under way has taken; 0 if there is none."""
@@ -57,22 +58,12 @@ class Writer:
 
     def close(self) -> None:
         """Finish the writes, unless the disk hangs."""
-        with self._changed:
-            self._is_closed = True
-            self._changed.notify_all()
         self.wait(_CLOSE_MS)
+        self._keys.put(None)
 
     def _run(self) -> None:
-        asked = 0
-        while True:
-            with self._changed:
-                self._done = asked
-                self._changed.notify_all()
-                self._changed.wait_for(lambda: self._waiting or self._is_closed)
-                writes, self._waiting, asked = self._waiting, {}, self._asked
-            if not writes:
-                return
+        while (key := self._keys.get()) is not None:
             self._times = self._times[0], self._clock.now()
-            for write in writes.values():
+            if (write := self._waiting.pop(key, None)) is not None:
                 write()
             self._times = self.stalled_ms(), None

@@ -39,10 +39,10 @@ def spawn(
     A fourth handle is its mark. It leads its own process group before this returns.
     `before` is called at the last moment. `OSError` or `ValueError` if it cannot be started.
     """
-    if any(not name or "=" in name[1:] for name in environment):
+    if "" in environment or "=" in "".join(environment):
         raise ValueError("illegal environment variable name")
     arguments = _strings(argv)
-    variables = _strings(f"{name}={value}" for name, value in environment.items())
+    variables = _strings(list(map("=".join, environment.items())))
     actions, attributes, pid = _Opaque(), _attributes(), ctypes.c_int()
     _check(_LIBC.posix_spawn_file_actions_init(actions))
     try:
@@ -74,11 +74,14 @@ def open_mark(mark: str) -> int | None:
     return None if handle < 0 else handle
 
 
-def _strings(texts: Iterable[str]) -> ctypes.Array[ctypes.c_char_p]:
-    encoded = [os.fsencode(text) for text in texts]
-    if any(b"\0" in text for text in encoded):
+def _strings(texts: Sequence[str]) -> ctypes.Array[ctypes.c_char_p]:
+    """One text is encoded much faster than many, and an agent has dozens of variables."""
+    encoded = os.fsencode("\0".join(texts)).split(b"\0") if texts else []
+    if len(encoded) != len(texts):
         raise ValueError("embedded null byte")
-    return (ctypes.c_char_p * (len(encoded) + 1))(*encoded, None)
+    made = (ctypes.c_char_p * (len(encoded) + 1))()
+    made[:-1] = encoded
+    return made
 
 
 def _signal_set(numbers: Iterable[int]) -> ctypes.Array[ctypes.c_uint64]:
