@@ -94,6 +94,18 @@ class Expected(msgspec.Struct, frozen=True, order=True):
     """It restarts, and does not move."""
 
 
+class Unmanaged(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What people may have changed by hand, so that it has to be probed before it is managed again."""
+
+    resources: tuple[ResourceId, ...] = ()
+    nodes: tuple[NodeId, ...] = ()
+    """Those that were in maintenance."""
+    probes: dict[ResourceId, tuple[NodeId, ...]] = {}
+    """The probes that are due: for each resource, the nodes that have not answered yet."""
+    leaving: tuple[NodeId, ...] = ()
+    """The nodes that want to leave, and whose probes have become due for that reason."""
+
+
 class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The complete input of `plan`. Equal views give equal plans."""
 
@@ -107,6 +119,10 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     restarting: tuple[tuple[ResourceId, NodeId], ...] = ()
     """Resources that have to restart on these nodes, because an earlier plan has started what they need."""
     expected: tuple[Expected, ...] = ()
+    unmanaged: Unmanaged = Unmanaged()
+    """According to earlier plans of the DC."""
+    has_retries: bool = False
+    """The DC tries again what has failed on all nodes. Forecasts do not count on the success of that."""
     now_ms: int = 0
     """Wall-clock milliseconds, used for failure-timeout and rules."""
     dc: NodeId | None = None

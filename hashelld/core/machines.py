@@ -64,7 +64,7 @@ class Machines:
         self.alerts = Alerts(state, runs.take)
         self.claim = TwoNodeClaim(state, self.fencer, self._claim_delay_ms)
         self.stop_all = StopAll(state, self.lrm)
-        self.member = Member(state, self.lrm, self.stop_all, self.member_replication)
+        self.member = Member(state, self.lrm, self.stop_all, self.member_replication, lambda: self.role.summary)
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
         self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills))

@@ -509,6 +509,7 @@ class Node:
             dc.quorum_changes.expect(state.log.version.serial + 1, forced.origin, forced.told)
         dc.recorder.remember(now, self.role.picture, self.role.memory, self.role.told_until_ms(now))
         dc.nodes.remember(self.role.picture, self.role.told_until_ms(now))
+        dc.nodes.reprobes.merge(last_summary(self.role.summary).unmanaged)
         dc.controller.notifications.remember(self.role.picture)
         dc.begin(wall_ms, founding=founding, alone=change, confirmed=confirmed)
         self.role.begin(dc)

@@ -279,6 +279,12 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "Number of failures after which the resource moves to another node; 0 means never.",
     ),
     _duration("failure-timeout", "0", "Forget failures that are older than this; 0 means never."),
+    _boolean(
+        "keep-trying",
+        "true",
+        "Keep trying, with pauses, when failures have banned the resource from all nodes. The default is false if "
+        "`migration-threshold` or `start-failure-is-fatal=true` is set.",
+    ),
     _boolean("allow-migrate", "false", "Use live migration to move the resource, if its agent supports it."),
     _boolean("allow-unhealthy-nodes", "false", "Allow the resource to run on unhealthy nodes."),
     _boolean(

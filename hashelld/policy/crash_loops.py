@@ -29,8 +29,7 @@ def why_paused(situation: Situation, item: Item, task: str, at: int) -> str:
     if (
         count is None
         or not _needs(item, task, at)
-        or _has_moved(situation, item, at, count)
-        or _takes_over(item, count)
+        or (at not in item.retried_on and (_has_moved(situation, item, at, count) or _takes_over(item, count)))
     ):
         return ""
     node, pause = situation.node_id(at), format_duration(count.pause_ms)

@@ -8,7 +8,7 @@ from contextlib import suppress
 import msgspec
 from msgspec.structs import replace
 
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Unmanaged
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.actions.fencing import add_fencing
 from hashelld.policy.actions.migration import broken_migrations
@@ -25,7 +25,9 @@ from hashelld.policy.placing.assign import place
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
+from hashelld.policy.placing.retries import Retries, choose_retries
 from hashelld.policy.placing.tickets import apply_tickets
+from hashelld.policy.reprobes import with_reprobes
 from hashelld.policy.resting.coupling import is_coupled
 from hashelld.policy.resting.find import Rest, rest_after
 from hashelld.policy.resting.reach import unreached
@@ -81,26 +83,9 @@ class Plan:
         Returns what else cannot stop, because something stuck needs it, with the reason. If this is given back as
         `held`, nothing restarts for the sake of a stop that does not happen; otherwise, it would in each plan.
         """
-        self._rounds += 1
-        situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
-        observe(situation)  # The histories: what runs where, what failed, what is unknown.
-        note_old_copies(situation)
-        heed_marks(situation)
-        resume_restarts(situation)
-        keep_seats(situation)
-        for name in broken:
-            situation.by_id[name].allows_migration = False
-        for name, reason in held.items():
-            hold(situation.by_id[name], reason)
-        read_colocations(situation)
-        for name in self._drawn:
-            ignore_dependents(situation.by_id[name])
-        apply_locations(situation)  # Scores: locations, health…
-        apply_tickets(situation)
-        fence_for_tickets(situation)
-        apply_criteria(situation)  # …failures, locks, stickiness.
-        colocations = Colocations(situation)
-        place(situation, colocations)  # Choose a node and a role for each resource.
+        situation, colocations = self._place(view, ledger, broken, held, {})
+        if retries := choose_retries(situation, lambda tried: self._place(view, None, broken, held, tried)[0]):
+            situation, colocations = self._place(view, ledger, broken, held, retries)
         graph = Graph()
         add_actions(situation, graph)
         cancel_outdated(situation, graph)
@@ -115,6 +100,33 @@ class Plan:
         self.graph = graph
         self.transition = emit(situation, graph)
         return {name: reason for name, reason in kept.items() if name not in held}
+
+    def _place(
+        self, view: ClusterView, ledger: Ledger | None, broken: frozenset[str], held: dict[str, str], retries: Retries
+    ) -> tuple[Situation, Colocations]:
+        self._rounds += 1
+        situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
+        observe(situation)  # The histories: what runs where, what failed, what is unknown.
+        note_old_copies(situation)
+        heed_marks(situation)
+        resume_restarts(situation)
+        keep_seats(situation)
+        for item in situation.primitives() if retries else ():
+            item.retried_on = tuple(retries.get(item.history_id, ()))
+        for name in broken:
+            situation.by_id[name].allows_migration = False
+        for name, reason in held.items():
+            hold(situation.by_id[name], reason)
+        read_colocations(situation)
+        for name in self._drawn:
+            ignore_dependents(situation.by_id[name])
+        apply_locations(situation)  # Scores: locations, health…
+        apply_tickets(situation)
+        fence_for_tickets(situation)
+        apply_criteria(situation)  # …failures, locks, stickiness.
+        colocations = Colocations(situation)
+        place(situation, colocations)  # Choose a node and a role for each resource.
+        return situation, colocations
 
 
 def _explained(before: tuple[Blocked, ...], now: tuple[Blocked, ...], held: set[str]) -> tuple[Blocked, ...]:
@@ -131,6 +143,7 @@ class Made(msgspec.Struct, frozen=True):
     implied: Implied
     """The restarts that the starts of the transition imply."""
     rest: Rest | None = None
+    unmanaged: Unmanaged = Unmanaged()
 
 
 class Planner:
@@ -173,7 +186,8 @@ def make_plan(view: ClusterView, after: tuple[ClusterView, Made] | None = None) 
     planner = Planner(None if after is None else (after[0], after[1].rest))
     made = planner.plan(view)
     assert planner.last is not None
-    return Made(made.transition, implied_restarts(made.situation, made.graph), planner.last[1])
+    transition, unmanaged = with_reprobes(made.situation, made.graph, made.transition)
+    return Made(transition, implied_restarts(made.situation, made.graph), planner.last[1], unmanaged)
 
 
 def holds_for(planned: ClusterView, made: Made, view: ClusterView) -> bool:

@@ -27,6 +27,7 @@ from hashelld.policy.placing.location_scores import (
     threshold_text,
 )
 from hashelld.policy.placing.read_colocations import read_colocations
+from hashelld.policy.placing.retries import may_retry
 from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
@@ -177,6 +178,12 @@ class Prospects:
         return "; ".join(f"on {listed(sorted(nodes))}, {why}" for why, nodes in alike.items())
 
     # -- Failures
+
+    def is_retried(self, name: str) -> bool:
+        """Has a primitive used up a node on which the DC tries it again if it has no other?"""
+        view = self._situation.view
+        items = self._placed.get(name, ()) if view.is_of_hashelld and not view.feature_set else ()
+        return any(may_retry(self._situation, item, at) for item in items for at in item.tallies)
 
     def limits(self) -> Iterator[Limit]:
         """The nodes from which failures ban a resource."""

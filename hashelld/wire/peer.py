@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from hashelld.cib.view import Unmanaged
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, NodeId, Number, ResourceId, Version
@@ -228,6 +229,8 @@ class Join(msgspec.Struct, frozen=True, array_like=True, tag="join"):
     leases: tuple[Lease, ...] = ()
     watchdog_promises: dict[NodeId, WatchdogPromise] = {}
     expects_migration: bool = False
+    unmanaged: Unmanaged = Unmanaged()
+    """What the last DC has told this node."""
 
 
 class Order(msgspec.Struct, frozen=True, array_like=True, tag="order"):

@@ -260,6 +260,8 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
     why = facts.obstacles.get(first.resource) or why or facts.prospects.why_stopped(first.resource)
     why = why or _awaited_fencing(facts)
     busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
+    if not busy and first.fail_counts and "next attempt" not in why and facts.prospects.is_retried(first.resource):
+        busy = "; the cluster keeps trying"
     return f"{subject} {state}{f': {why}' if why else ''}{busy}"
 
 

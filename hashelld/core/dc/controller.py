@@ -171,6 +171,7 @@ class Controller:
             newest_order=self.orders.newest,
             unplanned=unplanned,
             unpromised=unpromised_of(self._state, self.nodes),
+            unmanaged=self.nodes.reprobes.told,
             to_fence=self.dc_fencing.targets,
         )
 
@@ -230,7 +231,9 @@ class Controller:
             return
         if asks_refresh(order.action) and result.operation != REFRESH:
             self._refresh_singly(order.ordered_ms, peer)
-        if self.orders.is_news(order, self.transition_number):
+        is_probed = is_probe(order.action) and result.operation == "monitor"
+        is_awaited = is_probed and self.nodes.reprobes.on_probed(result.resource, peer, call)
+        if self.orders.is_news(order, self.transition_number) or (is_awaited and not self.orders.looked_at):
             self.nodes.replan("the last probe ended", is_routine=True)
         self._hold(peer, order.action, result)
         is_ok = order.is_expected(result)
@@ -428,7 +431,9 @@ class Controller:
         self.notifications.close()  # Again: a node may have been fenced since the last transition ended.
         notifying = self.notifications.unfinished()
         nodes = tuple(self.notifications.shown(self.orders.shown(node), view.cib) for node in view.nodes)
-        view = msgspec.structs.replace(view, nodes=nodes, notifying=notifying)
+        view = msgspec.structs.replace(
+            view, nodes=nodes, notifying=notifying, unmanaged=self.nodes.reprobes.shown(), has_retries=True
+        )
         made = self.attempts.plan(now, self._restarts.shown(view))
         if made is None:
             return  # The reasons for a plan stay, so the DC is not idle, and comes back here.
@@ -436,6 +441,7 @@ class Controller:
             self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._pace.on_planned()
+        self.nodes.reprobes.on_plan(made.unmanaged, self.orders.newest)
         self.disk_wait.on_plan(now, made.transition.actions, self.plan_reasons, was_busy=self._is_abandoned)
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
             self.nodes.replan("attributes or results of monitors changed while the plan was made")

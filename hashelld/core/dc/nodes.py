@@ -31,6 +31,7 @@ from hashelld.core.dc.latecomers import Latecomers
 from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
+from hashelld.core.dc.reprobes import Reprobes
 from hashelld.core.effects import Level
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.failed_stops import with_unstoppable
@@ -83,7 +84,7 @@ class ClusterNodes:
         self.replication = DcReplication(state, disk, now)
         self.fabric_paths = FabricPaths(state, agents)
         self.orders = Orders(state.repeats)
-        self.arrivals = Arrivals(self.orders)
+        self.arrivals, self.reprobes = Arrivals(self.orders), Reprobes()
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
         self.latecomers = Latecomers(state, disk, self.is_joined)
         self.statuses: dict[NodeId, HeldStatus] = {}
@@ -201,6 +202,7 @@ class ClusterNodes:
         self.survivors.pop(node, None)
         self.fabric_paths.settled(node)
         self.arrivals.on_join()
+        self.reprobes.merge(message.unmanaged)
         if self.leaving.get(node) != incarnation:  # A node that wants to leave still does, however often it joins.
             self._end_leave(node)
         self.replan(f"{node} joined")

@@ -13,6 +13,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.view import Unmanaged
 from hashelld.model.ids import NO_VERSION, NodeId, ResourceId, Version
 from hashelld.wire.client import Fenced
 from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
@@ -66,6 +67,7 @@ class Summary(msgspec.Struct, frozen=True):
     """The nodes that the newest plan fences. Connected ones are among them, for example after a failed stop."""
     waits: tuple[str, ...] = ()
     """What the DC has been waiting for too long, each with the way out."""
+    unmanaged: Unmanaged = Unmanaged()
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from enum import Enum
 
 from hashelld.core.consensus.replication import MemberReplication
+from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Effect, Exit
 from hashelld.core.incidents import Comparison
 from hashelld.core.lrm.lrm import Lrm
@@ -43,7 +45,16 @@ class Goodbye(Enum):
 class Member:
     """One node's part as a member of the cluster; the DC's own node handles its orders in the same way."""
 
-    def __init__(self, state: NodeState, lrm: Lrm, stop_all: StopAll, member_replication: MemberReplication) -> None:
+    def __init__(
+        self,
+        state: NodeState,
+        lrm: Lrm,
+        stop_all: StopAll,
+        member_replication: MemberReplication,
+        summary: Callable[[], bytes] = bytes,
+    ) -> None:
+        self._summary = summary
+        """Gives what the last DC has reported."""
         self._state = state
         self._lrm = lrm
         self._stop_all = stop_all
@@ -120,7 +131,8 @@ class Member:
         state, status = self._state, self._reports.for_join(now)
         begun = self._lrm.begun(state.epoch)
         known = (state.absences.all(), state.leases.told(now), state.watchdog_promises.all())
-        state.send(peer, Join(status, self._void, begun, *known, state.may_get_migration))
+        unmanaged = last_summary(self._summary()).unmanaged
+        state.send(peer, Join(status, self._void, begun, *known, state.may_get_migration, unmanaged=unmanaged))
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""

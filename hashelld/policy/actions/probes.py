@@ -128,7 +128,7 @@ class Prober:
         if not nodes:
             return
         is_free = not (item.discovery or item.is_exclusive or top.is_exclusive)
-        op = _probe_op(self._maker.situation, item)
+        op = probe_op(self._maker.situation, item)
         add, probes = self._graph.add, []
         for node in nodes:
             at = node.index
@@ -219,7 +219,7 @@ def _will_stop(guest: Item, node: Node) -> bool:
     return guest.stage > Stage.STOPPED and guest.home is not None and guest.home not in guest.active
 
 
-def _probe_op(situation: Situation, item: Item) -> Op | None:
+def probe_op(situation: Situation, item: Item) -> Op | None:
     """The options of a probe: its own, or the defaults with the timeout of the most frequent monitor."""
     found = item.ops.get(("monitor", 0))
     if found is not None:

@@ -53,8 +53,20 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
     is_expired = bool(span_ms and total > 0 and last_ms) and notes.situation.now_ms > last_ms + span_ms
     if total > 0 and span_ms and last_ms and not is_expired:
         notes.situation.wake_at(last_ms + span_ms + PAST_MS)
-    item.tallies[at] = tally = Tally(total, last_ms, is_expired, ignored=ignored)
+    results = notes.histories[at].get(name, ()) if is_own and item.keeps_trying else ()
+    is_overcome = notes.situation.view.is_of_hashelld and any(_runs_after(one, last_ms) for one in results)
+    item.tallies[at] = tally = Tally(total, last_ms, is_expired, ignored=ignored, is_overcome=is_overcome)
     return tally
+
+
+def _runs_after(result: ActionResult, failed_ms: int) -> bool:
+    """Is it a start that is under way, or has a start or a probe shown the resource running since then?"""
+    if result.interval_ms or result.operation not in ("start", "monitor"):
+        return False
+    if result.status is OpStatus.PENDING:
+        return result.operation == "start"
+    is_running = result.status is OpStatus.COMPLETE and result.rc in (OCF_OK, OCF_RUNNING_PROMOTED)
+    return is_running and result.ended_ms > failed_ms > 0
 
 
 def is_expired(notes: Observation, item: Item, at: int, result: ActionResult) -> bool:

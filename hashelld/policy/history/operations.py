@@ -72,6 +72,10 @@ class Reading:
                 self._take(result)
         self._note_recurring(results)
 
+    @property
+    def _is_own(self) -> bool:
+        return not self.notes.situation.view.feature_set
+
     def rise(self) -> None:
         """The resource is active, but its role is not known."""
         self.stage = Stage.UNPROMOTED if self.item.is_promotable else Stage.STARTED
@@ -148,7 +152,8 @@ class Reading:
         if rc == OCF_NOT_RUNNING:
             if is_probe or rc == expected or not self.item.is_managed:
                 self.stage = Stage.STOPPED
-                self._clear_failure()
+                if not (is_probe and self._is_own):  # Otherwise `_succeed` clears the failures that do not last.
+                    self._clear_failure()
                 return OpStatus.COMPLETE
             return status
         if rc == OCF_RUNNING_PROMOTED:
@@ -181,7 +186,8 @@ class Reading:
             pass
         elif operation == "monitor":
             is_resolved = self.last_failed == (operation, result.interval_ms)
-            if self.stage < Stage.STARTED:
+            is_unpromoted = rc == OCF_OK and not result.interval_ms and self._is_own  # Perhaps by hand.
+            if self.stage < Stage.STARTED or is_unpromoted:
                 self.rise()
         elif operation == "migrate_to":
             is_resolved = False

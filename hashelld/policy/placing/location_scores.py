@@ -342,7 +342,7 @@ def is_threshold_reached(item: Item, node: int) -> bool:
     tally = item.tallies.get(node)
     if tally is None or tally.is_expired or tally.why_cleared or not item.threshold or item.is_threshold_lifted:
         return False
-    return tally.heeded >= item.threshold
+    return tally.heeded >= item.threshold and not tally.is_overcome and node not in item.retried_on
 
 
 def _banned(item: Item) -> Item:

@@ -24,6 +24,7 @@ def is_coupled(situation: Situation) -> bool:
         or len(situation.items) + sum(one.size for one in situation.resting.values()) > ITEMS_MAX
         or any(map(_is_shared, situation.nodes))
         or any(map(_needs_others, situation.items))
+        or any(node.id in situation.view.unmanaged.nodes and not node.is_maintenance for node in situation.nodes)
         or cannot_wait(situation)
     )
 

@@ -52,6 +52,8 @@ def _is_calm(item: Item) -> bool:
         return False
     if item.kind is not Kind.PRIMITIVE:
         return True
+    if not item.is_managed:
+        return False  # Each plan tells the DC what is unmanaged.
     if item.failure_timeout_ms and any(one.is_failed for results in item.results.values() for one in results):
         return False
     if item.home is None:

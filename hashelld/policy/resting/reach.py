@@ -28,7 +28,7 @@ def unreached(
     objects = _changed_objects(planned.cib, view.cib) if tops and _is_alike(planned, view) else None
     if objects is None:
         return {}
-    links = view.cib.derived(_Links)
+    links = view.cib.derived(Links)
     histories = [
         (before.status, after.status)
         for before, after in zip(planned.nodes, view.nodes, strict=True)
@@ -57,6 +57,8 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
         notifying=view.notifying,
         restarting=view.restarting,
         expected=view.expected,
+        unmanaged=view.unmanaged,
+        has_retries=view.has_retries,
     )
     return same == view and list(map(_bare, planned.nodes)) == list(map(_bare, view.nodes))
 
@@ -72,6 +74,7 @@ def _singled_out(view: ClusterView) -> Iterator[str]:
     yield from (name for name, _task in view.notifying)
     yield from (name for name, _node in view.restarting)
     yield from (one.resource for one in view.expected)
+    yield from (*view.unmanaged.resources, *view.unmanaged.probes)
     for node in view.nodes:
         yield from (one.resource for one in node.status.failures)
         yield from (one.resource for one in node.status.past_failures)
@@ -126,7 +129,7 @@ def _is_local(item: Object) -> bool:
     return isinstance(item, Primitive | Group | Clone | Colocation | Order | TicketConstraint)
 
 
-class _Links:
+class Links:
     """Which resources of a configuration are planned together: those in one container, colocation or order."""
 
     def __init__(self, cib: Cib) -> None:

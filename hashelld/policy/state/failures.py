@@ -80,6 +80,8 @@ class Tally(msgspec.Struct, frozen=True):
     """Why the count must be cleared now; empty if it must not."""
     ignored: int = 0
     """The part of the count that comes from operations with on-fail=ignore."""
+    is_overcome: bool = False
+    """With keep-trying: the resource has started on the node since its last failure there, or is starting."""
 
     @property
     def heeded(self) -> int:

@@ -55,6 +55,7 @@ class Item(msgspec.Struct, eq=False):
     stickiness: Score = 0
     threshold: Score = INFINITY
     failure_timeout_ms: int = 0
+    keeps_trying: bool = False
     multiple_active: str = "stop_start"
     """stop_start, stop_only, block or stop_unexpected."""
     needs: Needs = Needs.QUORUM
@@ -104,6 +105,8 @@ class Item(msgspec.Struct, eq=False):
     is_failure_ignored: bool = False
     is_threshold_lifted: bool = False
     """After an ignored failure, Pacemaker disregards migration-threshold. hashelld disregards only that failure."""
+    retried_on: tuple[int, ...] = ()
+    """Nodes where it may run in spite of its fail counts, because it has no other node."""
     is_blocked: bool = False
     block_reason: str = ""
     is_stopped_for_good: bool = False

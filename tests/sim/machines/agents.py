@@ -361,7 +361,7 @@ class Agents:
         if process.operation == "status":
             tells = self._surroundings.has_access if process.is_fabric else self._surroundings.is_powered
             return OCF_OK if tells(process.target) else FENCE_OFF
-        return OCF_OK
+        return OCF_ERR_GENERIC if ("", process.operation) in self.broken else OCF_OK
 
 
 def _metadata(process: Process) -> str:

@@ -1,0 +1,111 @@
+"""A resource that has failed on all nodes is tried again, with pauses, unless the user has set a limit."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pytest
+
+from hashell.outcomes import StatusReport
+from hashelld.core.backoff import PAUSE_MAX_MS
+from hashelld.model.ids import NodeId
+from tests.sim.machines.agents import Process
+from tests.sim.options.trial import CHANGES, REST_MS, WATCHED, Trial, outcomes, services, web
+from tests.sim.scenarios.steps import say
+
+
+pytestmark = pytest.mark.gate
+
+OUTAGE_MS: Final = 20_000
+
+
+def unstartable(text: str) -> Trial:
+    """The resource web dies, and has failed to start on all nodes for a while."""
+    trial = Trial(text)
+    for node in trial.world.names:
+        trial.agents(node).broken.add(("web", "start"))
+    for node in trial.places("web").split():
+        trial.crash("web", node, 0)
+    trial.world.run(OUTAGE_MS)
+    return trial
+
+
+def mend(trial: Trial, *nodes: str) -> None:
+    for node in nodes or trial.world.names:
+        trial.agents(node).broken.clear()
+    trial.world.run(PAUSE_MAX_MS + REST_MS)
+
+
+def findings(trial: Trial) -> dict[str, str]:
+    report = say(trial.world, "status")
+    assert isinstance(report, StatusReport)
+    return {one.label: one.text for one in report.findings}
+
+
+def test_the_nodes_take_turns_and_the_first_that_succeeds_keeps_the_resource() -> None:
+    trial = unstartable(web(WATCHED))
+    assert len(trial.called("start")) <= 3 * 6
+    assert any(words in findings(trial)["DOWN"] for words in ("keeps trying", "next attempt", "starting on"))
+    mend(trial, "n3")
+    assert trial.places("web") == "n3"
+    assert "DOWN" not in findings(trial)
+    trial.watch()
+    say(trial.world, "resource restart web")
+    assert trial.changes("web") == "stop n3, start n3"
+
+
+@outcomes("meta", {"keep-trying=true": True, "keep-trying=false": False})
+def test_a_service_that_has_crashed_on_all_nodes_returns(setting: str, expected: object) -> None:
+    trial = Trial(web(f"{WATCHED} meta migration-threshold=2 failure-timeout=10min {setting}"))
+
+    def doom(node: NodeId, process: Process, _rc: int | None) -> None:
+        if (process.instance, process.operation) == ("web", "start"):
+            trial.world.timeline.after(300, lambda: trial.agents(node).let_die("web"))
+
+    trial.world.on_ended.append(doom)
+    trial.crash("web", "n2", OUTAGE_MS)
+    trial.world.on_ended.remove(doom)
+    mend(trial)
+    assert bool(trial.places("web")) == expected
+
+
+@pytest.mark.parametrize(
+    "limit", ["meta migration-threshold=3", "\nproperty start-failure-is-fatal=true", "op start on-fail=stop"]
+)
+def test_a_limit_that_the_user_wrote_ends_the_attempts(limit: str) -> None:
+    nodes = [call.node for call in unstartable(web(f"{WATCHED} {limit}")).called("start")]
+    assert len(nodes) == len(set(nodes))
+
+
+@pytest.mark.parametrize(
+    "others", ["primitive disk Dummy\ngroup site disk web", services(4)], ids=["in its group", "balanced"]
+)
+def test_the_attempts_move_nothing_that_works(others: str) -> None:
+    trial = unstartable(web(WATCHED) + others)
+    trial.watch()
+    mend(trial)
+    assert {call.resource for call in trial.called(*CHANGES)} == {"web"}
+    assert trial.places("web")
+
+
+def test_the_address_of_a_service_follows_the_attempts() -> None:
+    trial = unstartable(f"{web(WATCHED)}primitive ip IPaddr2 params ip=192.0.2.7\ngroup site ip web")
+    mend(trial, "n3")
+    assert (trial.places("ip"), trial.places("web")) == ("n3", "n3")
+
+
+def test_all_instances_of_a_clone_return() -> None:
+    trial = unstartable(f"primitive web Dummy {WATCHED}\nclone webs web")
+    mend(trial)
+    assert trial.places("web") == "n1 n2 n3"
+
+
+def test_a_fencing_device_returns_when_it_answers_again() -> None:
+    device = f"primitive board stonith:fence_sim params pcmk_host_list=n2 {WATCHED}"
+    trial = Trial(f"{device}\nlocation elsewhere board -inf: n2", nodes=2)
+    before = findings(trial)
+    trial.agents("n1").broken.add(("", "monitor"))
+    trial.world.run(OUTAGE_MS)
+    assert "board" in findings(trial)["DOWN"]
+    mend(trial)
+    assert findings(trial).keys() - before.keys() <= {"EARLIER", "LOOPING"}
