@@ -20,7 +20,6 @@ class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     meta: dict[str, str] = {}
     """What the agent was told about its clone."""
     digest: str = ""
-    """That of the definition; empty if only a recurring monitor has found the instance."""
     terms: StopTerms = StopTerms()
     is_promoted: bool = False
     is_doubtful: bool = False

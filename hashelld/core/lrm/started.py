@@ -11,6 +11,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.core.effects import KeepStarted
 from hashelld.core.lrm.hidden_parameters import without_secrets
@@ -66,10 +67,10 @@ class Started:
         return frozenset(name for name, record in self._records.items() if record.is_promoted)
 
     def probes(self, node: NodeId) -> list[Action]:
-        """The probes of what only an earlier daemon has seen."""
+        """The probes of what only an earlier daemon has seen. They get agent and parameters when they begin."""
         probe = Action(kind=ActionKind.RESOURCE, node=node, operation="monitor", expected_rc=OCF_NOT_RUNNING)
         return [
-            self.as_started(replace(probe, resource=name, timeout_ms=max(probe.timeout_ms, record.terms.stop_ms)))
+            replace(probe, resource=name, timeout_ms=max(probe.timeout_ms, record.terms.stop_ms))
             for name, record in self._records.items()
             if name in self._unprobed
         ]
@@ -118,7 +119,7 @@ class Started:
         if job.first_result is None:
             ordered, job.action = job.action, self.as_started(job.action)
             is_other = (ordered.agent, ordered.parameters) != (job.action.agent, job.action.parameters)
-            if is_other and is_probe(ordered) and ordered.digest:
+            if is_other and is_probe(ordered) and ordered.agent is not None:
                 job.ordered = ordered
         return job.action
 
@@ -213,7 +214,7 @@ class Started:
             agent=action.agent,
             parameters=action.parameters,
             meta={key: value for key, value in action.meta.items() if _is_of_clone(key)},
-            digest=action.definition if action.interval_ms else action.digest,
+            digest=_definition_of(action),
             terms=terms if terms.stop_ms else self._configured.added_to(terms, resource),
             is_doubtful=is_doubtful,
         )
@@ -236,6 +237,14 @@ class Started:
         else:
             self._table.started.put(resource, terms)
         self._table.advance(self._table.serial + 1)
+
+
+def _definition_of(action: Action) -> str:
+    """The digest of agent and parameters. The one that a recurring monitor has also covers its options."""
+    if not action.interval_ms:
+        return action.digest
+    parameters = {name: value for name, value in action.parameters.items() if name != _DEPTH}
+    return action.definition or digest((action.agent, parameters))
 
 
 def _is_promoted(record: StartRecord, result: ActionResult) -> bool:

@@ -18,7 +18,7 @@ from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 
 
-DELETED_STOPPED: Final = "deleted_stopped"
+DEPENDENT_STOPPED: Final = "dependent_stopped"
 """The event that stands for a stop which does not happen in this plan."""
 
 
@@ -36,11 +36,12 @@ def former_order(situation: Situation, graph: Graph, kept: dict[int, Step]) -> l
             if probe.index in kept and probe.node is not None:
                 pairs += [(probe.index, then.index) for then in _waiting(situation, item, probe.node, downs)]
         own = downs.get(without_number(item.history_id), [])
-        for at in item.active if own or item.is_removed else ():
+        may_hold = item.is_removed or item.is_blocked or not item.is_managed
+        for at in item.active if own or may_hold else ():
             firsts = [step for step in own if step.item is item and step.node == at]
             thens = list(_waiting(situation, item, at, downs))
             pairs += [(first.index, then.index) for first in firsts for then in thens]
-            if item.is_removed and not firsts and not situation.nodes[at].is_unclean:
+            if may_hold and not firsts and not situation.nodes[at].is_unclean:
                 _hold(graph, kept, item, thens, f"the stop of {item.called} on {situation.node_id(at)}")
     return pairs
 
@@ -56,13 +57,13 @@ def _waiting(situation: Situation, item: Item, at: int, downs: dict[str, list[St
         yield from (step for step in downs.get(name, ()) if name not in configured or _is_of_deleted(step))
 
 
-def _hold(graph: Graph, kept: dict[int, Step], deleted: Item, thens: list[Step], reason: str) -> None:
-    """A deleted resource does not stop now, so what it needs goes on. If it is left running on purpose, that holds
-    only for other deleted ones.
+def _hold(graph: Graph, kept: dict[int, Step], item: Item, thens: list[Step], reason: str) -> None:
+    """The item cannot stop now, so the deleted resources that it needs go on. Configured ones do only if it is
+    deleted and has failed: otherwise, removing a constraint would not set them free.
     """
-    held = [step for step in thens if deleted.is_failed or _is_of_deleted(step)]
+    held = [step for step in thens if _is_of_deleted(step) or (item.is_removed and item.is_failed)]
     if held:
-        event = graph.add(ActionKind.PSEUDO, None, None, DELETED_STOPPED, PSEUDO | RUNNABLE | BUSY)
+        event = graph.add(ActionKind.PSEUDO, None, None, DEPENDENT_STOPPED, PSEUDO | RUNNABLE | BUSY)
         event.reason, kept[event.index] = reason, event
         graph.link_all([event], held, Edge.SEQUENCE)
 

@@ -13,7 +13,7 @@ from hashelld.model.ids import ResourceId
 from hashelld.policy.crash_loops import why_paused
 from hashelld.policy.graph import Blocked
 from hashelld.policy.history.on_fail import can_fence
-from hashelld.policy.ordering.former_order import DELETED_STOPPED
+from hashelld.policy.ordering.former_order import DEPENDENT_STOPPED
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, RUNNABLE, Graph, Step
 from hashelld.policy.reasons.cannot_run import Objections
 from hashelld.policy.reasons.causes import blockers_of, shortage
@@ -210,7 +210,7 @@ class Obstacles:
         """Should it stop, but something needs it that cannot? That matters more than why it should stop."""
         stops = (step for step in self._graph.find(item, "stop") if not step.flags & (OPTIONAL | RUNNABLE))
         causes = (cause for stop in stops for cause in blockers_of(stop))
-        return any(cause.task == DELETED_STOPPED if cause.item is None else cause.item.is_stuck for cause in causes)
+        return any(cause.task == DEPENDENT_STOPPED if cause.item is None else cause.item.is_stuck for cause in causes)
 
     def _of_unmanaged(self, item: Item, name: ResourceId) -> list[Blocked]:
         """If a resource is not managed, this is not reported; but it is if the resource should stop."""

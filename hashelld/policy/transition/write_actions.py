@@ -60,7 +60,7 @@ class Writer:
             interval_ms=step.interval_ms,
             timeout_ms=op.timeout_ms,
             start_delay_ms=op.start_delay_ms,
-            agent=item.agent,
+            agent=None if item.is_removed and step.is_probe else item.agent,  # Only the node knows its definition.
             parameters={**given, **op.params} if op.params else given,
             meta=self._meta_of(step, item, op, node),
             digest=self._digest(step, item, op),

@@ -147,3 +147,20 @@ def test_what_a_node_has_started_is_probed_although_discovery_is_off() -> None:
     trial.configure("location blind old resource-discovery=never 0: n2")
     disturb(trial, "restart")
     assert (trial.done(), trial.shown()) == ("", {"old": "n2"})
+
+
+def test_a_deleted_resource_that_was_stopped_by_hand_is_not_probed_without_its_parameters() -> None:
+    trial = Renaming()
+    say(trial.world, "maintenance on")
+    trial.change("at-old old", "")
+    trial.agents("n2").running["ip"] = Running.NO
+    disturb(trial, "restart")
+    run(trial, "maintenance off")
+    assert ([call.operation for call in trial.calls], trial.shown()) == (["probe"], {})
+
+
+def test_an_old_id_goes_on_beneath_a_resource_that_cannot_stop() -> None:
+    trial = Renaming(GROUP + "property stonith-enabled=false")
+    trial.agents("n2").broken.add(("db", "stop"))
+    trial.change("at-fs fs", service("disk", "n2", of="fs") + service("db", of="db") + "group g disk db")
+    assert trial.done() == "stop db"
