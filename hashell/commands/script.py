@@ -17,7 +17,7 @@ from hashell.cluster.recipes.survey import Point, survey
 from hashell.cluster.recipes.without_login import check_without_login
 from hashell.configuration.checks import TYPED, Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
-from hashell.configuration.older_agents import address_agent
+from hashell.configuration.older_agents import address_agent, has_unit_timeouts
 from hashell.errors import Incomplete
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
 from hashell.grammar.offers import Hint, Stem, unused
@@ -160,7 +160,9 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     recipe, cib, status = find_recipe(name, is_in_web=is_in_web), session.applied().cib, session.status()
     nodes = Coverage(cib, status).nodes
     given = dict(word.partition("=")[::2] for word in words)
-    values = recipe.values(given, nodes, address_agent(session), session.client.software)
+    values = recipe.values(
+        given, nodes, address_agent(session), session.client.software, has_unit_timeouts=has_unit_timeouts(session)
+    )
     text = recipe.statements(values)
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))

@@ -53,6 +53,15 @@ def address_agent(session: Session) -> Agent:
     return ADDRESS if is_own else IPADDR2
 
 
+def has_unit_timeouts(session: Session) -> bool:
+    """Can a new unit do without timeouts? Pacemaker, and hashelld up to 0.2.0, would give it only 20 s."""
+    if session.client.software != HASHELLD:
+        return False
+    status = session.status()
+    checks = [status.checks.get(one.node) for one in status.nodes]
+    return bool(checks) and all(check is not None and check.has_unit_timeouts for check in checks)
+
+
 def _older(status: StatusIs, agent: str) -> tuple[NodeId, ...]:
     """The nodes that lack this agent, or its present form. A daemon that does not tell is one of them."""
     told = status.without_address if agent in _NEWEST_AGENTS else status.older_agents

@@ -31,7 +31,7 @@ from hashelld.model.history import (
     OCF_OK,
 )
 from hashelld.model.ids import NodeId
-from hashelld.model.units import unit_name
+from hashelld.model.units import FOLLOWS_UNIT, unit_name
 
 
 SYSTEMCTL: Final = "/usr/bin/systemctl"
@@ -50,9 +50,15 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
         argv = (SYSTEMCTL, action.operation, unit)
     else:
         argv = (_SHELL, "-c", _script(action), action.operation, unit, str(action.timeout_ms))
+        argv += ("continue",) if FOLLOWS_UNIT in action.meta else ()
     return Invocation(
         argv=argv, environment=checked_environment(base_environment(node, around)), timeout_ms=action.timeout_ms
     )
+
+
+def is_at_work(action: Action, stdout: str) -> bool:
+    """Has the script ended while systemd goes on with a start or stop for which the user has set no timeout?"""
+    return FOLLOWS_UNIT in action.meta and stdout.rstrip().endswith(systemd_scripts.WORKING)
 
 
 def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, str]:

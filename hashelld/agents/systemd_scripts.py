@@ -18,10 +18,12 @@ from typing import Final
 
 ASKING: Final = "hashell-asks-systemd"
 """If a script's output ends with this line, systemd has not answered, and the script has started nothing."""
+WORKING: Final = "hashell-waits-for-systemd"
+"""With a third argument, a start or stop ends in time with this line while systemd is at work. It is then run again."""
 
 _COMMON: Final = r"""
 set -f
-unit=$1 timeout_ms=$2 nl='
+unit=$1 timeout_ms=$2 may_continue=$3 nl='
 '
 note='# Written by hashelld while the cluster runs this unit.'
 folder=/run/systemd/system/$unit.d
@@ -58,6 +60,9 @@ tell() {
 		exit 1
 	done
 }
+# This ends only the waiting for a job, with the code 124.
+briefly="timeout --foreground $((timeout_ms / 3000 + 1))"
+continue_later() { [ -z "$may_continue" ] || { echo hashell-waits-for-systemd && exit 1; }; }
 # Sets `daemon` to the service that this script runs in.
 find_daemon() {
 	daemon=hashelld.service
@@ -160,12 +165,16 @@ masked:no:* | loaded:no:*"/${last##*/}"*) ;;
 esac
 trap - EXIT
 asking=
-tell systemctl start -- "$unit"
+tell ${may_continue:+$briefly} systemctl start -- "$unit"
 printf '%s\n' "$said" >&2
 clock
 earliest=$((now + (wait_ms > 200 ? wait_ms : 200)))
 latest=$((now + (timeout_ms < 8000 ? timeout_ms / 4 : 2000)))
 show "$unit"
+if [ $code = 124 ]; then
+	[ -z "${Job#0}" ] || continue_later
+	code=0
+fi
 while [ $code = 0 ]; do
 	# A program of another type has told systemd that it is ready, or has done its work.
 	case $Type:$SubState in simple:running | exec:running | idle:running | forking:running) ;; *) break ;; esac
@@ -231,8 +240,11 @@ waits_for_others() {
 stop_before_daemon() {
 	forget_dropins
 	tell systemctl stop --no-block -- $running
-	while waits_for_others; do sleep 0.2; done
-	tell systemctl stop --job-mode=ignore-dependencies -- $running
+	while waits_for_others; do
+		[ $now -lt $((began + timeout_ms / 2)) ] || continue_later
+		sleep 0.2
+	done
+	tell ${may_continue:+$briefly} systemctl stop --job-mode=ignore-dependencies -- $running
 }
 
 clock
@@ -245,10 +257,10 @@ for _ in 1 2 3; do
 	if [ -n "$daemon_job" ]; then
 		stop_before_daemon
 	else
-		# This only ends the waiting, to see whether the daemon has been told to stop meanwhile.
-		tell timeout --foreground $((timeout_ms / 3000 + 1)) systemctl stop -- $running
+		tell $briefly systemctl stop -- $running # The daemon may be told to stop meanwhile.
 	fi
 	survey
+	[ $code != 124 ] || [ -z "$running" ] || continue_later
 done
 while [ -z "$running" ] && [ -n "$left" ] && clock && [ $now -lt $((began + timeout_ms * 4 / 5)) ]; do
 	sleep 0.2

@@ -26,6 +26,11 @@ UNIT_PATH: Final = (
     "/run/systemd/generator.late",
 )
 """Where systemd looks for the file of a unit, in its order."""
+UNIT_CLASSES: Final = ("systemd", "service")
+UNIT_TIMEOUT: Final = "100s"
+"""For operations of these classes that have no timeout. It is longer than systemd's default of 90 s."""
+FOLLOWS_UNIT: Final = "unit_timeout"
+"""Key in the meta of such an operation. A start or stop then goes on for as long as systemd is at work."""
 
 
 def unit_name(name: str) -> str:

@@ -33,13 +33,25 @@ class Attributes:
     `wake_ms` is the earliest time at which a date in one of the evaluated rules may change them; None means never.
     """
 
-    __slots__ = ("_defaults", "_judged", "_plain", "_sets", "_templates", "action_timeout_ms", "now_ms", "wake_ms")
+    __slots__ = (
+        "_defaults",
+        "_judged",
+        "_plain",
+        "_sets",
+        "_templates",
+        "action_timeout_ms",
+        "has_unit_timeouts",
+        "now_ms",
+        "wake_ms",
+    )
 
-    def __init__(self, cib: Cib, now_ms: int = 0) -> None:
+    def __init__(self, cib: Cib, now_ms: int = 0, *, is_own: bool = False) -> None:
         self.now_ms = now_ms
         self.wake_ms: int | None = None
         self.action_timeout_ms = properties(cib).action_timeout_ms
         """The timeout of operations without op_defaults. Old configurations set it as a cluster property."""
+        self.has_unit_timeouts = is_own and properties(cib).values.given("default-action-timeout") is None
+        """Have units a default timeout of their own? Only on hashelld (`is_own`)."""
         self._sets = AttributeSets(cib)
         self._templates = {o.id: o for o in cib.objects if isinstance(o, Template)}
         self._defaults: dict[str, tuple[tuple[AttributeSet, ...], dict[str, str] | None]] = {}

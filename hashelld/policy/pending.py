@@ -15,12 +15,14 @@ from hashelld.policy.state.operations import implicit_operation, read_operations
 from hashelld.wire.work import UnderWay
 
 
-def pending_operations(cib: Cib, nodes: Iterable[NodeView], now_ms: int) -> tuple[UnderWay, ...]:
+def pending_operations(
+    cib: Cib, nodes: Iterable[NodeView], now_ms: int, *, is_own: bool = True
+) -> tuple[UnderWay, ...]:
     """What these nodes are carrying out, without recurring monitors. Times are by each node's own clock."""
     begun = [(view.node, one) for view in nodes for one in view.status.operations if one.is_under_way]
     if not begun:
         return ()
-    attributes = Attributes(cib, now_ms)
+    attributes = Attributes(cib, now_ms, is_own=is_own)
     return tuple(
         UnderWay(
             resource=one.resource,

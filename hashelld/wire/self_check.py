@@ -80,4 +80,6 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Those that run although the node's history says that they are stopped."""
     disk_flaw: str = ""
     """A sentence if the disk of its state directory is full or read-only."""
+    has_unit_timeouts: bool = False
+    """Its daemon gives a unit without a timeout the time that systemd gives it."""
     daemon_version: str = UNREPORTED_VERSION

@@ -176,7 +176,7 @@ def _link(node: NodeView) -> wire.LinkStatus:
 def _under_way(view: ClusterView) -> tuple[UnderWay, ...]:
     from hashelld.policy.pending import pending_operations
 
-    return pending_operations(view.cib, (node for node in view.nodes if node.online), view.now_ms)
+    return pending_operations(view.cib, (node for node in view.nodes if node.online), view.now_ms, is_own=False)
 
 
 def _label(node: NodeId, result: ActionResult) -> str:

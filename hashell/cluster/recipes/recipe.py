@@ -19,17 +19,20 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.resource import Agent
+from hashelld.model.units import UNIT_TIMEOUT
 
 
 MARK: Final = "#:"
 THIS_NODE: Final = "this.node"
 """In a precondition: the node on which it is checked."""
+_TIMEOUTS: Final = "cluster.unit-timeouts"
 FROM_CLUSTER: Final = {
     "cluster.nodes": "the names of the nodes",
     "cluster.nodes-with-commas": "the names of the nodes, with commas between them",
     "cluster.size": "the number of nodes",
     "cluster.address-agent": f"{ADDRESS}, or {IPADDR2} where the cluster lacks that agent, as on Pacemaker",
     "cluster.software": "what runs the cluster: hashelld or Pacemaker",
+    _TIMEOUTS: "nothing, or timeouts for a unit where the cluster's defaults are too short, as on Pacemaker",
 }
 """The places that are no parameters, with their meanings."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
@@ -79,7 +82,13 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
     """The statements."""
 
     def values(
-        self, given: Mapping[str, str], nodes: Sequence[str], address_agent: Agent = IPADDR2, software: str = ""
+        self,
+        given: Mapping[str, str],
+        nodes: Sequence[str],
+        address_agent: Agent = IPADDR2,
+        software: str = "",
+        *,
+        has_unit_timeouts: bool = False,
     ) -> dict[str, str]:
         """The value of each parameter in a cluster of these nodes; raises `Usage` for missing or unknown ones."""
         names = [one.name for one in self.parameters]
@@ -98,11 +107,12 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         }
         for one in self.parameters:
             values[one.name] = given[one.name] if one.name in given else filled(one.default or "", values)
-        return values
+        timeouts = f"timeout={UNIT_TIMEOUT} op start timeout={UNIT_TIMEOUT} op stop timeout={UNIT_TIMEOUT}"
+        return values | {_TIMEOUTS: "" if has_unit_timeouts and values.get("class") != "lsb" else timeouts}
 
     def statements(self, values: Mapping[str, str]) -> str:
-        """The statements with all values filled in, each as one word."""
-        return filled(self.text, {name: quote(value) for name, value in values.items()})
+        """The statements with all values filled in, each but the timeouts as one word."""
+        return filled(self.text, {name: value if name == _TIMEOUTS else quote(value) for name, value in values.items()})
 
 
 def filled(text: str, values: Mapping[str, str]) -> str:

@@ -77,7 +77,9 @@ def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readin
     units = sorted(uncontrolled(view, status), key=lambda one: not one.is_single)
     found = replace(found, notes=(*(f"{one.text}: {one.advice}" for one in units[:NAMES_MAX]), *found.notes))
     if found.is_ready and units and units[0].is_single:
-        return replace(found, is_ready=False, summary=f"systemd may run a second copy of {units[0].resources[0]}")
+        return replace(
+            found, is_ready=False, has_fault=True, summary=f"systemd may run a second copy of {units[0].resources[0]}"
+        )
     return found
 
 

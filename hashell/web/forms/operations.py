@@ -6,6 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.configuration.older_agents import has_unit_timeouts
 from hashell.grammar import values
 from hashell.grammar.offers import words
 from hashell.session.session import Session
@@ -17,13 +18,12 @@ from hashelld.model.duration import parse_duration
 from hashelld.model.metadata import Metadata
 from hashelld.model.options import OPERATION_ATTRIBUTES, newer_role
 from hashelld.model.resource import Agent, NvPair, Operation
+from hashelld.model.units import UNIT_CLASSES, UNIT_TIMEOUT
 
 
 ROW: Final = "operation"
 _COLUMNS: Final = tuple(one for one in OPERATION_ATTRIBUTES if one.name in ("interval", "timeout", "on-fail", "role"))
 _ONCE: Final = ("start", "stop", "promote", "demote", "migrate_to", "migrate_from")
-_SERVICE_TIMEOUT: Final = "100s"
-"""Longer than the 90 s after which systemd itself gives up."""
 
 
 def ask_operations(
@@ -60,13 +60,15 @@ def _with_option(operation: Operation, name: str, value: str) -> Operation:
     return replace(operation, options=tuple(changed))
 
 
-def advised_operations(agent: Agent, metadata: Metadata | None) -> tuple[Operation, ...]:
+def advised_operations(session: Session, agent: Agent) -> tuple[Operation, ...]:
     """What a new resource begins with: a monitor for each role, and the timeouts that the agent advises."""
     if agent.standard == "stonith":
         return (_operation("monitor", interval="60s"),)
-    if metadata is None:
-        once = (_operation(name, timeout=_SERVICE_TIMEOUT) for name in _ONCE[:2])
-        return (_operation("monitor", interval="20s", timeout=_SERVICE_TIMEOUT), *once)
+    if agent.standard in UNIT_CLASSES and has_unit_timeouts(session):
+        return (_operation("monitor", interval="20s"),)
+    if (metadata := session.agents.metadata(agent)) is None:
+        once = (_operation(name, timeout=UNIT_TIMEOUT) for name in _ONCE[:2])
+        return (_operation("monitor", interval="20s", timeout=UNIT_TIMEOUT), *once)
     monitors: dict[str, Operation] = {}
     others: dict[str, Operation] = {}
     for action in metadata.actions:

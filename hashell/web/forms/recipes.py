@@ -8,7 +8,7 @@ from hashell.cluster.recipes.catalog import find_recipe
 from hashell.cluster.recipes.recipe import Recipe, Wanted, filled
 from hashell.cluster.recipes.without_login import needs_shell
 from hashell.commands.script import offered_values
-from hashell.configuration.older_agents import address_agent
+from hashell.configuration.older_agents import address_agent, has_unit_timeouts
 from hashell.grammar.words import quote
 from hashell.session.session import Session
 from hashell.web.forms.fields import ask_force, choices_of, sentence
@@ -41,7 +41,7 @@ def recipe_form(form: Form, session: Session, name: str) -> Change:
     answers = {one.name: form.ask(_field(session, one, defaults, secret)) for one in recipe.parameters}
     given = {key: value for key, value in answers.items() if value}
     masked = {key: masked_value("password", value) if key in secret else value for key, value in given.items()}
-    text = recipe.statements(recipe.values(missing | given, *cluster))
+    text = recipe.statements(recipe.values(missing | given, *cluster, has_unit_timeouts=has_unit_timeouts(session)))
     resources = [one.item.id for one in parse_text(text)[0] if isinstance(one.item, Resource)]
     main = given["id"] if given.get("id") in resources else next(reversed(resources), "")
     ending = ask_force(form)

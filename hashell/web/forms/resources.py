@@ -39,7 +39,7 @@ def new_primitive(form: Form, session: Session, name: str) -> Change:
     what = "fencing device" if is_device else "resource"
     form.title = f"Add a {what}"
     form.section(what.capitalize())
-    id_, operations = ResourceId(ask_id(form, session, what)), advised_operations(agent, session.agents.metadata(agent))
+    id_, operations = ResourceId(ask_id(form, session, what)), advised_operations(session, agent)
     new = Primitive(id=id_, agent=_ask_instance(form, agent), operations=operations)
     container = "" if is_device else _ask_container(form, session, new.id, agent)
     change = change_of(session.cib(), None, _ask_primitive(form, session, new, agent, is_new=True), ask_force(form))

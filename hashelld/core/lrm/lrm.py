@@ -13,6 +13,7 @@ import msgspec
 from hashelld.agents.classes import fails_only_when_down, invocation, marked_as, marked_sign, sign_of
 from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
 from hashelld.agents.no_answer import NoAnswer
+from hashelld.agents.systemd import is_at_work
 from hashelld.cib.document import Cib
 from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
@@ -57,7 +58,7 @@ from hashelld.core.lrm.watches import Watches
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
+from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
 from hashelld.model.unasked import TRIAL, not_run
 from hashelld.wire.differences import Operation, StatusChange
@@ -142,7 +143,11 @@ class Lrm:
         run = self._runs.pop(event.run)
         resource = resource_of(run.job.action)
         queue = self._queues[resource]
-        queue.run = None
+        if run.effect is not None and is_at_work(run.job.action, event.stdout):
+            queue.run, run.is_continued = self._next_run(), True
+            self._runs[queue.run] = run
+            return [msgspec.structs.replace(run.effect, run=queue.run)]
+        queue.run, event = None, _as_one_run(now, run, event)
         self._out += said(run, event)
         if not run.is_cancelled:
             self.last_words.take(run.job.action, event, wall_ms)
@@ -171,8 +176,8 @@ class Lrm:
         watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
         if watched.monitor.due is not None:
             self._wake_at(min(watched.monitor.due, now + watched.pause_ms), event.resource, watched.monitor)
-        is_at_work = any(one.resource == event.resource and one.operation != "monitor" for one in self.in_flight())
-        if watched.alarms > 1 or is_at_work:  # A reload or a notification may restart the server.
+        is_busy = any(one.resource == event.resource and one.operation != "monitor" for one in self.in_flight())
+        if watched.alarms > 1 or is_busy:  # A reload or a notification may restart the server.
             return []
         return [Note("watch.noticed", {"resource": event.resource, "reason": event.reason})]
 
@@ -344,7 +349,8 @@ class Lrm:
         self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})
         urgency = _URGENCIES.get(action.operation, Urgency.USUAL)
-        self._out.append(RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists)))
+        run.effect = RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists))
+        self._out.append(run.effect)
         if job.recurring is not None and job.key is not None:
             self._out += self._watches.on_first_run(now, run, marked_sign(action, self._exists))
 
@@ -554,3 +560,12 @@ class Lrm:
             self._reported_serial = self.table.serial
             out.insert(0, StatusChanged())
         return out
+
+
+def _as_one_run(now: Millis, run: Run, event: AgentEnded) -> AgentEnded:
+    """A start that was continued has begun, whatever has become of its last script. So it needs a stop."""
+    if not run.is_continued:
+        return event
+    if run.job.action.operation == "start" and (why := why_unasked(run.job.action, event)) is not None:
+        event = AgentEnded(run=event.run, rc=OCF_ERR_GENERIC, duration_ms=0, stdout="", stderr=why.reason)
+    return msgspec.structs.replace(event, duration_ms=now - run.started)

@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 
 import msgspec
 
-from hashelld.core.effects import Effect
+from hashelld.core.effects import Effect, RunAgent
 from hashelld.core.lrm.results import Began
 from hashelld.core.numbering import Numbering
 from hashelld.model.action import INTERVAL_ORIGIN, Action
@@ -150,6 +150,9 @@ class Run:
     is_cancelled: bool = False
     replaced: ActionResult | None = None
     """The result in whose place the history shows it as pending."""
+    effect: RunAgent | None = None
+    is_continued: bool = False
+    """Its script has run before, and has left systemd at work."""
 
 
 @dataclass(slots=True, eq=False)

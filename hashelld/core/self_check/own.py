@@ -127,6 +127,7 @@ class OwnCheck:
             enabled_units=lacks_of(self._needs.users, self._found.enabled)[0],
             stray_units=lacks_of(self._needs.users, strays)[0],
             disk_flaw=self._found.disk_flaw,
+            has_unit_timeouts=True,
             daemon_version=__version__,
         )
 

@@ -18,7 +18,7 @@ from hashelld.policy.state.situation import Ledger, Premises, Situation
 
 def expand(view: ClusterView, ledger: Ledger | None = None, resting: Mapping[str, Resting] | None = None) -> Situation:
     """The nodes and items of a view, without `resting`. Later phases report all scores to the ledger."""
-    attributes = Attributes(view.cib, view.now_ms)
+    attributes = Attributes(view.cib, view.now_ms, is_own=view.is_of_hashelld and not view.feature_set)
     situation = Situation(view, attributes, read_settings(attributes, has_watchdog=view.has_watchdog), ledger)
     situation.resting = resting or {}
     add_nodes(situation)

@@ -6,6 +6,7 @@ from typing import Final
 
 from hashelld.cib.document import OP_DEFAULTS
 from hashelld.model.resource import Agent, Operation, Primitive
+from hashelld.model.units import FOLLOWS_UNIT, UNIT_CLASSES, UNIT_TIMEOUT
 from hashelld.policy.attributes import META_SUFFIX, Attributes
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS, span_ms, truth
@@ -42,13 +43,13 @@ def read_operations(
 
 def _read(attributes: Attributes, operation: Operation, agent: Agent | None) -> Op:
     facts = Facts(attributes.now_ms, agent=agent, operation=operation.name, interval_ms=operation.interval_ms)
-    options = _defaults(attributes, facts)
+    options = dict(attributes.defaults(OP_DEFAULTS, facts))
     if operation.meta:
         options.update(attributes.resolve(operation.meta, facts, kind=META_SUFFIX))
     for pair in operation.options:
         if pair.value is not None:
             options[pair.name] = pair.value
-    op = make_operation(operation.name, operation.interval_ms, options)
+    op = make_operation(operation.name, operation.interval_ms, _with_timeout(attributes, agent, options))
     if operation.params:
         op.params = attributes.resolve(operation.params, facts)
     return op
@@ -59,11 +60,15 @@ def implicit_operation(
 ) -> Op:
     """An operation that is not in the configuration, with these options and the defaults."""
     facts = Facts(attributes.now_ms, agent=agent, operation=name, interval_ms=interval_ms)
-    return make_operation(name, interval_ms, {**_defaults(attributes, facts), **options})
+    options = {**attributes.defaults(OP_DEFAULTS, facts), **options}
+    return make_operation(name, interval_ms, _with_timeout(attributes, agent, options))
 
 
-def _defaults(attributes: Attributes, facts: Facts) -> dict[str, str]:
-    return {"timeout": f"{attributes.action_timeout_ms}ms", **attributes.defaults(OP_DEFAULTS, facts)}
+def _with_timeout(attributes: Attributes, agent: Agent | None, options: dict[str, str]) -> dict[str, str]:
+    is_unit = agent is not None and agent.standard in UNIT_CLASSES
+    if is_unit and attributes.has_unit_timeouts and "timeout" not in options:
+        return {"timeout": UNIT_TIMEOUT, FOLLOWS_UNIT: "true", **options}
+    return {"timeout": f"{attributes.action_timeout_ms}ms", **options}
 
 
 def make_operation(name: str, interval_ms: int, options: dict[str, str]) -> Op:

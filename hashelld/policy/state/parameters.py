@@ -7,8 +7,10 @@ from typing import Final
 from hashelld.cib.digest import digest, restart_digest
 from hashelld.model.action import UNWATCHED
 from hashelld.model.history import ActionResult
+from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.policy.digests import covered
 from hashelld.policy.rules import Facts
+from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.policy.state.items import UNAME, Item
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.situation import Situation
@@ -83,8 +85,9 @@ def own_operation_digest(situation: Situation, item: Item, op: Op, node: int) ->
     """The same of a recurring operation."""
     own = own_digest(situation, item, node)
     origin = (op.origin,) if op.origin else ()  # Without one, the digest is that of earlier releases.
+    timeout_ms = DEFAULT_TIMEOUT_MS if FOLLOWS_UNIT in op.meta else op.timeout_ms  # As in earlier releases.
     unwatched = () if item.is_watched else (UNWATCHED,)
     retries = (item.monitor_retries,) if item.monitor_retries else ()
     return digest(
-        (own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params, *origin, *unwatched, *retries)
+        (own, op.name, op.interval_ms, timeout_ms, op.start_delay_ms, op.params, *origin, *unwatched, *retries)
     )
