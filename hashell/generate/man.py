@@ -101,9 +101,13 @@ After a change, the command reports what the cluster is about to do or, with `--
 this report goes to standard error. With `--json`, it is in the field `effect`, and `data` contains the lists `actions`
 and `nowhere`.
 
-On a terminal, hashell asks for confirmation if a change would leave a running service with nowhere to run, or without a
-promoted instance. `--yes` skips the question. `resource stop web` asks only if other services would stop with web. This
-question is never asked in scripts, pipes, `--file`, the HTTP API, or compatibility commands such as `crm` and `pcs`.
+On a terminal, hashell asks for confirmation if a change would leave a running service with nowhere to run or without a
+promoted instance, if a rename would restart it, or if a plain `failback` would move several. `--yes` skips the
+question. `resource stop web` asks only if other services would stop with web. These questions are never asked in
+scripts, pipes, `--file`, the HTTP API, or compatibility commands such as `crm` and `pcs`. But there, too, a change for
+which hashelld would fence a node needs a confirmation or `--force`.
+
+What leaves a stopped or unmanaged group or clone stays stopped or unmanaged, except on Pacemaker.
 
 A word that begins with `--` is always an option and never a name, even in the middle of a statement. A file that uses
 `--` at the start of a name is loaded only with `--force`. Values are not affected: `params options=--quiet`.

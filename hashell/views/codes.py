@@ -8,7 +8,7 @@ from typing import Final
 _ROWS: Final = """
 refused failed usage unreachable timed-out internal: The `kind` of the error, where nothing more exact is known.
 not-found: The command names something that does not exist.
-not-confirmed: The command would ask; add `--yes`.
+not-confirmed: The command would ask; add `--yes`, or `--force` if the text says so.
 uncommitted: A script ends without `commit`.
 more: There are more problems than are listed.
 not-read not-written: A file cannot be read, or written.

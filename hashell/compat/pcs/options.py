@@ -17,7 +17,7 @@ HARMLESS: Final = {
     "--autodelete": "The constraint of a move is deleted without it.",
     "--config": "There is only the configuration to edit.",
     "--debug": "It only adds the calls of other programs to the output.",
-    "--force": "The command has no check that it could override.",
+    "--force": "It only allows a change that gets a node fenced, or that crosses a procedure.",
     "--from": "A report has the whole history, and the newest part of the log.",
     "--full": "It only adds details to the output.",
     "--future": "The command has only one meaning.",
