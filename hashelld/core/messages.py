@@ -74,7 +74,7 @@ class Messages:
             self._machines.state.note("peer.refused", peer=envelope.sender, reason=reason)
             return
         peer, body = envelope.sender, envelope.body
-        self._machines.state.repeats.on_message(now, peer)
+        self._notice_link(now, peer)
         match body:
             case PreVote():
                 self._machines.election.on_prevote(now, peer, body, is_dc=self._role.dc is not None)
@@ -115,6 +115,13 @@ class Messages:
         if not isinstance(body, Append) or body.entries or envelope.sender != self._machines.member.dc:
             return False
         return body.previous == body.acknowledged == state.log.acknowledged == state.log.version
+
+    def _notice_link(self, now: Millis, peer: NodeId) -> None:
+        """A message shows that repeats are worth it again only if both nodes hear each other."""
+        state = self._machines.state
+        content = state.membership.content(peer)
+        if state.membership.is_heard(peer) and content is not None and state.node in content.hears:
+            state.repeats.on_message(now, peer)
 
     def _notice_delay(self, now: Millis, event: MessageHeard) -> None:
         """A DC is behind if it reads the message of a connected peer later than `deadtime`, even a stale one."""
