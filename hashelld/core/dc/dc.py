@@ -95,6 +95,9 @@ class Dc:
 
     def on_presence(self, now: Millis, change: PresenceChanged) -> None:
         """The presence of a peer changed, or its daemon restarted."""
+        is_only_late = {change.before, change.after} == {Presence.ALIVE, Presence.SUSPECT}
+        if is_only_late and not change.is_new_incarnation and self.controller.is_on_course():
+            return  # Plans do not see it. Busy nodes are often late, and each new plan would make the DC busier.
         self.recorder.has_presence_changed = True
         news = "has a new daemon" if change.is_new_incarnation else f"is {change.after.value}"
         self.nodes.replan(f"{change.peer} {news}")

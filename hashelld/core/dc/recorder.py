@@ -255,7 +255,8 @@ class Recorder:
         log = self.incident_log
         is_replaying = log.is_replaying
         natures: dict[str, Nature] = {}  # A new DC reads a result from each node for each resource.
-        for (at_ms, node, result), known in self._results.take():
+        # A known result can only end a failure.
+        for (at_ms, node, result), known in self._results.take(with_known=bool(log.lasting(FAILURE))):
             name = without_number(result.resource)
             nature = natures[name] = natures.get(name) or nature_of(self._state.log.cib, name)
             log.is_replaying = is_replaying or known is not Known.NO

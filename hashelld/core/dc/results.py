@@ -63,7 +63,7 @@ class Results:
         self.bookmarks: dict[NodeId, Bookmark] = {}
         self._highest_calls: dict[NodeId, int] = {}
         self._waiting: list[Timed] = []
-        self._known: list[Timed] = []
+        self._known: list[tuple[NodeId, Sequence[ActionResult]]] = []
         self._early: defaultdict[NodeId, set[ActionResult]] = defaultdict(set)
         """Answers to orders that came before the status that contains them: that one was lost."""
         self._unheard: tuple[int, int] | None = None
@@ -85,7 +85,7 @@ class Results:
             self._highest_calls[node] = _highest_call(results)
             if before is None:
                 count = _count_read(results, self.bookmarks.get(node))
-                self._known += self._timed(node, results[:count])
+                self._known += [(node, results[:count])] if count else []
                 fresh = results[count:]
             else:
                 fresh = new_results(before.status().operations, results)
@@ -106,11 +106,12 @@ class Results:
         self.statuses.pop(node, None)
         self.bookmarks.pop(node, None)
 
-    def take(self) -> list[tuple[Timed, Known]]:
-        """The results that were not read yet, in order."""
+    def take(self, *, with_known: bool) -> list[tuple[Timed, Known]]:
+        """The results that were not read yet, in order. Those that an earlier DC knew wholly can be thousands."""
         if not self._waiting and not self._known:
             return []
-        known, waiting, self._known, self._waiting = self._known, in_order(self._waiting), [], []
+        known = [timed for some in self._known if with_known for timed in self._timed(*some)]
+        waiting, self._known, self._waiting = in_order(self._waiting), [], []
         for node in {node for _, node, _ in waiting} & self.statuses.keys():
             newest = next((one for one in reversed(self.statuses[node].results.items.values()) if is_result(one)), None)
             if newest is not None:

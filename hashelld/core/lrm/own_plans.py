@@ -51,6 +51,11 @@ class OwnPlans:
         """Is only the last resort left?"""
         return self.has_failed and not self._earlier
 
+    def is_busy(self, topic: str) -> bool:
+        """Is the applied configuration still being planned for this topic?"""
+        asked = self._asked.get(topic)
+        return asked is not None and asked.cib is self._state.log.cib and not asked.job.has_ended
+
     def make(self, work: Callable[[Cib], Result]) -> Result:
         """The result of the work for the newest configuration for which it has one. The loop waits for it."""
         result = self.ask("once", object(), work, at_once=True)

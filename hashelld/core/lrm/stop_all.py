@@ -150,6 +150,8 @@ class StopAll:
         self, topic: str, unknown: frozenset[ResourceId], *, only_demote: bool, at_once: bool
     ) -> Transition | None:
         down = demote_everything if only_demote and not self._has_failed else stop_everything
+        if not at_once and self.plans.is_busy(topic):
+            return None
         state, status = self._state, self._status(unknown)
         key = (down, tuple(active(status).items()))
         transition = self.plans.ask(topic, key, lambda cib: down(cib, status, state.node), at_once=at_once)
