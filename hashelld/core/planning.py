@@ -24,6 +24,10 @@ class Job(Protocol[Result_co]):
     def has_ended(self) -> bool:
         """Is there a result, or a failure?"""
 
+    @property
+    def is_starved(self) -> bool:
+        """Was the daemon found to get only a small part of a processor?"""
+
     def result(self) -> Result_co:
         """What the work has returned, once it has ended. Raises `Unplannable` if it has failed or exceeded a bound."""
 
@@ -37,10 +41,13 @@ class Planning(Protocol):
     def run(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis) -> Result:
         """Do the work now. Raises `Unplannable` if it fails, or takes more processor time than this."""
 
-    def begin(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None) -> Job[Result]:
+    def begin(
+        self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None, *, reads_node: bool = False
+    ) -> Job[Result]:
         """Do the work now if it is quick, else beside the loop. Without `cpu_ms`, it has as much time as a plan.
 
-        The work sees everything as it is now, and what it changes may be lost.
+        The work may read only values that never change. With `reads_node`, it sees everything as it is now.
+        What it changes may be lost.
         """
 
 
@@ -48,6 +55,7 @@ class Finished(Generic[Result]):
     """A job that was done at once."""
 
     has_ended = True
+    is_starved = False
 
     def __init__(self, outcome: Result | Exception) -> None:
         self._outcome = outcome
@@ -69,7 +77,9 @@ class Unbounded:
         """Do the work."""
         return work(given)
 
-    def begin(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None) -> Job[Result]:
+    def begin(
+        self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None, *, reads_node: bool = False
+    ) -> Job[Result]:
         """Do the work."""
         return Finished(work(given))
 

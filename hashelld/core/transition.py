@@ -74,6 +74,7 @@ class TransitionRun:
         unsettled: AbstractSet[NodeId | None] = frozenset(),
         looked_at: AbstractSet[NodeId | None] = frozenset(),
         earlier: Sequence[Action] = (),
+        most: int | None = None,
     ) -> list[tuple[int, Action]]:
         """The actions to dispatch now; they are under way until `on_done`. Pseudo actions complete here.
 
@@ -83,6 +84,7 @@ class TransitionRun:
         seems to be stopped, and its node seems to have room, so the reason for the stop may be a mistake.
 
         The actions in `earlier` are under way for transitions before this one, and count against the limits.
+        `most` is a further limit on those of this one.
 
         Fencing comes last. It may be refused at once, in every plan, which ends the transition before the rest begins.
         """
@@ -96,7 +98,7 @@ class TransitionRun:
                 begun.append(index)
         if self._waiting and (earlier or not self._load.is_full):
             lanes = {lane for lane in self._lanes if not lane.is_ending or self._may_end(lane, unsettled, looked_at)}
-            begun += self._admit(lanes, earlier)
+            begun += self._admit(lanes, earlier, most)
         self._in_flight.update(begun)
         begun.sort(key=lambda index: (actions[index].kind is ActionKind.FENCE, index))
         return [(index, actions[index]) for index in begun]
@@ -109,7 +111,7 @@ class TransitionRun:
             return False
         return lane.is_restart or not (looked_at or self._probes)
 
-    def _admit(self, lanes: set[_Lane], earlier: Sequence[Action]) -> list[int]:
+    def _admit(self, lanes: set[_Lane], earlier: Sequence[Action], most: int | None) -> list[int]:
         """Take from these lanes what there is room for. What an earlier plan has ordered needs none: it runs once."""
         begun: list[int] = []
         foreign: list[Place] = []
@@ -120,7 +122,7 @@ class TransitionRun:
                 foreign.append(place_of(action))
         for place in foreign:
             self._load.add(place)
-        while not self._load.is_full:
+        while not self._load.is_full and (most is None or len(self._in_flight) + len(begun) < most):
             lanes = {lane for lane in lanes if self._has_waiting(lane) and self._load.fits(lane.place)}
             if not lanes:
                 break

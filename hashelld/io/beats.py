@@ -23,11 +23,12 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
 from hashelld.core.membership.heartbeats import Heartbeats
 from hashelld.core.membership.large_packets import LargePackets
+from hashelld.io.agents.pacing import Pacing
 from hashelld.io.clock import Clock
 from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, largest, receiver, send, sender, try_connect
 from hashelld.io.keys import ClusterKey
 from hashelld.io.own_addresses import OwnAddresses, Sources
-from hashelld.io.privileges import raise_priority
+from hashelld.io.privileges import raise_priority, share_interpreter_finely
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.codec import ProtocolError, decode_beat, encode_beat
 from hashelld.wire.peer import Beat, BeatContent
@@ -167,6 +168,7 @@ class BeatThread:
         self._lock = threading.Lock()
         self._heartbeats = Heartbeats(config.node, incarnation)
         self._content: BeatContent | None = None
+        self.pacing = Pacing(config.deadtime_ms)
         self._progress_ms = clock.now()
         self._send_ms = clock.now()
         self._sent_ms: Millis = 0
@@ -303,8 +305,10 @@ class BeatThread:
         os.close(self._wake)
 
     def _run(self) -> None:
-        if self._config.realtime:
-            raise_priority(PRIORITY)  # If the system refuses this, it also refuses the loop's thread, which logs it.
+        # If the system refuses this, it also refuses the loop's thread, which logs it.
+        is_realtime = self._config.realtime and raise_priority(PRIORITY)
+        if not is_realtime:
+            share_interpreter_finely()
         resting, hearing = select.poll(), select.poll()
         rest_most_ms = min(self._config.keepalive_ms, REST_MOST_MS)
         for poll in (resting, hearing):
@@ -321,6 +325,9 @@ class BeatThread:
             is_time = now >= self._send_ms
             if is_time or poll is hearing:
                 self._receive_all(now)
+            now = self._clock.now()  # A beat with an old time would make its echo seem late.
+            if is_time and not is_realtime:
+                self.pacing.on_beat(now, self._send_ms)
             if is_time:
                 self._send(now)
             if self._is_news or (is_time and self._is_any_late(now)):

@@ -38,7 +38,7 @@ def run_node(
 ) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
     clock, found = Clock(), config.watchdog
-    planning = planning or BoundedPlanning(patience_ms=patience_for(config.deadtime_ms))
+    planning = planning or BoundedPlanning(patience_ms=patience_for(config.deadtime_ms), deadtime_ms=config.deadtime_ms)
     if found is not None and found.mode == DEVICE and has_nowayout(found.device):
         found = replace(found, has_nowayout=True)
         config = replace(config, watchdog=found)

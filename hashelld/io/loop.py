@@ -36,6 +36,7 @@ from hashelld.core.settings import Settings
 from hashelld.io.clock import Clock
 from hashelld.io.logs import Log
 from hashelld.io.privileges import return_memory, settle_memory, settle_process
+from hashelld.io.readers import Readers
 from hashelld.io.sockets import Opened
 from hashelld.io.systemd import notify
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
@@ -80,6 +81,7 @@ class Loop:
         self._world = world
         self._machine = machine
         self._clock = world.clock
+        self._readers = Readers(self._clock.now)
         self._outbox = Outbox()
         self._backlog: dict[Source, Iterator[Event]] = {}
         self._idle_ms = min(world.config.deadtime_ms // 3, 2 * world.config.keepalive_ms, POLL_MS_HIGHEST)
@@ -152,7 +154,7 @@ class Loop:
         now = self._clock.now()
         world = self._world
         dues = (self._machine.deadline(), world.processes.deadline(), world.addresses.deadline(), now + self._idle_ms)
-        return max(0, min(due for due in dues if due is not None) - now)
+        return max(0, min(due for due in (*dues, self._readers.deadline()) if due is not None) - now)
 
     def _turn(self, ready: Ready) -> None:
         now = self._clock.now()
@@ -190,7 +192,7 @@ class Loop:
         world.addresses.on_time(now)
         if world.addresses.fileno() in ready:
             self._backlog["agents"] = iter([*self._backlog.get("agents", ()), *world.addresses.on_ready(now)])
-        world.processes.on_time(now)
+        world.processes.on_time(now, world.beats.pacing.pause_ms)
         if self._agents in ready:
             # Read now, even behind a backlog: an agent that has ended in time must not run into its timeout.
             self._backlog["agents"] = iter([*self._backlog.get("agents", ()), *world.processes.on_ready(now)])
@@ -203,8 +205,9 @@ class Loop:
         if world.peers.monitor in ready:
             world.peers.watch(now)
         if world.clients.socket in ready or world.clients.monitor in ready or world.clients.has_news:
-            self._backlog.setdefault("clients", world.clients.receive(now))
+            self._backlog.setdefault("clients", self._readers.others(world.clients.receive(now)))
         yield from self._share_of("clients")
+        yield from self._readers.due()
 
     def _messages(self) -> Iterator[MessageHeard]:
         world = self._world
@@ -242,6 +245,7 @@ class Loop:
 
     def _carry_out(self, effects: list[Effect]) -> None:
         if effects:
+            self._readers.on_effects(effects)
             self._do(self._outbox.feed(effects))
 
     def _do(self, effects: list[Effect]) -> None:

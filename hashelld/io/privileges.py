@@ -17,6 +17,7 @@ from hashelld.model.ids import Millis
 PRIORITY: Final = 1
 """Lower than the beat thread's. Both are lower than the kernel's own urgent threads."""
 _SWITCHES_PER_BEAT: Final = 20
+_FINE_SWITCH_S: Final = 0.000_1
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 _MCL_CURRENT, _MCL_FUTURE, _MCL_ONFAULT = 1, 2, 4
 
@@ -61,6 +62,14 @@ def return_memory() -> None:
 def share_interpreter(keepalive_ms: Millis) -> None:
     """Have a busy thread give up the interpreter's lock so soon that frequent beats are not late."""
     sys.setswitchinterval(min(sys.getswitchinterval(), keepalive_ms / _SWITCHES_PER_BEAT / 1000))
+
+
+def share_interpreter_finely() -> None:
+    """The same for a daemon that may get a processor only for milliseconds at a time.
+
+    A beat needs the lock about ten times. With Python's 5 ms, it would wait for the daemon's next turn each time.
+    """
+    sys.setswitchinterval(_FINE_SWITCH_S)
 
 
 def raise_threads() -> bool:

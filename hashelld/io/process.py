@@ -209,9 +209,11 @@ class Processes:
         moments = [*first, *self._waiting.deadlines()] if self._waiting else first
         return min(moments)[0] if moments else None
 
-    def on_time(self, now: Millis) -> None:
+    def on_time(self, now: Millis, pause_ms: Millis = 0) -> None:
         """End process groups that have timed out, first with SIGTERM, later with SIGKILL. A new turn begins."""
-        self._left_s = self._share_s
+        self._left_s, self._waiting.pause_ms = self._share_s, pause_ms
+        if self._waiting.has_next(now, len(self._runs)):
+            self._ring()
         if self.is_starting:
             self._files.restore()
         if self._runs and now - self._probed_ms >= _PROBE_MS:

@@ -157,6 +157,6 @@ def test_the_next_tick_may_come_at_any_step_of_handling_the_first(step: int):
             sys.settrace(before)
         return "done"
 
-    assert bounded(work, patience=Patience(60_000, lambda: forks.append(True) or True)) == "done"
+    assert bounded(work, patience=Patience(0, lambda: forks.append(True) or True)) == "done"
     assert forks == [True]
     assert next(steps) > step

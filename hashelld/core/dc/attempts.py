@@ -74,6 +74,8 @@ class Attempts:
         """How many attempts were given up since the last plan."""
         self.held_until_ms: Millis = 0
         """Until then commits wait, so that they do not outdate the plan under way, too."""
+        self.is_starved = False
+        """The newest attempt was short of processor time."""
         self._outdated = 0
         self._outdated_by: Counter[object] = Counter()
         """How many whole plans were outdated by reports of nodes since one was not, and by which."""
@@ -166,6 +168,7 @@ class Attempts:
             self.end()
         self._since_ms, self._began_ms = now if self._since_ms is None else self._since_ms, now
         job = self._state.planning.begin(partial(make_plan, after=self._newest), view)
+        self.is_starved = job.is_starved
         self._attempt = _Attempt(view, job, self._orders, self._nodes.changes)
         return job.has_ended and self._collect(now, view)
 

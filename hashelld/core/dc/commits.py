@@ -142,7 +142,9 @@ class Commits:
             if self._is_repeated(request):
                 return self._answer_again(self._queue.popleft())
             cpu_ms = _CHECK_FACTOR * state.work_cpu_ms(len(tail.cib.objects) + len(request.edits))
-            self._check = state.planning.begin(lambda cib: self._checked(cib, author, request), tail.cib, cpu_ms)
+            self._check = state.planning.begin(
+                lambda cib: self._checked(cib, author, request), tail.cib, cpu_ms, reads_node=True
+            )
         if not self._check.has_ended:
             return None
         check, self._check, asked = self._check, None, self._queue.popleft()

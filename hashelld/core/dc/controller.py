@@ -440,7 +440,7 @@ class Controller:
         if self.nodes.disturbances and (self._is_abandoned or self.orders):
             self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
         self.plan_reasons = self.nodes.take_replan_reasons()
-        self._pace.on_planned()
+        self._pace.on_planned(now, is_starved=self.attempts.is_starved and self.attempts.overtaken_by is None)
         self.nodes.reprobes.on_plan(made.unmanaged, self.orders.newest)
         self.disk_wait.on_plan(now, made.transition.actions, self.plan_reasons, was_busy=self._is_abandoned)
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
@@ -477,7 +477,8 @@ class Controller:
         """Begin the actions that are ready, and those that become ready because others end at once."""
         while not self.disk_wait.holds(now) and (execution := self._execution) is not None:
             ending = self.orders.unsettled(self.transition_number, execution, self._state.log.cib)
-            ready = execution.ready(ending, self.orders.looked_at, self._pace.left_over(self.transition_number))
+            earlier = self._pace.left_over(self.transition_number)
+            ready = execution.ready(ending, self.orders.looked_at, earlier, self._pace.most(now))
             for index, action in ready:
                 if self._execution is not execution:
                     return  # An action before this one failed at once, which ended the transition.

@@ -20,6 +20,11 @@ CLEANUP_WAIT_MS: Final = 1_000
 
 Until all have, a resource seems to be banned from some nodes only, and a plan would move its group to the others.
 """
+WIDER_EVERY_MS: Final = 500
+"""A DC that is short of processor time begins a plan with one action, and allows one more after each such time.
+
+To order a whole batch in the turn that takes the plan would hold up its loop for longer than `deadtime`.
+"""
 
 
 class Pace:
@@ -34,6 +39,7 @@ class Pace:
         The delay counts from this one. If each further change began it anew, a monitor that fails more often than that
         would put off every recovery and every fencing for ever.
         """
+        self._starved_ms: Millis | None = None
         self._has_planned = False
         """The first plan does not wait: the election has taken time already."""
 
@@ -42,9 +48,14 @@ class Pace:
         if self._has_planned and self._changed_ms is None and self._nodes.disturbances:
             self._changed_ms = now
 
-    def on_planned(self) -> None:
+    def on_planned(self, now: Millis, *, is_starved: bool) -> None:
         """A plan has seen all changes."""
         self._changed_ms, self._has_planned = None, True
+        self._starved_ms = now if is_starved else None
+
+    def most(self, now: Millis) -> int | None:
+        """How many actions may be under way by now; None if only the limits count."""
+        return None if self._starved_ms is None else 1 + (now - self._starved_ms) // WIDER_EVERY_MS
 
     @property
     def plan_after_ms(self) -> Millis:

@@ -2,6 +2,7 @@
 
 The work begins in the loop. If it is not done after `PATIENCE_MS`, the daemon forks in the middle of it: the child
 continues where it is, and the daemon gives it up. So quick work costs no process, and slow work is not begun twice.
+A daemon that is short of processor time does not fork; see `slices`.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import pickle
 import resource
 import signal
 import threading
+import time
 from _thread import start_new_thread
 from collections.abc import Callable
 from contextlib import suppress
@@ -21,7 +23,8 @@ from typing import Final, Generic, NoReturn, cast
 
 from hashelld.core.events import Event, WorkEnded
 from hashelld.core.planning import Finished, Given, Job, Result
-from hashelld.io.plans.effort import PLAN_CPU_MS, Impatient, Patience, bounded
+from hashelld.io.plans.effort import PLAN_CPU_MS, Impatient, Patience, Starved, bounded
+from hashelld.io.plans.slices import SLICE, Sliced
 from hashelld.io.privileges import end_with_parent, follow_loop
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
@@ -30,6 +33,11 @@ from hashelld.model.unplannable import Unplannable
 PATIENCE_MS: Final = 20
 """The processor time for which work may hold up the loop. A child costs about as much."""
 _PATIENCES_IN_DEADTIME: Final = 12
+_CLOCK_SHARE: Final = 7
+_CLOCK_MIN_MS: Final = 80
+"""Processor time is short if `PATIENCE_MS` take that part of `deadtime` by the clock, and at least this long."""
+_STARVED_S: Final = 30
+"""For so long after a slice was that late, work is not begun in the loop. It only sets a pace."""
 _SPARE_CPU_S: Final = 10
 """So long after its bound, the kernel kills a child that is in a call which Python cannot interrupt."""
 _GARBAGE_EVERY: Final = 200_000
@@ -45,8 +53,12 @@ def patience_for(deadtime_ms: Millis) -> Millis:
 class BoundedPlanning:
     """The daemon's `Planning`."""
 
-    def __init__(self, cpu_ms: Millis = PLAN_CPU_MS, patience_ms: Millis = PATIENCE_MS) -> None:
+    def __init__(
+        self, cpu_ms: Millis = PLAN_CPU_MS, patience_ms: Millis = PATIENCE_MS, deadtime_ms: Millis | None = None
+    ) -> None:
+        self._clock_ms = deadtime_ms and max(_CLOCK_MIN_MS, deadtime_ms // _CLOCK_SHARE)
         self._cpu_ms, self._patience_ms = cpu_ms, patience_ms
+        self._starved_until_s = 0.0
         self._report: Callable[[Event], None] | None = None
         self._lock = threading.Lock()
 
@@ -59,13 +71,22 @@ class BoundedPlanning:
         """Do the work now. Raises `Unplannable`."""
         return bounded(partial(work, given), cpu_ms)
 
-    def begin(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None) -> Job[Result]:
-        """Do the work here if it is quick, else in a child."""
+    def begin(
+        self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None, *, reads_node: bool = False
+    ) -> Job[Result]:
+        """Do the work here if it is quick, else in a child or a thread."""
         cpu_ms = cpu_ms or self._cpu_ms
+        in_slices = partial(Sliced, partial(work, given), cpu_ms, self._on_ended, self._on_late)
+        if not reads_node and time.monotonic() < self._starved_until_s:
+            return in_slices()
         child: _Child[Result] = _Child(cpu_ms, self._on_ended)
+        patience = Patience(self._patience_ms, child.fork, None if reads_node else self._clock_ms)
         outcome: Result | Unplannable | None = None
         try:
-            outcome = bounded(partial(work, given), cpu_ms, patience=Patience(self._patience_ms, child.fork))
+            with SLICE:
+                outcome = bounded(partial(work, given), cpu_ms, patience=patience)
+        except Starved:
+            return in_slices()
         except Impatient:
             return child
         except Unplannable as failure:
@@ -75,6 +96,10 @@ class BoundedPlanning:
                 child.answer_and_exit(outcome)
         child.cancel()  # There is one if the work ended here in spite of the interruption.
         return Finished(outcome)
+
+    def _on_late(self, late_s: float) -> None:
+        if self._clock_ms and late_s * 1000 >= self._clock_ms:
+            self._starved_until_s = time.monotonic() + _STARVED_S
 
     def _on_ended(self) -> None:
         with self._lock:
@@ -87,6 +112,8 @@ class _Child(Generic[Result]):
 
     A thread of the daemon reads the pipe and reaps the child, so that the loop waits for neither.
     """
+
+    is_starved = False
 
     def __init__(self, cpu_ms: Millis, on_ended: Callable[[], None]) -> None:
         self._cpu_ms, self._on_ended = cpu_ms, on_ended

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from typing import Final, NamedTuple, TypeVar
 
 from hashelld.model.duration import format_duration
@@ -28,6 +28,8 @@ _FRAMES: Final = 3_000
 _STATM_BYTES: Final = 200
 _LOOK_EVERY_S: Final = 0.01
 """How often work is checked against its bounds. It only sets a pace."""
+_TICK_S: Final = 0.001
+"""The same while it holds up the loop. The kernel rounds it up to its own tick."""
 
 Result = TypeVar("Result")
 
@@ -36,12 +38,18 @@ class Impatient(Exception):
     """The work goes on in another process. Nothing is wrong with it."""
 
 
+class Starved(Impatient):
+    """The work was given up, because the process gets too little processor time."""
+
+
 class Patience(NamedTuple):
     """After so much processor time, `fork` is called in the middle of the work. Only in the main thread."""
 
     cpu_ms: Millis
     fork: Callable[[], bool]
     """Returns whether the work goes on in this process."""
+    clock_ms: Millis | None = None
+    """If the work has not got that processor time after so long, it is given up with `Starved`."""
 
 
 class _Interrupt(BaseException):
@@ -59,16 +67,23 @@ class _Bounds:
 
     def _begin(self) -> None:
         self._clock = time.pthread_getcpuclockid(threading.get_ident())
-        self._cpu_end_s = time.clock_gettime(self._clock) + self._cpu_ms / 1000
+        self._began_s, self._cpu_began_s = time.monotonic(), time.clock_gettime(self._clock)
+        self._cpu_end_s = self._cpu_began_s + self._cpu_ms / 1000
         self._first_bytes: int | None = None
 
     def lose_patience(self) -> None:
-        """Fork, if that is still to be done. A child has its own clock, and inherits no timer.
+        """Fork, if it is time for that. A child has its own clock, and inherits no timer.
 
         The next signal can interrupt this call. Python handles none within the first line, so only one call forks.
         """
         patience, self.patience = self.patience, None
         if patience is None:
+            return
+        if patience.clock_ms is not None and time.monotonic() - self._began_s >= patience.clock_ms / 1000:
+            self.failure = Starved()
+            return
+        if time.clock_gettime(self._clock) - self._cpu_began_s < patience.cpu_ms / 1000:
+            self.patience = patience
             return
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
         if patience.fork():
@@ -76,6 +91,11 @@ class _Bounds:
         else:
             self.failure = Impatient()
         signal.setitimer(signal.ITIMER_VIRTUAL, _LOOK_EVERY_S, _LOOK_EVERY_S)
+
+    def check(self) -> None:
+        """End the work if it has to end."""
+        if self.is_exceeded():
+            raise _Interrupt
 
     def is_exceeded(self) -> bool:
         """Does the work have to end? `failure` then says why."""
@@ -128,19 +148,21 @@ def bounded(
     patience: Patience | None = None,
     memory_bytes: int = PLAN_BYTES,
     passed: tuple[type[Exception], ...] = (),
+    watch: Callable[[Callable[[], None]], AbstractContextManager[None]] | None = None,
 ) -> Result:
     """The result of the work. Raises `Unplannable` if it exceeds a bound, or raises anything but what is `passed` on.
 
     Raises `Impatient` if the work goes on elsewhere. Inside other bounded work, only the outer bounds apply.
+    `watch` interrupts the work by means of its own, and then calls the check that it is given.
     """
     bounds = _Bounds(cpu_ms, patience, memory_bytes)
     try:
         if _THREAD.bounds is not None:
             return work()
-        is_main = threading.current_thread() is threading.main_thread()
+        is_main = watch is None and threading.current_thread() is threading.main_thread()
         try:
             _THREAD.bounds = bounds
-            with _DEPTH.raised(), _timer(patience) if is_main else _watcher(bounds):
+            with _DEPTH.raised(), _timer(patience) if is_main else watch(bounds.check) if watch else _watcher(bounds):
                 return work()
         finally:
             _THREAD.bounds = None
@@ -182,8 +204,8 @@ def _timer(patience: Patience | None) -> Iterator[None]:
     """Look at the bounds of the main thread by a signal. The handler stays: without it, a late signal would kill."""
     signal.signal(signal.SIGVTALRM, _on_signal)
     try:
-        first_s = _LOOK_EVERY_S if patience is None else patience.cpu_ms / 1000
-        signal.setitimer(signal.ITIMER_VIRTUAL, first_s, _LOOK_EVERY_S)
+        every_s = _LOOK_EVERY_S if patience is None else _TICK_S
+        signal.setitimer(signal.ITIMER_VIRTUAL, every_s, every_s)
         yield
     finally:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
@@ -195,8 +217,8 @@ def _on_signal(*_: object) -> None:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)  # The work was interrupted just when it was to stop the timer.
         return
     bounds.lose_patience()
-    if bounds.is_exceeded():
-        raise _Interrupt
+    if bounds.patience is None:
+        bounds.check()
 
 
 @contextmanager

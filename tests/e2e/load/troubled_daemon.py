@@ -38,8 +38,12 @@ def _troubled(work: Callable[[ClusterView], Any], view: ClusterView) -> Any:
 
 
 class _Planning(BoundedPlanning):
-    def begin(self, work: Callable[[Any], Any], given: Any, cpu_ms: Millis | None = None) -> Job[Any]:
-        return super().begin(partial(_troubled, work) if isinstance(given, ClusterView) else work, given, cpu_ms)
+    def begin(
+        self, work: Callable[[Any], Any], given: Any, cpu_ms: Millis | None = None, *, reads_node: bool = False
+    ) -> Job[Any]:
+        return super().begin(
+            partial(_troubled, work) if isinstance(given, ClusterView) else work, given, cpu_ms, reads_node=reads_node
+        )
 
 
 if __name__ == "__main__":

@@ -82,7 +82,7 @@ class Worker:
     def run(self, work: Work, given: Any, cpu_ms: Millis) -> Any:
         return self._world.planning.outcome(work, given)
 
-    def begin(self, work: Work, given: Any, cpu_ms: Millis | None = None) -> Job[Any]:
+    def begin(self, work: Work, given: Any, cpu_ms: Millis | None = None, *, reads_node: bool = False) -> Job[Any]:
         if work is needs_of:  # It takes no random number from the plans. `Equipment` can make a check slow.
             return Finished(work(given))
         effort = self._world.planning
