@@ -145,7 +145,7 @@ class Launch:
             os.close(stderr)
             why = f"it was killed, because it could not be watched: {failure.strerror}"
             return AgentEnded(run=self._effect.run, rc=None, stderr=why)
-        return Started(resolved, pid, *map(self._launcher.files.moved_up, (end, stdout, stderr)))
+        return Started(resolved, pid, *self._launcher.files.all_moved_up(end, stdout, stderr))
 
 
 def _source(text: str) -> int:

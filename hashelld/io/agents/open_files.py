@@ -10,6 +10,8 @@ from __future__ import annotations
 import fcntl
 import os
 import resource
+import select
+import threading
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Final
@@ -17,6 +19,7 @@ from typing import Final
 from hashelld.config.limits import AGENTS_MAX
 from hashelld.config.marks import MARK_HANDLE
 from hashelld.io.agents.spawning import spawn
+from hashelld.io.journal import read_stat
 
 
 WANTED: Final = 16_384
@@ -28,6 +31,8 @@ _OF_DAEMON: Final = 64
 _OF_LINK: Final = 4
 """A connection in each direction, and what libzmq needs for the socket."""
 _SPARE: Final = 64
+_TRIES: Final = 200
+"""So often, a millisecond apart, a thread looks whether other starts still need the agents' limit."""
 
 
 class OpenFiles:
@@ -37,6 +42,9 @@ class OpenFiles:
         self._of_agents, self._hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         self.limit = self._of_agents
         """The daemon's own."""
+        self._lock = threading.RLock()
+        self._starting: set[int] = set()
+        """The threads whose new processes have yet to inherit the agents' limit."""
 
     def raise_limit(self) -> None:
         """Raise it as far as it is needed and allowed."""
@@ -64,21 +72,37 @@ class OpenFiles:
             streams = streams[:3]
         if self.limit == self._of_agents:
             return spawn(argv, environment, streams)
-        self.restore()
         try:
-            pid = spawn(argv, environment, streams, lambda: self._set(self._of_agents))
+            pid = spawn(argv, environment, streams, self._lower)
         finally:
-            self.restore()
+            with self._lock:
+                self._starting.discard(threading.get_native_id())
+                self.restore()
         with suppress(OSError):
             if resource.prlimit(pid, resource.RLIMIT_NOFILE) == (self.limit, self._hard):  # It was restored too soon.
                 resource.prlimit(pid, resource.RLIMIT_NOFILE, (self._of_agents, self._hard))
         return pid
 
-    def restore(self) -> None:
-        """Return to the daemon's own limit. A start that hangs in another thread must not keep it low."""
-        if self.limit != self._of_agents:
-            with suppress(OSError, ValueError):  # Somebody has lowered the hard limit.
-                self._set(self.limit)
+    def restore(self) -> bool:
+        """Return to the daemon's own limit, unless a start still needs the low one. One that hangs must not keep it.
+
+        A thread is in state D from the creation of its process until that has loaded its program.
+        """
+        with self._lock:
+            self._starting = {one for one in self._starting if (stat := read_stat(one)) and stat.state != "D"}
+            if not self._starting and self.limit != self._of_agents:
+                with suppress(OSError, ValueError):  # Somebody has lowered the hard limit.
+                    self._set(self.limit)
+            return not self._starting
+
+    def all_moved_up(self, *handles: int) -> Sequence[int]:
+        """`moved_up` for a thread that can wait until the limit is restored."""
+        for _ in range(_TRIES):
+            with self._lock:
+                if self.restore():
+                    return [self.moved_up(handle) for handle in handles]
+            select.poll().poll(1)
+        return handles
 
     def moved_up(self, handle: int) -> int:
         """The same file with a handle above the agents' limit, if one is free there."""
@@ -88,6 +112,11 @@ class OpenFiles:
             return handle
         os.close(handle)
         return higher
+
+    def _lower(self) -> None:
+        with self._lock:
+            self._starting.add(threading.get_native_id())
+            self._set(self._of_agents)
 
     def _set(self, soft: int) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, self._hard))
