@@ -167,6 +167,8 @@ class StopTerms(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, g
 
     stop_ms: int = 0
     demote_ms: int = 0
+    follows_unit: bool = False
+    """The stop of a unit has had no timeout, so it may take as long as systemd allows."""
     on_fail: str = ""
     """That of the stop, as written."""
     before: tuple[str, ...] = ()

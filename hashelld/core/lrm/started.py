@@ -31,6 +31,7 @@ from hashelld.model.history import (
     StopTerms,
 )
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.wire.started import StartRecord
 
 
@@ -89,7 +90,8 @@ class Started:
         changed = self._configured.changed_since(earlier)
         for resource, record in list(self._records.items()):
             if changed is None or without_number(resource) in changed:
-                self._set(resource, replace(record, terms=self._configured.added_to(record.terms, resource)))
+                terms = self._configured.added_to(record.terms, resource, record.agent)
+                self._set(resource, replace(record, terms=terms))
 
     def as_started(self, action: Action) -> Action:
         """The action for the instance as it runs: the configuration may have changed since its start."""
@@ -98,11 +100,12 @@ class Started:
             return action
         ordered = {name: value for name, value in action.parameters.items() if name in (*record.hidden, _DEPTH)}
         least_ms = {"stop": record.terms.stop_ms, "demote": record.terms.demote_ms}.get(action.operation, 0)
+        unlimited = {FOLLOWS_UNIT: "true"} if action.operation == "stop" and record.terms.follows_unit else {}
         return replace(
             action,
             agent=record.agent,
             parameters=record.parameters | ordered,
-            meta=record.meta | action.meta,
+            meta=record.meta | action.meta | unlimited,
             timeout_ms=max(action.timeout_ms, least_ms),
             digest=record.digest if is_probe(action) else action.digest,
         )
@@ -215,7 +218,7 @@ class Started:
             parameters=action.parameters,
             meta={key: value for key, value in action.meta.items() if _is_of_clone(key)},
             digest=_definition_of(action),
-            terms=terms if terms.stop_ms else self._configured.added_to(terms, resource),
+            terms=terms if terms.stop_ms else self._configured.added_to(terms, resource, action.agent),
             is_doubtful=is_doubtful,
         )
         self._set(resource, record)

@@ -9,9 +9,11 @@ from hashelld.model.constraint import Colocation, Location
 from hashelld.model.history import StopTerms
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.node import Node
-from hashelld.model.resource import Primitive
+from hashelld.model.resource import Agent, Primitive
+from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.attributes import Attributes
+from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.policy.state.operations import implicit_operation, read_operations
 
 
@@ -20,9 +22,9 @@ class ConfiguredTerms:
 
     def __init__(self, cib: Cib, wall_ms: int) -> None:
         self.cib = cib
-        self._attributes = Attributes(cib, wall_ms)
+        self._attributes = Attributes(cib, wall_ms, is_own=True)
 
-    def added_to(self, known: StopTerms, resource: ResourceId) -> StopTerms:
+    def added_to(self, known: StopTerms, resource: ResourceId, started_with: Agent) -> StopTerms:
         """The longer timeouts, and both orders unless the configuration has reversed one."""
         cib, name = self.cib, without_number(resource)
         source = cib.find(name)
@@ -38,9 +40,13 @@ class ConfiguredTerms:
             )
         except Unplannable:
             return known
+        was_default = known.follows_unit or known.stop_ms == DEFAULT_TIMEOUT_MS
+        if was_default and agent == started_with and FOLLOWS_UNIT not in stop.meta:
+            known = StopTerms(demote_ms=known.demote_ms)  # A default gives way to a limit that the user writes.
         return StopTerms(
             stop_ms=max(known.stop_ms, stop.timeout_ms),
             demote_ms=max(known.demote_ms, demote.timeout_ms),
+            follows_unit=known.follows_unit or FOLLOWS_UNIT in stop.meta,
             on_fail=stop.on_fail,
             before=(*later, *former),
         )

@@ -8,6 +8,7 @@ import pytest
 from hashelld.core.effects import KeepStarted, RunAgent
 from hashelld.core.lrm.hidden_parameters import with_secrets
 from hashelld.core.lrm.queues import OrderKey
+from hashelld.model.resource import Agent
 from tests.build import configuration
 from tests.core.lrm.lrm_rig import EPOCH, VIP, Rig, act, probe, watch
 
@@ -68,6 +69,24 @@ def test_the_longer_timeout_counts(ordered_ms: int, expected: str) -> None:
     rig = restarted(rig)
     rig.order(act("stop", timeout_ms=ordered_ms))
     assert told(rig, "CRM_meta_timeout") == expected
+
+
+@pytest.mark.parametrize(
+    ("later", "expected"),
+    [
+        ("", ("100000", "continue")),
+        ("primitive vip Dummy", ("100000", "continue")),
+        ("primitive vip systemd:app op stop timeout=5s", ("5000",)),
+    ],
+)
+def test_a_unit_keeps_the_time_of_systemd_until_the_user_limits_it(later: str, expected: tuple[str, ...]) -> None:
+    rig = Rig()
+    rig.take(rig.lrm.on_configuration(configuration("primitive vip systemd:app"), 0))
+    rig.order(act("start", agent=Agent("systemd", "", "app")))
+    rig = restarted(rig)
+    rig.take(rig.lrm.on_configuration(configuration(later), 0))
+    rig.order(act("stop", timeout_ms=5_000))
+    assert [agent.argv[-len(expected) :] for agent in rig.running.values()] == [expected]
 
 
 @pytest.mark.parametrize(("old_rc", "new_rc", "expected"), [(0, 0, "new"), (6, 0, "new"), (0, 7, "old"), (0, 1, "old")])
