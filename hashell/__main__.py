@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashell.main import entry
+from hashell.entry import entry
 
 
 entry()

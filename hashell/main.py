@@ -126,7 +126,7 @@ def _limit(text: str) -> int | None:
 
 
 def entry() -> None:
-    """The entry point of the console script. Text is UTF-8, also where the locale knows only ASCII."""
+    """The installed scripts of earlier releases call this, too. Text is UTF-8, also where the locale is ASCII."""
     if sys.getfilesystemencoding() == "ascii":
         os.execv(sys.executable, [sys.executable, "-X", "utf8", *sys.orig_argv[1:]])  # noqa: S606 - this very program
     report_errors_of_threads()

@@ -31,7 +31,7 @@ PLACES: Final = {
     "pam": "etc/pam.d/hashell",
 }
 PROGRAMS: Final = {
-    "hashell": "hashell.main",
+    "hashell": "hashell.entry",
     "hashelld": "hashelld.cli",
     "hashell-sign-in": "hashell.web.access.passwords",
 }

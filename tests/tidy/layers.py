@@ -6,6 +6,7 @@ from __future__ import annotations
 ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
     "hashell": (
         ("__main__", "familiar", "crm_commands"),
+        ("entry",),
         ("main", "web", "generate"),
         ("api",),
         ("commands",),
