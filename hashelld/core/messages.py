@@ -74,7 +74,7 @@ class Messages:
             self._machines.state.note("peer.refused", peer=envelope.sender, reason=reason)
             return
         peer, body = envelope.sender, envelope.body
-        self._notice_link(now, peer)
+        self._notice_link(now, peer, event.beat_sent_ms or now)
         match body:
             case PreVote():
                 self._machines.election.on_prevote(now, peer, body, is_dc=self._role.dc is not None)
@@ -116,12 +116,12 @@ class Messages:
             return False
         return body.previous == body.acknowledged == state.log.acknowledged == state.log.version
 
-    def _notice_link(self, now: Millis, peer: NodeId) -> None:
+    def _notice_link(self, now: Millis, peer: NodeId, beat_sent_ms: Millis) -> None:
         """A message shows that repeats are worth it again only if both nodes hear each other."""
         state = self._machines.state
         content = state.membership.content(peer)
         if state.membership.is_heard(peer) and content is not None and state.node in content.hears:
-            state.repeats.on_message(now, peer)
+            state.repeats.on_message(now, peer, now - beat_sent_ms - 2 * state.settings.keepalive_ms)
 
     def _notice_delay(self, now: Millis, event: MessageHeard) -> None:
         """A DC is behind if it reads the message of a connected peer later than `deadtime`, even a stale one."""
@@ -193,7 +193,7 @@ class Messages:
             case Order(call=call, action=action):
                 self._machines.member.on_order(now, peer, epoch, call, action)
             case ResultHeard(call=call):
-                self._machines.member.on_result_heard(call)
+                self._machines.member.on_result_heard(now, call)
             case ReportMissed(base=base):
                 self._machines.member.on_report_missed(now, peer, base)
             case Picture() | PictureChange():

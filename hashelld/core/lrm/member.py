@@ -212,10 +212,10 @@ class Member:
         self._unanswered.add(now, self.dc, result.call)
         self._state.send(self.dc, result)
 
-    def on_result_heard(self, call: int) -> None:
+    def on_result_heard(self, now: Millis, call: int) -> None:
         """The DC has the result."""
         self._results.pop(call, None)
-        self._unanswered.discard(call)
+        self._unanswered.on_answer(now, call)
 
     def on_picture(self, serial: int) -> None:
         """The DC has this node's status with that serial."""

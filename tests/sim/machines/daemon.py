@@ -64,6 +64,7 @@ from hashelld.wire.peer import Beat, BeatContent, Envelope, Order
 from hashelld.wire.setup import Link
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.network import SELF_CHECKS
+from tests.sim.machines.processor import Processor
 from tests.sim.machines.work import Worker
 
 
@@ -108,13 +109,16 @@ class Daemon:
         self._outbox = Outbox()
         self._heard: dict[NodeId, HeardBeat] = {}
         self._waiting: list[Waiting] = []
+        self._processor = Processor(self._timeline, partial(getattr, host, "cpu_percent"), self._take_now)
         self._late: list[Waiting] = []
         self._last_turn: Millis = host.local_now
         self._wake_ms: Millis | None = None
         self._woken_ms: Millis = 0
         self._spins = 0
         self.has_store_failed = False
-        self.node = Node(host.local_now, settings, stored, self._timeline.between, planning=Worker(world, self.take))
+        self.node = Node(
+            host.local_now, settings, stored, self._timeline.between, planning=Worker(world, host, self.take)
+        )
 
     def start(self) -> None:
         """Run the first turn of the loop."""
@@ -125,6 +129,9 @@ class Daemon:
 
     def take(self, item: Waiting) -> None:
         """Put an item into the loop's queue; a slow machine comes to it later."""
+        if (self._host.cpu_percent or self._processor.is_busy) and not _is_of_self_check(item):
+            self._processor.put(item)
+            return
         if not (self._host.slow_ms or self._late) or _is_of_self_check(item):
             self._take_now(item)
             return
@@ -206,6 +213,7 @@ class Daemon:
                     self._world.checkers.copies.on_counted(self._host, effect.acknowledged)
                 self._world.promises.on_write(self._host, effect)
         if effects:
+            self._processor.charge(effects)
             self._perform(self._outbox.feed(effects))
         if not self.is_gone:
             self._arm()

@@ -47,6 +47,8 @@ class Host:
         self.is_stuck = False
         self.slow_ms: Millis = 0
         """The machine is busy: events wait up to so long for a turn of the daemon's loop."""
+        self.cpu_percent = 0
+        """The part of a processor that the daemon gets; 0 if work takes no time."""
         self.resumed_ms: Millis = -1
         self.base_ms: Millis = 0
         self.clock_rate_ppm = 1_000_000

@@ -13,9 +13,11 @@ from hashelld.core.self_check.needs import needs_of
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.plan import Made, make_plan
+from tests.sim.machines.processor import PLAN_MS_PER_OBJECT, stretched_ms
 
 
 if TYPE_CHECKING:
+    from tests.sim.machines.host import Host
     from tests.sim.world import SimWorld
 
 Work = Callable[[Any], Any]
@@ -76,8 +78,8 @@ class Later(Finished[Any]):
 class Worker:
     """The `Planning` of one daemon."""
 
-    def __init__(self, world: SimWorld, report: Callable[[Event], None]) -> None:
-        self._world, self._report = world, report
+    def __init__(self, world: SimWorld, host: Host, report: Callable[[Event], None]) -> None:
+        self._world, self._host, self._report = world, host, report
 
     def run(self, work: Work, given: Any, cpu_ms: Millis) -> Any:
         return self._world.planning.outcome(work, given)
@@ -89,6 +91,8 @@ class Worker:
         if isinstance(given, ClusterView):
             effort.views.append(given)
         span_ms = effort.span_ms(work, given)
+        if isinstance(given, ClusterView):
+            span_ms += stretched_ms(PLAN_MS_PER_OBJECT * len(given.cib.objects), self._host.cpu_percent)
         try:
             outcome = effort.outcome(work, given)
         except Unplannable as failure:
@@ -96,6 +100,7 @@ class Worker:
         if not span_ms:
             return Finished(outcome)
         job = Later(outcome)
+        job.is_starved = bool(self._host.cpu_percent)
         effort.jobs = [*(one for one in effort.jobs if one.is_running), job]
         self._world.timeline.after(min(span_ms, cpu_ms or span_ms), lambda: job.end(self._report))
         return job

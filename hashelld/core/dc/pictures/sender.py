@@ -88,7 +88,9 @@ class PictureSender:
         if news != _NO_NEWS:
             self._spent_ms = max(self._spent_ms, now - BURST_MS) + len(receivers) * MESSAGE_MS
         if news != _NO_NEWS or len(members) > FEW_MEMBERS:
-            self._next_ms = max(now + INTERVAL_MS, self._spent_ms)
+            # A DC that reads the messages of all members late has more urgent work.
+            behind_ms = min((self._state.repeats.waits_ms.get(peer, 0) for peer in members), default=0)
+            self._next_ms = max(now + INTERVAL_MS, self._spent_ms, now + min(behind_ms, self._state.repeats.again_ms))
 
     def _take_news(self, views: tuple[NodeView, ...], summary: bytes) -> News:
         nodes = self._nodes.take(views)
