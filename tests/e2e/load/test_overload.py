@@ -12,6 +12,7 @@ from tests.labs.waiting import wait_until
 
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.timed,
     pytest.mark.needs("root"),
     pytest.mark.skipif(parent_group() is None, reason="needs the cpu controller of control groups"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
 from hashelld.core.events import Terminate
@@ -35,6 +36,7 @@ class Calamities:
             (4, self.fill_disk),
             (4, self._slow_disk),
             (4, self.damage_store),
+            (10, self._starve),
         )
 
     def _dc(self) -> NodeId:
@@ -46,6 +48,15 @@ class Calamities:
         return self._world.hosts[self._random.choice(self._world.names)]
 
     # -- machines
+
+    def _starve(self) -> None:
+        """For a while, one machine or all get only a small part of a processor."""
+        timeline = self._world.timeline
+        percent, span_ms = timeline.between(4, 20), timeline.between(2_000, 15_000)
+        for host in self._random.choice(([self._any_host()], [*self._world.hosts.values()])):
+            timeline.record(host.name, f"processor {percent} %")
+            host.cpu_percent = percent
+            timeline.after(span_ms, partial(setattr, host, "cpu_percent", 0))
 
     def outage(self) -> None:
         """Most or all machines lose power or their daemon at once, and come back one after another."""
