@@ -108,6 +108,8 @@ class Messages:
             return False
         if isinstance(body, ResultHeard):
             return True
+        if isinstance(body, OrderResult):  # A repeat.
+            return dc is not None and dc.controller.orders.get(envelope.sender, body.call) is None
         if isinstance(body, Appended):
             if dc is None or dc.controller.disk_wait.until_ms is not None:
                 return False

@@ -9,6 +9,7 @@ While messages wait long in a queue, the answer may be among them. So even the f
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from functools import partial
 from typing import Final, NamedTuple
 
@@ -46,22 +47,26 @@ class Repeats:
         self.again_ms = again_ms
         self._heard_ms: dict[NodeId, Millis] = {}
         self._resumed_ms: dict[NodeId, Millis] = {}
-        self.waits_ms: dict[NodeId, Millis] = {}
+        self._waits_ms: dict[NodeId, Millis] = {}
         """How long the newest message of each peer has waited, at least."""
         self.resumptions = 0
         """How often a silence has ended."""
 
     def on_message(self, now: Millis, peer: NodeId, waited_ms: Millis) -> None:
         """A message of the peer was accepted."""
-        self.waits_ms[peer] = waited_ms
+        self._waits_ms[peer] = waited_ms
         if now - self._heard_ms.get(peer, LONG_AGO_MS) > SILENCE_FACTOR * self.again_ms:
             self._resumed_ms[peer] = now
             self.resumptions += 1
         self._heard_ms[peer] = now
 
+    def behind_ms(self, peers: Iterable[NodeId]) -> Millis:
+        """How late this node reads the messages of all these peers. Those of one may only have a slow link."""
+        return min((self._waits_ms.get(peer, 0) for peer in peers), default=0)
+
     def due_ms(self, peer: NodeId, sent: Sent, first_ms: Millis = 0, *, answer_ms: Millis = 0) -> Millis:
         """When to send it again. The first pause is `again_ms`, unless another is given or answers take long."""
-        first_ms = max(first_ms or self.again_ms, 2 * self.waits_ms.get(peer, 0))
+        first_ms = max(first_ms or self.again_ms, 2 * self._waits_ms.get(peer, 0))
         if self._resumed_ms.get(peer, LONG_AGO_MS) > sent.at_ms:
             return sent.at_ms + first_ms
         most_ms = SLOWEST_FACTOR * self.again_ms

@@ -478,7 +478,7 @@ class Controller:
         while not self.disk_wait.holds(now) and (execution := self._execution) is not None:
             ending = self.orders.unsettled(self.transition_number, execution, self._state.log.cib)
             earlier = self._pace.left_over(self.transition_number)
-            ready = execution.ready(ending, self.orders.looked_at, earlier, self._pace.most(now))
+            ready = execution.ready(ending, self.orders.looked_at, earlier, self._pace.most(now, execution))
             for index, action in ready:
                 if self._execution is not execution:
                     return  # An action before this one failed at once, which ended the transition.

@@ -9,9 +9,11 @@ from hashelld.cib.view import ClusterView
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.services import keeps_apart
 from hashelld.core.load import Limits
+from hashelld.core.settings import AGAIN_MAX_MS
 from hashelld.core.state import NodeState
+from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
-from hashelld.model.ids import Millis
+from hashelld.model.ids import LONG_AGO_MS, Millis
 from hashelld.policy.settings import settings_of
 
 
@@ -39,6 +41,7 @@ class Pace:
         The delay counts from this one. If each further change began it anew, a monitor that fails more often than that
         would put off every recovery and every fencing for ever.
         """
+        self._allowed_ms = LONG_AGO_MS
         self._starved_ms: Millis | None = None
         self._has_planned = False
         """The first plan does not wait: the election has taken time already."""
@@ -53,8 +56,18 @@ class Pace:
         self._changed_ms, self._has_planned = None, True
         self._starved_ms = now if is_starved else None
 
-    def most(self, now: Millis) -> int | None:
-        """How many actions may be under way by now; None if only the limits count."""
+    def most(self, now: Millis, execution: TransitionRun) -> int | None:
+        """How many actions may be under way by now; None if only the limits count.
+
+        A DC that is behind with its messages adds only one in the time by which it is behind. Each brings more
+        messages, and when they wait so long that they are stale, healthy members are lost.
+        """
+        repeats = self._state.repeats
+        if (behind_ms := repeats.behind_ms(self._state.membership.heard)) > AGAIN_MAX_MS:
+            if now - self._allowed_ms < behind_ms:
+                return 1
+            self._allowed_ms = now
+            return len(execution.in_flight) + 1
         return None if self._starved_ms is None else 1 + (now - self._starved_ms) // WIDER_EVERY_MS
 
     @property

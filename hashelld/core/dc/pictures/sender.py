@@ -89,7 +89,7 @@ class PictureSender:
             self._spent_ms = max(self._spent_ms, now - BURST_MS) + len(receivers) * MESSAGE_MS
         if news != _NO_NEWS or len(members) > FEW_MEMBERS:
             # A DC that reads the messages of all members late has more urgent work.
-            behind_ms = min((self._state.repeats.waits_ms.get(peer, 0) for peer in members), default=0)
+            behind_ms = self._state.repeats.behind_ms(members)
             self._next_ms = max(now + INTERVAL_MS, self._spent_ms, now + min(behind_ms, self._state.repeats.again_ms))
 
     def _take_news(self, views: tuple[NodeView, ...], summary: bytes) -> News:
