@@ -7,9 +7,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.ids import NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.takeover.coverage import Cover, Coverage, Means
 from hashelld.wire.client import NODE_LEVEL, StatusIs
@@ -22,18 +23,26 @@ RETRIED_WITHIN_MS: Final = 60_000
 def not_fenced(view: ClusterView, status: StatusIs) -> tuple[Cover, ...]:
     """The nodes that a forecast must not count as fenced: their fencing keeps failing, or they have no device.
 
-    A restricted user may not see the devices. A new request to fence a node is a new attempt.
+    A restricted user may not see the devices.
     """
+    return (*failing(view, status), *(() if status.is_restricted else Coverage(view.cib, status).unfenceable()))
+
+
+def failing(view: ClusterView, status: StatusIs) -> tuple[Cover, ...]:
+    """The nodes that hashelld is trying to fence in vain. A request that only the view has is a new attempt."""
     asked = {one.node for one in view.nodes if one.fence_requested}
     asked -= {one.node for one in status.nodes if one.fence_requested}
-    is_trying = view.is_of_hashelld and status.phase != "idle"
-    newest = {one.target: one for one in status.fenced if is_trying and one.level == NODE_LEVEL}
-    failing = (
+    wanted = {one.node for one in status.nodes if view.is_of_hashelld and _may_be_wanted(one, status)} - asked
+    newest = {one.target: one for one in status.fenced if one.target in wanted and one.level == NODE_LEVEL}
+    return tuple(
         Cover(node=node, means=Means.NONE, why=one.reason, is_failing=True)
         for node, one in newest.items()
-        if not one.ok and node not in asked and status.wall_ms - one.ended_ms < RETRIED_WITHIN_MS + one.duration_ms
+        if not one.ok and status.wall_ms - one.ended_ms < RETRIED_WITHIN_MS + one.duration_ms
     )
-    return (*failing, *(() if status.is_restricted else Coverage(view.cib, status).unfenceable()))
+
+
+def _may_be_wanted(node: NodeView, status: StatusIs) -> bool:
+    return status.phase != "idle" and (node.unclean or node.fence_requested or bool(node.status.failures))
 
 
 def without_fencing(transition: Transition, unfenceable: Iterable[Cover]) -> Transition:
@@ -72,6 +81,11 @@ def until_fenced(transition: Transition) -> Transition:
             places[at] = len(actions)
             actions.append(replace(action, after=tuple(places[first] for first in action.after)))
     return replace(transition, actions=tuple(actions))
+
+
+def fenced_by(transition: Transition) -> set[NodeId]:
+    """The nodes that a transition fences."""
+    return {action.node for action in transition.actions if action.node is not None and _fences_node(action)}
 
 
 def _fences_node(action: Action) -> bool:

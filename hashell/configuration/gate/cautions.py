@@ -11,7 +11,7 @@ from hashell.planning.forecasts import Forecast
 from hashell.planning.renames import dangers_of_renames, restarts_by_renames
 from hashell.session.session import Session
 from hashelld.cib.resources import mirrored
-from hashelld.model.action import ActionKind
+from hashelld.cib.view import NodeView
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import listed
 
@@ -24,7 +24,7 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if session.options.stages_failure:
         return ()
-    return (*restarts_by_renames(found), *dangers(found), *_held_by_fencing(found), *_exposed(session, found))
+    return (*restarts_by_renames(found), *dangers(found), *_held_by_fencing(session, found), *_exposed(session, found))
 
 
 def dangers(found: Forecast) -> Iterator[str]:
@@ -36,15 +36,27 @@ def dangers(found: Forecast) -> Iterator[str]:
         yield from left_with_stale_copies(found.before, found.after)
 
 
-def _held_by_fencing(found: Forecast) -> Iterator[str]:
+def _held_by_fencing(session: Session, found: Forecast) -> Iterator[str]:
     """A fencing that was open before the change may take long, or fail."""
-    wanted = {one.node for one in found.before.nodes if one.unclean or one.fence_requested}
-    if not wanted or not found.before.is_of_hashelld:
+    view = found.before
+    may_be_open = view.is_of_hashelld and view.has_quorum and any(map(_may_be_fenced, view.nodes))
+    if not may_be_open or session.has_waited or session.meant_to_stop:
         return
-    actions = found.planned.transition.actions
-    fenced = {one.node for one in actions if one.kind is ActionKind.FENCE and one.operation != "on"}
-    if names := wanted & (fenced | {one.node for one in found.after.nodes if one.unclean or one.fence_requested}):
+    from hashell.planning.engine import plan
+    from hashelld.takeover.unfenced import fenced_by
+
+    try:
+        names = fenced_by(plan(view))
+        if names:  # The change may end a fencing, as a confirmation does.
+            names &= fenced_by(found.planned.transition) or fenced_by(plan(found.after))
+    except Unplannable:
+        return
+    if names:
         yield f"moves, starts and restarts wait until the fencing of {listed(sorted(names))} has succeeded"
+
+
+def _may_be_fenced(node: NodeView) -> bool:
+    return node.unclean or node.fence_requested or any(one.operation == "stop" for one in node.status.failures)
 
 
 def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:

@@ -18,6 +18,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.policy.prospects import Prospects, located
+from hashelld.takeover.unfenced import failing
 from hashelld.takeover.unpromised import held_takeover
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 from hashelld.wire.self_check import Lack
@@ -47,6 +48,8 @@ def examine(
         return Readiness(is_ready=False, summary=f"the cluster has no quorum now ({status.quorum.reason})")
     if held := held_takeover(view.cib, status):
         return Readiness(is_ready=False, summary=held)
+    if unfenced := failing(view, status):
+        return Readiness(is_ready=False, summary=unfenced[0].text)
     cluster = Cluster(view, status, is_quick=is_quick, more_lacks=more_lacks)
     known = list(parts_of(cluster))
     _demand(names, [part.name for part in known])

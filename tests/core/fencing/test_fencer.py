@@ -5,9 +5,10 @@ from __future__ import annotations
 import pytest
 
 from hashelld.core.fencing.requests import FencingDone
+from hashelld.model.administration import Topology
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
-from tests.core.fencing.fencing_rig import FIRST, NODE, SECOND, TARGET, Rig, cib, device
+from tests.core.fencing.fencing_rig import FIRST, NODE, SECOND, TARGET, Rig, cib, device, level
 
 
 @pytest.fixture
@@ -369,3 +370,16 @@ def test_the_history_keeps_the_newest_entries(rig):
     for number in range(30):
         rig.request(cib(), target=NodeId(f"node{number}"))
     assert [one.target for one in rig.machine.history.told(0)] == [f"node{number}" for number in range(14, 30)]
+
+
+@pytest.mark.parametrize("later", [["d3"], []])
+def test_the_power_that_a_failed_level_has_cut_is_restored_in_the_end(later):
+    levels = (level(1, "d1", "d2"), *(level(2, name) for name in later))
+    devices = (device(name, id=name, pcmk_off_retries="1") for name in ("d1", "d2", "d3"))
+    rig = Rig()
+    rig.request(cib(*devices, Topology(levels=levels)), operation="reboot")
+    rig.succeed()
+    rig.end(1)
+    if later:
+        rig.succeed()
+    assert (rig.acts[-1], [done.ok for done in rig.done]) == ("on d1", [bool(later)])

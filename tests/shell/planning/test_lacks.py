@@ -122,7 +122,15 @@ def test_a_node_without_the_secret_of_a_device_cannot_fence() -> None:
     assert "node2 lacks the secret" in refusal(shell, "cluster crash-test split --dry-run")
 
 
-def test_only_a_node_that_may_be_dc_has_to_fence_and_another_device_will_do() -> None:
+def test_it_is_enough_if_one_of_the_remaining_nodes_can_fence() -> None:
+    without = lacking(AGENT, "power")
+    for second, fails in ((SOUND, False), (without, True)):
+        shell = cluster(THREE, node2=second, node3=without)
+        shell.client.status = replace(shell.client.status, device_callers=(N1, N2, N3))
+        assert loss(shell).fails is fails
+
+
+def test_an_older_node_that_may_be_dc_has_to_fence_and_another_device_will_do() -> None:
     shell = cluster(THREE, node3=lacking(AGENT, "power"))
     assert loss(shell).text.endswith("and it may be the next DC")
     assert not loss(shell, "node2").fails

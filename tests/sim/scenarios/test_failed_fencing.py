@@ -97,6 +97,7 @@ def test_a_healthy_service_stays_until_the_fencing_has_succeeded_and_the_command
     assert trial.changes("web") == ""
     assert isinstance(said, Message)
     assert all("fencing of n3" in str(one) for one in (foreseen, said))
+    assert "n3 has to succeed first" in str(shell(trial, "cluster readiness"))
     trial.agents("n2").broken.clear()
     trial.world.until(lambda: trial.changes("web").startswith("stop n2, start"), 35_000, "the change is carried out")
 

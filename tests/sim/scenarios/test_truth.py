@@ -400,7 +400,8 @@ def test_a_migration_may_have_arrived_on_a_lost_node() -> None:
     dc, source = pair(world)
     target = other(world, dc, source)
     world.host(source).agents.slow_ms["vm", "migrate_to"] = 2_000
-    world.host(dc).agents.broken |= {("*", "reboot"), ("*", "off")}
+    for host in world.hosts.values():
+        host.agents.broken |= {("*", "reboot"), ("*", "off")}
     for node in (source, target):
         text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
         world.committed(dc, *map(Put, configuration(text).objects))

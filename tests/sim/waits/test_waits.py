@@ -218,8 +218,9 @@ def earlier_order() -> None:
 @waits_for("fencing")
 def fencing() -> None:
     world = settled(3)
-    dc, lost = pair(world)
-    world.host(dc).agents.broken.add((lost, "reboot"))
+    _, lost = pair(world)
+    for host in world.hosts.values():
+        host.agents.broken.add((lost, "reboot"))
     switch_off(world, lost)
     for span_ms in (1_500, 2 * INITDEAD_MS):
         world.run(span_ms)
