@@ -34,10 +34,10 @@ def heed_marks(situation: Situation) -> None:
 
 def fence_for_tickets(situation: Situation) -> None:
     """Fence a node that cannot stop what has lost its ticket: another site may start it at any moment."""
-    held = {node.index for _, node, mark in _marked(situation) if mark.operation == HELD}
-    for item in situation.primitives() if held and situation.settings.has_fencing else ():
+    is_any_held = any(item.why_unasked for node in situation.nodes for item, _ in node.unasked.values())
+    for item in situation.primitives() if is_any_held and situation.settings.has_fencing else ():
         if (item.why_unasked or item.why_held) and _has_lost_ticket(situation, item):
-            for at in sorted(held.intersection(item.active)):
+            for at in item.active:
                 situation.nodes[at].condemn(f"{item.called} has lost its ticket, and cannot be stopped there")
                 item.is_managed, item.why_unasked = True, ""
 

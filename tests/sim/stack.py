@@ -181,13 +181,14 @@ class Stack:
         meta = " allow-migrate=true" if unit.migrates else ""
         if unit.name == part and part in self._stopped:
             meta += " target-role=Stopped"
+        secret = "" if self._agent or part != unit.parts[0] else " passwd=secret:word"
         interval = self._intervals.get(part, 5)
         roles = (("Promoted", interval), ("Unpromoted", interval + 10)) if unit.promoted_max else (("", interval),)
         monitors = " ".join(
             f"op monitor interval={seconds}s timeout=10s{f' role={role}' if role else ''}" for role, seconds in roles
         )
         return (
-            f"primitive {part} {agent} params fake={self._parameters.get(part, 0)}"
+            f"primitive {part} {agent} params fake={self._parameters.get(part, 0)}{secret}"
             f" {monitors} op start interval=0 timeout=10s op stop interval=0 timeout=10s"
             f"{' meta' if meta else ''}{meta}"
         )

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents.classes import fails_only_when_down, invocation, marked_as, marked_sign, sign_of
-from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
+from hashelld.agents.kinds import AgentRefused, Read, read_nothing
 from hashelld.agents.no_answer import NoAnswer
 from hashelld.agents.systemd import is_at_work
 from hashelld.cib.document import Cib
@@ -52,6 +52,7 @@ from hashelld.core.lrm.results import (
     result_of_agent,
     with_reloadable,
 )
+from hashelld.core.lrm.scripts import Scripts
 from hashelld.core.lrm.tolerance import tolerated
 from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, why_unasked
 from hashelld.core.lrm.watches import Watches
@@ -86,7 +87,6 @@ class Lrm:
         self._settings = settings
         self._next_run = next_run
         self._read = read
-        self._exists: Exists = lambda path: read(path) is not None
         self._history = OperationHistory(settings.node, inherited)
         self.table = self._history.table
         """The status of this node, to be read in parts."""
@@ -101,6 +101,7 @@ class Lrm:
         self._wakes = Wakes()
         self._watches = Watches()
         self._refusals = Refusals(self._history.started)
+        self._exists = Scripts(read, self.started).exists
         self._unasked = Unasked(self._history)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._out: list[LrmOutput] = []

@@ -58,3 +58,13 @@ def test_with_two_retries_only_the_last_of_these_results_is_a_failure(agent, cod
         rig.end("vip_monitor", rc)
         rig.at(rig.now + 10_000)
     assert [one.count for one in rig.lrm.status().failures] == [1]
+
+
+def test_systemd_is_not_asked_in_place_of_an_init_script_that_has_vanished():
+    files, agent = {"/etc/init.d/app": ""}, Agent("service", "", "app")
+    rig = Rig(files)
+    rig.order(act(agent=agent))
+    rig.end("vip_start")
+    files.clear()
+    rig.order(act("stop", agent=agent))
+    assert [run.argv for run in rig.running.values()] == [("/etc/init.d/app", "stop")]

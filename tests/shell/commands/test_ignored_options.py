@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hashelld.cib.verify.ignored import ignored_settings
 from tests.build import configuration
@@ -61,3 +62,11 @@ def test_each_place_of_a_setting_is_looked_at(text: str, told: str) -> None:
     (found,) = ignored_settings(configuration(text))
     assert found.is_warning
     assert told in found.message
+
+
+@pytest.mark.parametrize(("older", "named"), [((), ""), (("node2",), "node2"), (None, "node1")])
+def test_daemons_that_ignore_monitor_retries_are_named(older: tuple[str, ...] | None, named: str) -> None:
+    shell = Shell()
+    shell.client.status = replace(shell.client.status, without_retries=older)
+    warnings = shell.run("configure rsc_defaults monitor-retries=2").warnings
+    assert [f"hashelld on {named} ignores monitor-retries" in one for one in warnings] == [True] * bool(named)

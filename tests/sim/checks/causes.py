@@ -1,6 +1,7 @@
 """F1: each fencing and each reset by a watchdog has a cause. What the machines did decides, not what a daemon says.
 
-The causes are those of hashell-fencing(7), WHY A NODE IS FENCED. A stop whose agent never ran is none.
+The causes are those of hashell-fencing(7), WHY A NODE IS FENCED. A stop whose agent never ran is none,
+unless a ticket depends on it.
 """
 
 from __future__ import annotations
@@ -8,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
+from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.violation import Violation
 
@@ -40,6 +42,10 @@ class Causes:
         """Is there a cause apart from the node's links?"""
         now, daemon = self._world.timeline.now, host.daemon
         if daemon is None or now - daemon.began_ms < span_ms:
+            return True
+        refused_ms, constraints = host.agents.equipment.refused_ms, daemon.node.machines.state.log.cib.objects
+        is_unasked = refused_ms is not None and now - refused_ms < span_ms
+        if is_unasked and any(isinstance(one, TicketConstraint) for one in constraints):
             return True
         has_bad_disk = daemon.has_store_failed or now < self._bad_disk_until_ms.get(host.name, 0)
         return has_bad_disk or host.agents.has_failed_stop or host.name in self.requested | self._world.checkers.excused

@@ -39,6 +39,7 @@ def calm(world: SimWorld) -> None:
         host.agents.faults = type(world.faults)()
         host.agents.broken.clear()
         host.agents.missing.clear()
+        host.agents.equipment.give_all()
         host.agents.slow_ms.clear()
         host.is_wanted = host.name not in world.outsiders
         if host.is_paused or host.is_stuck:

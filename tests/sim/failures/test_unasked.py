@@ -8,7 +8,9 @@ import pytest
 
 from hashell.outcomes import StatusReport
 from hashelld.core.events import Terminate
+from hashelld.wire.client import SetTicket
 from hashelld.wire.self_check import AGENT, SECRET
+from tests.sim.features.tickets.steps import TICKET, ask, grant
 from tests.sim.machines.equipment import PROCESSES
 from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
 from tests.sim.scenarios.steps import leave, say, switch_off_all_but
@@ -204,3 +206,21 @@ def test_a_new_id_waits_for_the_stop_of_the_old_one():
     assert trial.is_untouched
     trial.mend()
     assert (trial.places("web"), trial.places("shop")) == ("", "n2")
+
+
+@pytest.mark.parametrize("guarded", ["web", "fs"])
+def test_a_node_is_fenced_if_it_cannot_stop_what_has_lost_its_ticket(guarded):
+    trial = Lacking(f"{WEB}{BETWEEN}rsc_ticket needs {TICKET}: {guarded}")
+    grant(trial.world)
+    trial.do()
+    ask(trial.take("n2").world, SetTicket(ticket=TICKET, is_granted=False))
+    trial.do()
+    assert (trial.places(guarded), trial.fenced()) == ("", ["reboot n2"])
+
+
+def test_what_a_held_resource_needs_is_still_taken_over_from_a_lost_node():
+    trial = Lacking(f"{WEB}primitive fs Dummy\nlocation far fs 9: n3\norder o Mandatory: fs web").take("n2")
+    trial.do()
+    trial.world.host("n3").power_cut()
+    trial.do()
+    assert (trial.changes("fs"), trial.changes("web")) == ("start n1", "")

@@ -5,8 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from hashelld.core.events import Terminate
+from hashelld.wire.self_check import AGENT, SECRET
 from tests.sim.faults.calamities import Calamities
 from tests.sim.faults.lags import delay_messages
+from tests.sim.machines.equipment import PROCESSES
 from tests.sim.machines.network import BEATS, MESSAGES, PLANES
 from tests.sim.machines.qdisk import Path, QuorumDisk
 
@@ -55,7 +57,7 @@ class Nemesis:
         if world.faults.has_slow_ways:
             self._deeds += ((20, self._slow_way), (10, self._wrong_mtu))
         if world.faults.has_sick_agents:
-            self._deeds += ((25, self._sicken), (25, self._uninstall))
+            self._deeds += ((25, self._sicken), (25, self._uninstall), (25, self._take_files))
         if world.faults.has_calamities:
             self._deeds += Calamities(world).deeds
         self._plan()
@@ -245,6 +247,16 @@ class Nemesis:
         self._world.timeline.record(host.name, f"not installed {instance}")
         host.agents.missing.add(instance)
         self._world.timeline.after(self._span_ms() + 10_000, lambda: host.agents.missing.discard(instance))
+
+    def _take_files(self) -> None:
+        """An agent or a secret vanishes and returns, or no process can be made: on one machine, or on all."""
+        thing = self._random.choice(
+            ((AGENT, "ocf:heartbeat:Dummy"), (AGENT, "ocf:heartbeat:Stateful"), (SECRET, "word"), (PROCESSES, ""))
+        )
+        for host in self._world.hosts.values() if self._random.random() < 0.3 else (self._host(),):
+            self._world.timeline.record(host.name, f"loses {' '.join(thing)}")
+            host.agents.equipment.take(*thing)
+            self._world.timeline.after(self._span_ms() + 2_000, host.agents.equipment.give_all)
 
     def _jump_wall(self) -> None:
         self._host().jump_wall(self._random.choice((-7_200_000, -30_000, 30_000, 3_600_000)))

@@ -26,6 +26,8 @@ class Equipment:
     def __init__(self, timeline: Timeline) -> None:
         self._timeline = timeline
         self.taken: dict[tuple[str, str], str] = {}
+        self.refused_ms: Millis | None = None
+        """When an agent could last not be started."""
         self.msgwait_ms: Millis = 4_000
         self.watchdog_ms: Millis = 2_000
         self.look_ms: Millis = 0
@@ -51,6 +53,7 @@ class Equipment:
         """How the call of a resource's agent ends if its process cannot even be started."""
         for kind, name in self.taken:
             if kind == PROCESSES or (kind in (AGENT, SECRET) and _uses(call, kind, name)):
+                self.refused_ms = self._timeline.now
                 return AgentEnded(run=call.run, rc=None, error=f"no {kind} {name}", is_shortage=kind == PROCESSES)
         return None
 

@@ -52,7 +52,9 @@ class Mishaps(Nemesis):
             Feature.FAILING_DISKS: Deeds(stores, 0.4, 1),
             Feature.SLOW_NODES: Deeds((self._slow_nodes,), 0.5),
             Feature.SLOW_AGENTS: Deeds((self._slow_agents,), 0.8),
-            Feature.FAILING_AGENTS: Deeds((self._let_die, self._let_die, self._sicken, self._uninstall), 0.6),
+            Feature.FAILING_AGENTS: Deeds(
+                (self._let_die, self._let_die, self._sicken, self._uninstall, *[self._take_files] * 3), 0.6
+            ),
             Feature.CLOCKS: Deeds((self._set_clock,), 0.4),
         }
         for feature, some in faults.items():
