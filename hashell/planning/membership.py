@@ -6,6 +6,7 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
+from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
 from hashelld.policy import whatif
@@ -28,8 +29,11 @@ def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
     """The nodes come online, which may bring the quorum back."""
 
     def join(view: ClusterView) -> ClusterView:
-        for name in [one.node for one in view.nodes if one.node in nodes]:
-            view = whatif.node_up(view, name)
+        for old in [one for one in view.nodes if one.node in nodes]:
+            view = whatif.node_up(view, old.node)
+            if may_leave_running(view.cib, old.node, has_watchdog=False):  # Its resources have run on.
+                kept = (replace(one, status=old.status) if one.node == old.node else one for one in view.nodes)
+                view = replace(view, nodes=tuple(kept))
         return replace(view, has_quorum=view.has_quorum or _has_quorum(status, view))
 
     return (join,)

@@ -124,6 +124,11 @@ def test_each_node_gets_its_own_keys_and_secrets_and_the_saved_votes() -> None:
         assert node.files[TOML].content.startswith(b"# Our cluster.\n")
 
 
+def test_a_ban_of_drbd_is_not_restored() -> None:
+    cib = read_cib("primitive d ocf:x:A\nlocation drbd-fence-by-handler-r0-d d rule -inf: #uname ne node1")[0]
+    assert not layout_of(replace(sample(), configuration=cib)).configuration.constraints
+
+
 def test_a_missing_node_gets_no_secret_that_differs() -> None:
     layout = layout_of(sample())
     assert layout.nodes["node3"].config.node == "node3"

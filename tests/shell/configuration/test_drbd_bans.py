@@ -13,6 +13,8 @@ from hashelld.model.constraint import Location
 from tests.shell.memory import WEB, Shell
 
 
+pytestmark = pytest.mark.gate
+
 BAN = "drbd-fence-by-handler-r0-data"
 
 

@@ -33,7 +33,7 @@ def test_names_and_values_are_offered_as_words_of_their_own():
 
 
 def test_host_lists_and_maps_offer_nodes():
-    line = "primitive f stonith:fence_ipmilan pcmk_host_"
+    line = "primitive f stonith:fence_apc pcmk_host_"
     assert first(f"{line}list=", 4)[::3] == ["pcmk_host_list=node1", "pcmk_host_list='node1 node2 node3'"]
     assert list(offered(f"{line}list='node2 ")) == ["pcmk_host_list='node2 node1'", "pcmk_host_list='node2 node3'"]
     assert list(offered(f"{line}map=node1:4;node3:5;")) == ["pcmk_host_map=node1:4;node3:5;node2:"]

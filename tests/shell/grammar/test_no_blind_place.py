@@ -110,7 +110,7 @@ FORMS = """
 primitive <x> ocf:heartbeat:IPaddr2 description=<t> params ip=<1> nic=lo meta target-role=Stopped priority=100
 primitive <x> ocf:heartbeat:IPaddr2 utilization cpu=<1> op monitor interval=10s on-fail=block op start timeout=20s
 primitive <x> @small params rule #uname eq node1 state=/etc/ op monitor role=Promoted op_params state=/etc/
-primitive <x> stonith:fence_ipmilan auth=md5 pcmk_host_list=node1,node2 pcmk_host_check=none meta provides=unfencing
+primitive <x> stonith:fence_ipmilan auth=md5 pcmk_host_list=node1 pcmk_host_check=none meta provides=unfencing
 primitive <x> systemd:nginx meta rule date spec hours=9-16 weekdays=1-5 resource-stickiness=inf fencing-device=pdu
 rsc_template <x> ocf:heartbeat:Filesystem params directory=/etc/ fast=true op monitor op_meta timeout=20s
 group <x> web spare description=<t> meta is-managed=false params <a=b>

@@ -78,6 +78,10 @@ def test_a_dry_run_warns_and_yes_confirms() -> None:
     shell.run("maintenance off --yes")
 
 
+def test_the_advised_start_of_the_daemon_loses_no_service() -> None:
+    assert foreseen(in_maintenance(), "cluster start node1 --dry-run").nowhere == ()
+
+
 def test_the_yes_to_a_procedure_does_not_confirm_it() -> None:
     shell = in_maintenance()
     with shell.session.in_procedure(), pytest.raises(Refused, match=WARNING):
