@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.view import Unmanaged
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_NOT_RUNNING
+from hashelld.model.history import ACTIVITIES, OCF_NOT_RUNNING
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.unasked import BARRED
 from hashelld.policy.actions.probes import probe_op
@@ -112,13 +112,19 @@ def _to_probe(situation: Situation, items: list[Item], node: Node) -> Item | Non
     An older daemon does not probe what runs with outdated parameters: it would use the new ones, and miss it.
     """
     at = node.index
-    if not node.is_online or _is_out_of_reach(node, items[0].history_id):
+    if not node.is_online or _is_out_of_reach(node, items[0].history_id) or _is_migrating_from(items, at):
         return None
     if (active := next((item for item in items if at in item.stages), None)) is not None:
         begun = None if is_remembered(node, active.history_id) else last_beginning(active, at)
         return active if begun is None or begun.digest in ("", own_digest(situation, active, at)) else None
     known = (item for item in items if at in item.present and is_discovered(item.top, item, at))
     return next(known, None) if node.discovers else None
+
+
+def _is_migrating_from(items: list[Item], at: int) -> bool:
+    """Only the stop on its source ends a migration, and a probe that finds nothing there would prevent that stop."""
+    done = [one.operation for item in items for one in item.results.get(at, ()) if one.operation in ACTIVITIES]
+    return done[-1:] == ["migrate_to"]
 
 
 def _is_busy(places: _Places) -> bool:

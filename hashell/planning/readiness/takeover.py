@@ -119,7 +119,10 @@ class Cluster:
             for node, name in failures
             if not self.lacks.of(node, name) and not (name in pills and self.disks.unread(node))
         }
-        return frozenset(one.id for one in configured_devices(cib) if one.id in failed) - self.running.devices
+        results = (one for node in self.view.nodes for one in node.status.operations) if failed else ()
+        retried = {without_number(one.resource) for one in results if one.operation == "start" and one.is_under_way}
+        working = self.running.devices - retried
+        return frozenset(one.id for one in configured_devices(cib) if one.id in failed) - working
 
     def without_disk(self, name: str) -> Cluster:
         """The same cluster at the moment when no node reads this SBD disk any more."""
