@@ -10,6 +10,7 @@ from typing import Final
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED
+from hashelld.model.unasked import BARRED
 from hashelld.policy.actions.unfencing import Unfencing
 from hashelld.policy.history.remembered import is_remembered
 from hashelld.policy.ordering.make_steps import Maker
@@ -156,7 +157,8 @@ class Prober:
         for probe in probes:
             assert probe.node is not None
             node = nodes[probe.node]
-            is_in_doubt = node.is_guest or item.history_id in node.unasked
+            _, mark = node.unasked.get(item.history_id, (None, None))
+            is_in_doubt = node.is_guest or (mark is not None and mark.operation != BARRED)
             if node.is_awaited:
                 probe.flags |= BUSY
             elif node.is_pending or (is_in_doubt and not self._maker.is_possible(item, "monitor", probe.node)):

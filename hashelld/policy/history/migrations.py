@@ -85,6 +85,9 @@ class Migrating:
         item = self._item
         item.is_failed = item.is_recovering = True
         item.allows_migration = False
+        later = (one for one in self._history(self._node.index) if one.call > self._result.call and not one.interval_ms)
+        if self._is_own and self._node.is_online and any(one.finds_stopped for one in later):
+            item.dangling.append(self._node.index)  # Only a stop here ends the migration, whatever a probe has found.
 
     @property
     def _is_own(self) -> bool:

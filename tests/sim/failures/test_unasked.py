@@ -224,3 +224,13 @@ def test_what_a_held_resource_needs_is_still_taken_over_from_a_lost_node():
     trial.world.host("n3").power_cut()
     trial.do()
     assert (trial.changes("fs"), trial.changes("web")) == ("start n1", "")
+
+
+def test_a_node_that_cannot_start_a_resource_does_not_prolong_its_maintenance():
+    trial = Lacking(WEB).take("n3")
+    trial.configure("location second web 500: n3")
+    trial.do("maintenance on")
+    trial.do("maintenance off")
+    assert trial.is_untouched
+    trial.crash("web", "n2")
+    assert trial.places("web") == "n2"
