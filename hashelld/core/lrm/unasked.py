@@ -40,8 +40,9 @@ ORDER_REPEATS: Final = 2
 FIRST_PAUSE_MS: Final[Millis] = 250
 """An order is given back after 0.75 seconds. A package replaces a file faster than that."""
 MARKED_PAUSE_MS: Final[Millis] = 4_000
+"""The longest pause between trials. They never end, so this only sets a pace."""
 ABSENT_PAUSE_MS: Final[Millis] = 16_000
-"""The longest pauses between trials. A node may lack an agent for good, so that is tried less often."""
+"""The same after a probe. A node may lack an agent for good, so that is tried less often."""
 _DISPENSABLE: Final = RELOADS | {"start", "monitor", "notify", TRIAL}
 """If the resource can still be stopped, these operations need not hold it."""
 

@@ -91,9 +91,8 @@ class Holds:
         """A healthy instance that has to stay keeps what its clone needs; of another clone, the instance beside it."""
         for part in self._instances(first):
             assert part.item is not None
-            if (part.item.is_stuck and not any(one.why_unasked for one in part.item.primitives())) or not self._is_kept(
-                part
-            ):
+            has_failed = part.item.is_stuck and not any(one.why_unasked for one in part.item.primitives())
+            if has_failed or not self._is_kept(part):
                 continue
             nodes = part.item.active_nodes()
             others = self._instances(then) if then.task == "stop" else []
