@@ -6,7 +6,7 @@ import pytest
 
 from tests.sim.machines.agents import Running
 from tests.sim.options.trial import DATABASE, FENCED_MS, REST_MS, WATCHED
-from tests.sim.plans.test_renames import Renaming, service
+from tests.sim.plans.renaming import Renaming, service
 from tests.sim.scenarios.steps import say
 
 
