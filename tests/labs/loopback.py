@@ -30,6 +30,8 @@ CALM = {**TIMERS, "keepalive": "250ms", "warntime": "1s", "deadtime": "2s", "ini
 """Daemons on loopback have no priority, and must not lose each other on a busy machine."""
 PATIENT = {"restart_grace": "30s"}
 """For tests that restart a killed daemon: it is back in time even on a slow machine."""
+CALM_UPGRADE = {**PATIENT, "keepalive": "500ms", "warntime": "3s", "deadtime": "5s", "initdead": "10s"}
+"""No node should be lost while daemons are replaced, even on a slow machine."""
 START_LIMIT_S = 30.0
 STOP_LIMIT_S = 30.0
 SHELL_LIMIT_S = 60.0

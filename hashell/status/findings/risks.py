@@ -16,6 +16,7 @@ from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import by_count, times
+from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import QuorumStatus, StatusIs
 from hashelld.wire.drops import DROPS, ROUTINE
 
@@ -144,7 +145,7 @@ def _silences(status: StatusIs) -> Iterator[tuple[str, str]]:
         return
     node, silence = max(seen, key=lambda one: one[1].length_ms)
     text = (
-        f"{node} did not hear {silence.peer} for {silence.length_ms / 1000:.2f} s at {local_time(silence.ended_ms)}, "
+        f"{node} did not hear {silence.peer} for {span_text(silence.length_ms)} at {local_time(silence.ended_ms)}, "
         f"and a node is lost after deadtime, {format_duration(status.setup.timers.deadtime_ms)}"
     )
     longer = sorted((one.deadtime_ms, name) for name, one in TIMER_SETS.items() if name != DEFAULT_TIMERS)

@@ -80,7 +80,7 @@ def _strings(texts: Sequence[str]) -> ctypes.Array[ctypes.c_char_p]:
     if len(encoded) != len(texts):
         raise ValueError("embedded null byte")
     made = (ctypes.c_char_p * (len(encoded) + 1))()
-    made[:-1] = encoded
+    made[:-1] = [*encoded]
     return made
 
 

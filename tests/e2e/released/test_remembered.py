@@ -8,8 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed
-from tests.e2e.released.test_upgrade import CALM
-from tests.labs.loopback import ROOT, LoopbackCluster
+from tests.labs.loopback import CALM_UPGRADE, ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
@@ -45,7 +44,7 @@ def test_what_an_old_daemon_has_started_is_stopped_as_it_was_started(tmp_path: P
     agent.chmod(0o755)
     calls.touch()
     names, agents = ("node1", "node2", "node3"), f'[agents]\nocf_root = "{calls.parent}"'
-    with LoopbackCluster(tmp_path, names, agents, timers=CALM | {"restart_grace": "60s"}) as cluster:
+    with LoopbackCluster(tmp_path, names, agents, timers=CALM_UPGRADE | {"restart_grace": "60s"}) as cluster:
         mixed = Mixed(cluster, released)
         for daemon in cluster.daemons.values():
             daemon.root = released

@@ -28,14 +28,12 @@ from hashelld.wire.client import (
     StatusIs,
 )
 from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, Mixed, Visitor, fields_in
-from tests.labs.loopback import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.loopback import CALM_UPGRADE, PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow
 
-CALM = {**PATIENT, "keepalive": "500ms", "warntime": "3s", "deadtime": "5s", "initdead": "10s"}
-"""No node should be lost in these tests, even on a slow machine."""
 TRIES = 3
 """How often answers are compared. The cluster may have changed between the calls of the two shells."""
 OUTAGE_MAX_S = 10.0
@@ -124,7 +122,7 @@ def mixed(tmp_path: Path, released: Path) -> Iterator[Mixed]:
     secrets.mkdir(mode=0o700)
     (secrets / "page").touch(0o600)
     (secrets / "page").write_text(f"{PAGE}\n")
-    with LoopbackCluster(tmp_path, timers=CALM, quorum=f'[agents]\nsecrets = "{secrets}"') as cluster:
+    with LoopbackCluster(tmp_path, timers=CALM_UPGRADE, quorum=f'[agents]\nsecrets = "{secrets}"') as cluster:
         for daemon in cluster.daemons.values():
             daemon.root = released
         cluster.start()

@@ -273,16 +273,8 @@ class Daemon:
                 self._timeline.record(host.name, "persist", effect)
                 host.disk.write(effect, self.persisted, self.store_failed)
                 self._timeline.after(self._settings.initdead_ms, lambda: self._judge_disk(effect.token))
-            case Record():
-                host.disk.content.keep(effect)
-            case KeepStarted(resource=resource, record=record):
-                host.agents.records[resource] = record
-            case KeepDevices(started=started):
-                host.agents.devices = started
-            case KeepAttributes(kept=kept):
-                host.kept = kept
-            case KeepLeases(leases=leases):
-                host.leases = leases
+            case Record() | KeepStarted() | KeepDevices() | KeepAttributes() | KeepLeases():
+                self._keep(effect)
             case DiskRound():
                 assert world.qdisk is not None
                 world.qdisk.begin(host.name, effect, self.take)
@@ -316,6 +308,20 @@ class Daemon:
                 host.daemon_exited(effect.code)
             case _:
                 self._timeline.record(host.name, type(effect).__name__, effect)
+
+    def _keep(self, effect: Effect) -> None:
+        host = self._host
+        match effect:
+            case Record():
+                host.disk.content.keep(effect)
+            case KeepStarted(resource=resource, record=record):
+                host.agents.records[resource] = record
+            case KeepDevices(started=started):
+                host.agents.devices = started
+            case KeepAttributes(kept=kept):
+                host.kept = kept
+            case KeepLeases(leases=leases):
+                host.leases = leases
 
     def _ping(self, addresses: tuple[str, ...]) -> None:
         """Send requests to ping nodes; requests and answers may be lost."""
