@@ -132,6 +132,8 @@ class Cluster:
 
     def cover(self, node: NodeId, side: frozenset[NodeId], broken: Iterable[str] = ()) -> Cover:
         """How these voters would fence a node. The most able one counts, unless an older daemon may be DC."""
+        if shared := next((one for one in self.coverage.shared if node in one.nodes), None):
+            return Cover(node=node, means=Means.NONE, why=shared.text, advice=shared.advice)
         failed, off = self.broken.union(broken), frozenset(self.coverage.nodes) - side
         whole = self.coverage.of(node, failed, off)
         used = [device.id for level in whole.levels for device in level]

@@ -27,7 +27,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.moves import ban, move_edits
 from hashelld.cib.numbers import node_numbers
-from hashelld.cib.properties import FENCING, MAINTENANCE, MANAGED_BY_DEFAULT
+from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, properties
 from hashelld.core.properties import counts_on_watchdogs
 from hashelld.core.requests.unknown import nodes_of
 from hashelld.model.ids import NodeId, without_number
@@ -42,9 +42,7 @@ if TYPE_CHECKING:
 
 
 _RESOURCE_SHOWN_MAX: Final = 200
-_DECIDE_FENCING: Final = frozenset(
-    {FENCING, "fencing-enabled", MAINTENANCE, MANAGED_BY_DEFAULT, "maintenance", "is-managed", "on-fail"}
-)
+_DECIDE_FENCING: Final = frozenset({MAINTENANCE, MANAGED_BY_DEFAULT, "maintenance", "is-managed", "on-fail"})
 
 
 class AgentCommands:
@@ -154,9 +152,9 @@ class AgentCommands:
 
     def _may_fence(self, wish: Set, edits: tuple[Edit, ...]) -> bool:
         """Might a person's command without --force get a node fenced? Only a plan tells, so the shell has to decide."""
-        if wish.is_exact or wish.slot.name not in _DECIDE_FENCING:
-            return False
-        return is_any_at_risk(apply(self._cib, edits), nodes_of(self._machines))
+        after = apply(self._cib, edits)
+        is_deciding = wish.slot.name in _DECIDE_FENCING or not properties(self._cib).has_fencing
+        return is_deciding and not wish.is_exact and is_any_at_risk(after, nodes_of(self._machines))
 
     def _ban(self, ask: AgentAsk, resource: str, node: str) -> AgentTold | MakeCommit:
         found = configured_resource(self._cib, resource)
