@@ -46,6 +46,13 @@ class OwnFiles:
         if self._look.has_ended and now >= self._due_ms:
             self._look, self._due_ms = self._calls.begin(self._restore), now + _PAUSE_MS
 
+    def close(self) -> None:
+        """Let the last look end. It would otherwise bring back the socket that the daemon removes at its exit."""
+        self._look.wait(_PAUSE_MS)
+        for _, listener in self._made:
+            if listener is not None:
+                listener.close()
+
     def _restore(self) -> None:
         config = self._config
         if not Path(config.state).is_dir():

@@ -219,7 +219,7 @@ class World:
             self._cannot_start(str(failure), failure.__cause__)
             self.clients = ClientSocket(context, "", config.node)
         opened.callback(self.clients.close, FLUSH_MS)
-        self._own_files = OwnFiles(config, self._calls, self.clients)
+        self._own_files = opened.enter_context(closing(OwnFiles(config, self._calls, self.clients)))
         self.key_changes = KeyChanges(accepted, config.deadtime_ms, self.beats.key_of)
 
     def _await_own_address(self) -> None:
