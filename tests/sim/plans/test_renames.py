@@ -100,7 +100,10 @@ def test_a_group_keeps_its_order(renamed: str, expected: str) -> None:
 def test_a_group_keeps_its_order_on_a_node_whose_daemon_is_too_old_to_remember_it() -> None:
     world = Renaming("".join(service(name, of=name) for name in "abc") + "group g a b c").world
     new = configuration("".join(service(f"{name}2", of=name) for name in "abc") + "group g a2 b2 c2").objects
-    view = view_of(status_of(world, world.dc()), apply(world.known_cib, (*map(Delete, "abc"), *map(Put, new))))
+    view = view_of(
+        status_of(world, world.dc()),
+        apply(world.daemon(world.dc()).node.state.log.cib, (*map(Delete, "abc"), *map(Put, new))),
+    )
     older = tuple(replace(node, status=replace(node.status, started={})) for node in view.nodes)
     actions = plan(replace(view, nodes=older)).actions
     stops = {one.resource: at for at, one in enumerate(actions) if one.operation == "stop"}
