@@ -45,6 +45,7 @@ def fields_in(event: str) -> set[str]:
     return {name for _, name, _, _ in string.Formatter().parse(SENTENCES.get(event, "")) if name}
 
 
+@pytest.mark.gate
 def test_every_event_has_a_meaning_and_the_fields_of_its_sentence() -> None:
     known, calls = {**MESSAGES, **IO_MESSAGES}, noted_in_the_source()
     assert len(calls) > 50

@@ -117,6 +117,7 @@ def test_version_and_help(words: list[str], message: str, capsys: pytest.Capture
     assert message in capsys.readouterr().out
 
 
+@pytest.mark.gate
 def test_the_daemon_alone_starts_and_leaves(tmp_path: Path) -> None:
     config = write_config(tmp_path)
     main(["keygen", str(tmp_path / "key")])

@@ -34,6 +34,7 @@ def test_the_help_lists_every_story():
     assert {name for name in names() if "/" in name} == set(re.findall(r"^  (\S+/\S+) +\S", listed, re.MULTILINE))
 
 
+@pytest.mark.gate
 def test_a_story_is_chosen_by_its_name_or_by_its_setting():
     assert chosen(drbd.SETTING, ["drbd/split", "sbd"]) == [drbd.split]
     assert chosen(drbd.SETTING, ["drbd"]) == chosen(drbd.SETTING, []) == list(drbd.SETTING.stories)
@@ -52,6 +53,7 @@ def test_the_commands_exist(words: tuple[str, ...]):
     run_program("hashell", "help", *words).ok()
 
 
+@pytest.mark.gate
 def test_the_configuration_of_the_service_is_accepted(tmp_path: Path):
     cib = str(tmp_path / "cib.xml")
     run_program("hashell", "--cib", cib, "--force", "configure", "load", "replace", "-", text=steps.SERVICE).ok()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 import msgspec
+import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
 
@@ -108,6 +109,7 @@ def labels(transition: Transition) -> list[str]:
     return sorted(action.label for action in transition.actions)
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_actions_wait_only_for_earlier_ones_and_happen_once(description: str):
@@ -116,6 +118,7 @@ def test_actions_wait_only_for_earlier_ones_and_happen_once(description: str):
     assert len(set(labels(transition))) == len(transition.actions)
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_carrying_a_plan_out_leaves_nothing_to_do(description: str):
@@ -135,6 +138,7 @@ def test_actions_go_to_online_nodes_only(description: str):
         assert action.kind in {ActionKind.FENCE, ActionKind.PSEUDO} or action.node in online
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_nothing_starts_while_starts_are_on_hold_or_quorum_is_missing(description: str):
@@ -144,6 +148,7 @@ def test_nothing_starts_while_starts_are_on_hold_or_quorum_is_missing(descriptio
         assert [a.label for a in transition.actions if a.operation == "start" and a.kind is ActionKind.RESOURCE] == []
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_equal_views_give_equal_transitions(description: str):
@@ -157,6 +162,7 @@ def reordered(view: ClusterView) -> ClusterView:
     return msgspec.structs.replace(view, cib=Cib((*fixed, *reversed(turned))))
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_the_order_of_constraints_does_not_matter(description: str):
@@ -166,6 +172,7 @@ def test_the_order_of_constraints_does_not_matter(description: str):
     assert set(one.placement) == set(other.placement)
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_names_of_resources_do_not_matter(description: str):
@@ -174,6 +181,7 @@ def test_names_of_resources_do_not_matter(description: str):
     assert len(closure(one)) == len(closure(other))
 
 
+@pytest.mark.gate
 @QUICK
 @given(descriptions())
 def test_an_unrelated_stopped_resource_changes_nothing(description: str):

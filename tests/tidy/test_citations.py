@@ -15,6 +15,8 @@ from tests.sim.faults.guards import Guard
 from tests.tidy.sources import ROOT, modules, statements_of
 
 
+pytestmark = pytest.mark.gate
+
 MAN: Final = ROOT / "man"
 FOREIGN: Final = frozenset(
     {

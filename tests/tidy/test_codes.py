@@ -5,12 +5,16 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator
 
+import pytest
+
 from hashell import errors
 from hashell.views.codes import CODES
 from hashell.views.schema import whole_schema
 from hashelld.cib.unsupported import UNSUPPORTED
 from tests.tidy.sources import is_within, modules, nodes_of
 
+
+pytestmark = pytest.mark.gate
 
 DIAGNOSTIC = {"Diagnostic", "error", "objection", "_diagnostic", "_report", "refuse", "report", "doubt", "_Unbalanced"}
 """What makes a diagnostic, with the code as its second argument."""

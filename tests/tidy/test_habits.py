@@ -14,6 +14,8 @@ from tests.tidy.layers import PURE
 from tests.tidy.sources import ROOT, Module, imports_of, is_within, modules, nodes_of, statements_of
 
 
+pytestmark = pytest.mark.gate
+
 FUNCTION_LINES_MAX = 60
 VAGUE_NAMES = {"utils", "util", "helpers", "helper", "common", "misc"}
 IO_MODULES = frozenset(

@@ -11,6 +11,9 @@ from tests.tidy.layers import LIBRARY, ORDER, TABLES, THIRD_PARTIES
 from tests.tidy.sources import OURS, imports_of, is_within, modules, nodes_of
 
 
+pytestmark = pytest.mark.gate
+
+
 def is_in_any(name: str, packages: tuple[str, ...]) -> bool:
     return any(is_within(name, package) for package in packages)
 

@@ -12,6 +12,8 @@ from hashell.generate.limits import limits
 from tests.tidy.sources import Module, is_within, modules, statements_of
 
 
+pytestmark = pytest.mark.gate
+
 HARMLESS = {
     "shortens what is shown": {"SHOWN", "NAMED", "TOLD"},
     "sizes a cache": {"CACHED", "REMEMBERED"},

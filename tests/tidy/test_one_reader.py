@@ -6,9 +6,13 @@ import ast
 import re
 from collections.abc import Iterator
 
+import pytest
+
 from hashelld.model.options import CLUSTER_PROPERTIES
 from tests.tidy.sources import Module, modules, nodes_of
 
+
+pytestmark = pytest.mark.gate
 
 PROPERTY_NAMES = frozenset(name for row in CLUSTER_PROPERTIES for name in (row.name, *row.aliases))
 READERS = ("hashelld.cib.properties", "hashelld.model.options")

@@ -5,8 +5,12 @@ from __future__ import annotations
 import ast
 import re
 
+import pytest
+
 from tests.tidy.sources import is_within, modules, nodes_of
 
+
+pytestmark = pytest.mark.gate
 
 CALL = re.compile(r"pattern|re\.(compile|search|match|fullmatch|subn?|split|findall|finditer)")
 OURS = {

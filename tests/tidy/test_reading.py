@@ -10,6 +10,8 @@ import pytest
 from tests.tidy.sources import is_within, modules, nodes_of
 
 
+pytestmark = pytest.mark.gate
+
 OF_THE_BUILD = ("hashell.generate", "hashell.packaging")
 """They run on the project's own files."""
 FILES = "use hashelld/config/reading.py; for a file that the user names, hashell/files.py"

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import ast
 
+import pytest
+
 from hashell.compat.crmsh.table import ROWS
 from hashell.compat.pcs.table import rows
 from hashell.compat.programs import PROGRAMS
@@ -11,6 +13,8 @@ from hashell.grammar.registry import all_commands
 from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE
 from tests.tidy.sources import Module, is_within, modules, nodes_of
 
+
+pytestmark = pytest.mark.gate
 
 DRAWING = {
     "hashell.views.redaction.streams": "it is the way out",

@@ -12,6 +12,8 @@ import pytest
 from tests.tidy.sources import ROOT, is_within, modules
 
 
+pytestmark = pytest.mark.gate
+
 CORE = "hashell.cluster.ssh"
 OWN_FRAME = re.compile(r"\bPATH=|\bbase64\b")
 """A script that sets its own PATH, or codes its own values and answers."""

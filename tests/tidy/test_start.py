@@ -18,6 +18,8 @@ from tests.tidy.layers import ONLY_FOR_THE_SHELL
 from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules, nodes_of
 
 
+pytestmark = pytest.mark.gate
+
 DAEMON = ("hashelld.cli", "hashelld.io.daemon")
 HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", "sqlite3", "xml.etree.ElementTree")
 PROGRAMS = {"hashelld.__main__", "hashelld.io.addresses.program", "hashelld.io.agents.asking"}

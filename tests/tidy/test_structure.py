@@ -11,6 +11,8 @@ import pytest
 from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, modules
 
 
+pytestmark = pytest.mark.gate
+
 FOLDERS_OF_THE_SHELL_MAX = 18
 LINES_IN_A_FILE_MAX = 600
 TOP_LEVEL = {

@@ -14,6 +14,9 @@ from tests.isolation import isolated
 from tests.tidy.sources import Module, modules, statements_of
 
 
+pytestmark = pytest.mark.gate
+
+
 def imported_test_files(module: Module) -> Iterator[tuple[int, str]]:
     """The line and the name of every test file that the module imports."""
     for statement in statements_of(module.tree):

@@ -6,8 +6,12 @@ import ast
 import re
 from itertools import pairwise
 
+import pytest
+
 from tests.tidy.sources import modules, nodes_of
 
+
+pytestmark = pytest.mark.gate
 
 IMITATIONS = ("hashell.compat", "hashell.migration")
 OWN_TIMES = {

@@ -14,6 +14,8 @@ import pytest
 from tests.tidy.sources import modules, nodes_of
 
 
+pytestmark = pytest.mark.gate
+
 TIME = re.compile(r"(^|_)(ms|s)(_(min|max|highest|per_\w+))?$|^(now|timeout|deadline|linger)$", re.IGNORECASE)
 UNIT = re.compile(r"_?(SECOND|MINUTE|HOUR|DAY|UNITS)_M?S|\w+_PER_S_MAX")
 """Units and rates are no waits."""

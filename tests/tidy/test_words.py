@@ -12,6 +12,8 @@ import pytest
 from tests.tidy.sources import ROOT, modules, nodes_of
 
 
+pytestmark = pytest.mark.gate
+
 CHOSEN: Final = {
     "fix": r"mend(?:s|ed|ing)?",
     "failover": r"fail-overs?",

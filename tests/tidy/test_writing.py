@@ -10,6 +10,8 @@ import pytest
 from tests.tidy.sources import is_within, modules, nodes_of
 
 
+pytestmark = pytest.mark.gate
+
 BY_HAND = {
     "hashell.files": "the one place",
     "hashell.packaging": "fills an empty folder, and imports nothing of the shell",

@@ -189,6 +189,7 @@ def test_writing_the_visible_part_back_changes_nothing(rules: list[tuple[str, st
             assert apply(EVERYTHING, permitted(EVERYTHING, (Put(found),), granted)) == EVERYTHING
 
 
+@pytest.mark.gate
 @settings(max_examples=60, deadline=None, database=None)
 @given(_RULES, st.integers(0, len(EVERYTHING.objects) - 1))
 def test_nothing_can_be_deleted_without_write_access(rules: list[tuple[str, str]], at: int) -> None:

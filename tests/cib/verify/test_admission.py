@@ -96,6 +96,7 @@ def test_a_stored_name_can_be_kept_moved_and_removed_but_not_spread() -> None:
     assert refused((stored,), (stored, renamed)) == ["a=b"]
 
 
+@pytest.mark.gate
 def test_no_commit_brings_a_pattern_and_an_id_together_that_take_too_many_steps() -> None:
     pattern = r"(.*)(.*)(.*)(.*)(.*)(.*)\1\2\3\4\5\6-"
     costly, long = replace(LOCATION, resource=None, pattern=pattern), replace(DUMMY, id=ResourceId("a" * 38))

@@ -63,6 +63,7 @@ def bytes_for_a_stop(resources: int) -> int:
     return sum(len(encode_envelope(one)) for one in heard)
 
 
+@pytest.mark.gate
 def test_a_stop_costs_the_same_bytes_among_many_resources_as_among_few() -> None:
     assert bytes_for_a_stop(60) < 1.3 * bytes_for_a_stop(6)
 
@@ -100,6 +101,7 @@ def test_after_the_last_change_was_lost_a_whole_copy_follows(
     finish(world)
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("older", [(), ("n1",), ("n2", "n3")])
 def test_copies_are_true_under_loss_with_new_dcs_and_older_daemons(older: tuple[str, ...]) -> None:
     world = SimWorld(3, 5, Faults(message_loss=0.1, duplicate=0.1, reorder=0.1))
@@ -129,6 +131,7 @@ def test_every_node_knows_the_features_of_each_incarnation() -> None:
     assert (membership.lacking(DIFFERENCES), membership.lacking(ATTRIBUTES)) == (("n3",), ())
 
 
+@pytest.mark.gate
 def test_many_members_get_fewer_pictures_each_encoded_once() -> None:
     world = settled(9)
     world.committed(world.dc(), *(Put(primitive(f"r{at}", interval="1h")) for at in range(20)))

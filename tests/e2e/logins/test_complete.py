@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hashell.grammar.registry import all_commands
 from tests.e2e.logins.callers import commands_with_ssh
 from tests.e2e.logins.table import NOT_WALKED, WALKED
+
+
+pytestmark = pytest.mark.gate
 
 
 def test_the_walk_has_exactly_the_commands_that_can_reach_ssh() -> None:

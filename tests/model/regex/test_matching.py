@@ -73,6 +73,7 @@ def test_what_python_would_try_for_years_is_decided(pattern: str):
     assert not matches_whole(regex(pattern), "a" * 255)
 
 
+@pytest.mark.gate
 def test_references_to_groups_end_at_the_limit_of_steps():
     with pytest.raises(TooManySteps, match="takes more than 200000 steps to match 'aaa"):
         search(r"(a*)(a*)(a*)(a*)(a*)\1\2\3\4\5b", "a" * 100)

@@ -46,6 +46,7 @@ def test_on_hashelld_a_pattern_of_python_keeps_its_meaning():
     assert set(NAMES) - started(view) == {"web1", "my-web2"}
 
 
+@pytest.mark.gate
 def test_there_is_no_plan_if_it_stays_unknown_whether_a_ban_applies():
     with pytest.raises(TooManySteps):
         plan(banned(r"(.*)(.*)(.*)(.*)(.*)(.*)\1\2\3\4\5\6-"))

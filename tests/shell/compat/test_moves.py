@@ -104,6 +104,7 @@ def test_what_a_command_makes_is_cleared_by_all(name: str):
         check_cleared(whole_of(name), stored)
 
 
+@pytest.mark.gate
 def test_what_the_daemon_makes_for_an_agent_is_cleared_by_all():
     world = settled(3)
     world.cloned |= {"cp", "inner", "db"}

@@ -160,6 +160,7 @@ def test_events_end_with_their_cluster(cluster):
     assert list(events) == []
 
 
+@pytest.mark.gate
 def test_the_process_stays_as_it_is(run, tmp_path):
     code = f"""
 import gc, os, signal, sys, hashell

@@ -93,6 +93,7 @@ WORDS = [
 ]
 
 
+@pytest.mark.gate
 @given(st.lists(st.sampled_from(WORDS), max_size=7).map(" ".join), st.integers(0, 40))
 def test_completion_never_fails(line, cursor):
     for one in complete(line, min(cursor, len(line)), session_of(level="configure")):

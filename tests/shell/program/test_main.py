@@ -211,6 +211,7 @@ def test_standard_input_is_a_script(tmp_path):
     assert "n2" in path.read_text()
 
 
+@pytest.mark.gate
 def test_what_configure_reads_is_committed_at_its_end(tmp_path):
     path = tmp_path / "x.crm"
     done = in_a_process("--cib", str(path), "configure", input="crm(live)configure# node n1\nnode n2\n")
@@ -288,6 +289,7 @@ def test_a_script_takes_semicolons_and_files_but_starts_no_program(run, tmp_path
     assert not (tmp_path / "made").exists()
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("words", [["conf"], ["Configure"], ["crm", "conf"]])
 def test_a_level_reads_standard_input_however_it_is_spelled(tmp_path, words):
     path = tmp_path / "x.crm"

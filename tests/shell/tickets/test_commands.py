@@ -36,6 +36,7 @@ def warnings(site: Site, line: str) -> str:
     return " ".join(found.warnings)
 
 
+@pytest.mark.gate
 def test_a_site_without_the_ticket_is_well_and_says_so():
     site = Site()
     assert [(one.label, one.severity) for one in site.report().findings] == [("TICKET", "note")]

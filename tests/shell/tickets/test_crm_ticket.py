@@ -16,6 +16,7 @@ def test_the_first_call_of_boothd_gets_4_even_without_a_daemon():
     assert run("no-socket", "crm_ticket", ("-g", "-t", "any-ticket-name")).code == 4
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     "words",
     [

@@ -69,6 +69,7 @@ def test_clocks_and_counters_are_always_read_anew(tmp_path: Path) -> None:
     assert not plans(tmp_path, replace(status, links=links, drops=(Dropped("refused_requests", 3),)), cib)
 
 
+@pytest.mark.gate
 def test_each_state_is_examined_once(tmp_path: Path) -> None:
     site = new_site()
     for line in (
@@ -103,6 +104,7 @@ def test_what_the_nodes_report_counts(tmp_path: Path) -> None:
         assert plans(tmp_path, status, cib), changes
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     "lines",
     [

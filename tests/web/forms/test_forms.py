@@ -188,6 +188,7 @@ def test_a_warning_is_told_at_its_field_and_prevents_nothing(site: Site) -> None
     form.save()
 
 
+@pytest.mark.gate
 def test_a_form_that_is_sent_as_it_came_commits_nothing(site: Site) -> None:
     browser, before = site.browser(), site.cluster.serial
     addresses = {path(*found) for one in site.cluster.cib.objects if (found := address_of(one))}

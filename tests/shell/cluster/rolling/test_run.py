@@ -19,6 +19,9 @@ from tests.shell.cluster.rolling.site import DATABASE, Site
 from tests.shell.memory import NODES, NOON_MS, Shell
 
 
+pytestmark = pytest.mark.gate
+
+
 def interrupt() -> None:
     raise KeyboardInterrupt
 
@@ -145,7 +148,6 @@ def test_a_command_that_still_runs_is_waited_for_before_the_corrected_one() -> N
     assert site.deeds == ["node2: slow", "it ends", "node2: true"]
 
 
-@pytest.mark.gate
 @pytest.mark.parametrize("commits", range(1, 14))
 def test_a_shell_that_is_killed_after_any_commit_repeats_nothing(commits: int) -> None:
     site = Site()
@@ -185,7 +187,6 @@ def test_a_second_run_is_refused_and_a_follower_gets_the_end() -> None:
     assert (site.deeds, site.in_standby, site.record) == (["node2: true"], ["node2"], None)
 
 
-@pytest.mark.gate
 @pytest.mark.parametrize("words", ["", "for 1h", "for reboot"])
 def test_a_node_that_was_in_standby_stays_so(words: str) -> None:
     site = Site()
@@ -196,7 +197,6 @@ def test_a_node_that_was_in_standby_stays_so(words: str) -> None:
     assert (site.client.cib, site.in_standby, said.data["in_standby"]) == (before, ["node3"], ("node3",))
 
 
-@pytest.mark.gate
 @pytest.mark.parametrize(
     ("line", "why", "is_forcible"),
     [

@@ -26,6 +26,8 @@ from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, s
 from tests.sim.snapshots import built_once
 
 
+pytestmark = pytest.mark.gate
+
 MOVE = "resource move web n3"
 
 
@@ -58,7 +60,6 @@ def cut_off_after_commit(user: User, error: BaseException, *, is_lasting: bool) 
     user.client.on_request = on_request
 
 
-@pytest.mark.gate
 def test_each_undo_goes_one_command_further_back(site: Site, anna: User) -> None:
     lines = ("resource move web n2", MOVE, "resource stop web", "resource ban apps", "resource ban apps")
     states = []
@@ -93,7 +94,6 @@ def test_the_commands_of_others_and_of_agents_are_not_mine(site: Site) -> None:
     assert "rack" not in site.state()[0]
 
 
-@pytest.mark.gate
 @pytest.mark.parametrize(
     ("mine", "theirs"),
     [
@@ -131,7 +131,6 @@ def test_nothing_happens_without_consent_and_previews_hide_secrets(
     assert site.state() == before
 
 
-@pytest.mark.gate
 def test_a_slow_answer_still_moves_back(site: Site, anna: User) -> None:
     def slowly(_question: str) -> bool:
         site.world.run(200_000)
@@ -222,7 +221,6 @@ def test_an_interrupted_undo_is_continued(site: Site, anna: User, *, is_killed: 
     assert User(site).undo().data["command"] == "configure set web.port 81"
 
 
-@pytest.mark.gate
 def test_a_forgotten_placement_and_a_short_log_are_told(site: Site, anna: User) -> None:
     anna.run(MOVE, "resource ban apps")
     for number in range(COMMANDS_MAX):

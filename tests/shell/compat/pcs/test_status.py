@@ -14,6 +14,7 @@ from tests.shell.compat.pcs.shown import by_original, check_transcript, pcs, rec
 from tests.shell.memory import Shell
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("name", ["status.txt", "queries.txt"])
 def test_lines(name: str, tmp_path: Path, rewrite: bool):
     check_transcript(name, recorded(tmp_path, MIXED), rewrite=rewrite)

@@ -49,6 +49,7 @@ def test_what_is_not_declared_is_refused_before_the_cluster_is_asked():
     assert not shell.client.asked
 
 
+@pytest.mark.gate
 @ROWS
 def test_what_is_declared_makes_a_difference(row: Row, tmp_path: Path):
     assert row in BY_ROW, "tests/cases/pcs/walk/lines.txt needs a line for this command"
@@ -59,6 +60,7 @@ def test_each_harmless_option_has_one_reason():
     assert {name for row in rows() for name in harmless(row)} == HARMLESS.keys()
 
 
+@pytest.mark.gate
 @ROWS
 def test_harmless_options_change_nothing_and_no_word_is_dropped(row: Row, tmp_path: Path):
     example = BY_ROW[row][0]

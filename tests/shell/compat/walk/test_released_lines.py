@@ -52,6 +52,7 @@ def test_changes(folder: Path):
         assert Scene(folder).outcome(line.format(more)) == plain, line
 
 
+@pytest.mark.gate
 def test_the_handler_of_drbd_has_its_peer_fenced_where_only_watchdogs_do_that(folder: Path):
     scene, line = Scene(folder), "stonith_admin --tolerance 5s --tag drbd --fence n3"
     scene.world = world = settled(3, watchdog=Watchdog(timeout_ms=2_000, stop_budget_ms=5_000))

@@ -71,6 +71,7 @@ def test_what_happens_again_is_shown_again() -> None:
     assert labels(scene.wait(PROVEN_MS).crash()) == ["EARLIER"]
 
 
+@pytest.mark.gate
 def test_what_is_going_on_stays() -> None:
     scene = Scene().breaks("alpha", "start").crash()
     before = [label for label in labels(scene) if label != "EARLIER"]

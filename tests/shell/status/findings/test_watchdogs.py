@@ -44,6 +44,7 @@ def test_each_command_tells_why_a_node_that_was_lost_in_maintenance_is_not_taken
     assert confirm not in after
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize(
     ("line", "advice"),
     [
@@ -57,6 +58,7 @@ def test_readiness_names_the_setting_under_which_watchdogs_do_not_count(line: st
     assert advice in told
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("stonith", [True, False])
 def test_status_warns_of_an_older_daemon_while_a_resource_may_migrate(stonith: bool) -> None:
     scene = Scene(world=made(stonith=stonith))

@@ -83,6 +83,7 @@ def test_the_problems_are_those_of_the_status():
     assert desk.marked().endswith("MOVED")
 
 
+@pytest.mark.gate
 def test_many_problems_leave_room_for_the_list():
     desk = Desk(many(30))
     for at in range(12):
