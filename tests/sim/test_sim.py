@@ -33,7 +33,6 @@ def check(seed: int, nodes: int, mode: Mode = Mode.PLAIN, *, has_reforms: bool |
     assert not verdict.failure, f"{replay}\n{verdict.trace}\n{verdict.failure}"
 
 
-@pytest.mark.gate
 @pytest.mark.default
 @pytest.mark.parametrize("nodes", [2, 3, 5])
 @pytest.mark.parametrize("seed", tiered([1, 2, 3]))
