@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from hashelld.core.events import Terminate
 from hashelld.wire.self_check import AGENT, SECRET
+from tests.sim.faults.by_hand import HandMove
 from tests.sim.faults.calamities import Calamities
 from tests.sim.faults.lags import delay_messages
 from tests.sim.machines.equipment import PROCESSES
@@ -57,7 +58,7 @@ class Nemesis:
         if world.faults.has_slow_ways:
             self._deeds += ((20, self._slow_way), (10, self._wrong_mtu))
         if world.faults.has_sick_agents:
-            self._deeds += ((25, self._sicken), (25, self._uninstall), (25, self._take_files))
+            self._deeds += ((25, self._sicken), (25, self._uninstall), (25, self._take_files), (50, self._move_by_hand))
         if world.faults.has_calamities:
             self._deeds += Calamities(world).deeds
         self._plan()
@@ -257,6 +258,9 @@ class Nemesis:
             self._world.timeline.record(host.name, f"loses {' '.join(thing)}")
             host.agents.equipment.take(*thing)
             self._world.timeline.after(self._span_ms() + 2_000, host.agents.equipment.give_all)
+
+    def _move_by_hand(self) -> None:
+        HandMove(self._world)
 
     def _jump_wall(self) -> None:
         self._host().jump_wall(self._random.choice((-7_200_000, -30_000, 30_000, 3_600_000)))
