@@ -193,7 +193,7 @@ class Nemesis:
         span = self._random.choice((300, 1_000, 3_000, 20_000))
         world.timeline.record(host.name, f"disk stalls {span}")
         host.disk.stall(span)
-        world.checkers.excused.add(host.name)
+        world.checkers.causes.on_bad_disk(host.name, span)
 
     # -- the quorum disk
 
