@@ -60,7 +60,7 @@ def test_work_in_slices_has_bounds_and_can_be_cancelled() -> None:
         finally:
             ended.set()
 
-    cancelled, job = starved_job(work), starved_job(endless, 5)
+    cancelled, job = starved_job(work), starved_job(endless, 1)
     assert begun.wait(60)
     cancelled.cancel()
     wait_until(lambda: job.has_ended and ended.is_set(), 60, "both have ended")

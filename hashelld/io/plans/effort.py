@@ -49,7 +49,7 @@ class Patience(NamedTuple):
     fork: Callable[[], bool]
     """Returns whether the work goes on in this process."""
     clock_ms: Millis | None = None
-    """If the work has not got that processor time after so long, it is given up with `Starved`."""
+    """If the work has waited so long for a processor before that, it is given up with `Starved`."""
 
 
 class _Interrupt(BaseException):
@@ -79,10 +79,11 @@ class _Bounds:
         patience, self.patience = self.patience, None
         if patience is None:
             return
-        if patience.clock_ms is not None and time.monotonic() - self._began_s >= patience.clock_ms / 1000:
+        used_s = time.clock_gettime(self._clock) - self._cpu_began_s
+        if patience.clock_ms is not None and time.monotonic() - self._began_s - used_s >= patience.clock_ms / 1000:
             self.failure = Starved()
             return
-        if time.clock_gettime(self._clock) - self._cpu_began_s < patience.cpu_ms / 1000:
+        if used_s < patience.cpu_ms / 1000:
             self.patience = patience
             return
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)

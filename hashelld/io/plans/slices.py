@@ -26,6 +26,9 @@ from hashelld.model.unplannable import Unplannable
 
 
 _SLICE_S: Final = 0.0015
+"""Well below the tick by which the kernel shares out a quota."""
+_TRACING_FACTOR: Final = 4
+"""In slices, work costs up to so many times as much processor time."""
 _LATE_S: Final = 0.03
 """If a slice and its rest take so much longer than they should, the next rest is twice as long. Else it shrinks."""
 _SHRINKING: Final = 0.85
@@ -71,7 +74,7 @@ class Sliced(Generic[Result]):
         time.sleep(_REST_MOST_S)  # The loop ends its turn first.
         try:
             with SLICE:
-                self._outcome = bounded(work, cpu_ms, watch=self._slicing)
+                self._outcome = bounded(work, _TRACING_FACTOR * cpu_ms, watch=self._slicing)
         except Unplannable as failure:
             self._outcome = Unplannable(str(failure))
         except _Cancelled:
@@ -83,9 +86,10 @@ class Sliced(Generic[Result]):
     def _slicing(self, check: Callable[[], None]) -> Iterator[None]:
         """Python tells a tracer of each call. That is the only way to interrupt another thread than the main one."""
         clock, ends_s, rest_s, slices = time.monotonic, time.monotonic(), _REST_MOST_S, count()
+        idle_s = _idle_s()
 
         def on_call(frame: FrameType, _event: str, _value: object) -> None:
-            nonlocal ends_s, rest_s
+            nonlocal ends_s, idle_s, rest_s
             if clock() < ends_s or not _may_rest(frame):
                 return
             SLICE.release()
@@ -95,18 +99,23 @@ class Sliced(Generic[Result]):
                 raise _Cancelled
             if not next(slices) % _CHECKED_EVERY:
                 check()
-            if (late_s := clock() - ends_s - rest_s) > _LATE_S:
+            if (late_s := _idle_s() - idle_s - rest_s) > _LATE_S:
                 self._on_late(late_s)
                 rest_s = min(2 * rest_s, _REST_MOST_S)
             else:
                 rest_s = max(_SHRINKING * rest_s, _SLICE_S)
-            ends_s = clock() + _SLICE_S
+            ends_s, idle_s = clock() + _SLICE_S, _idle_s()
 
         sys.settrace(on_call)
         try:
             yield
         finally:
             sys.settrace(None)
+
+
+def _idle_s() -> float:
+    """A clock that stands while this thread runs: a long search for garbage is no lack of processor time."""
+    return time.monotonic() - time.thread_time()
 
 
 def _may_rest(frame: FrameType) -> bool:
