@@ -94,7 +94,7 @@ class Guard(Enum):
     PROBED_MAY_RUN = "probed-may-run"
     """While a resource is probed, it counts as unable to start."""
     AWAIT_JOIN = "await-join"
-    """The DC plans as usual while a node has not joined yet."""
+    """The DC plans as usual while a node has not joined yet, and its stops do not wait for that node's fencing."""
     DC_BY_JOIN = "dc-by-join"
     """A restarted daemon stops what it finds until it hears the heartbeat of a DC."""
     PAST_MIGRATION = "past-migration"
@@ -322,7 +322,7 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
         (Maker, "is_possible", _is_possible_unless_probed),
         (transition, "_prompt_restarts", _all_prompt),  # It holds the needless stops back.
     ),
-    Guard.AWAIT_JOIN: ((ClusterNodes, "view", _view_without_waiting),),
+    Guard.AWAIT_JOIN: ((ClusterNodes, "view", _view_without_waiting), (choose_steps, "put_fencing_first", _silent)),
     Guard.DC_BY_JOIN: ((Node, "_on_joined", _silent), (NoQuorum, "_due_ms", _due_at_once)),
     Guard.PAST_MIGRATION: ((Migrating, "_is_own", property(_never)),),
     Guard.ARBITER_LOG_FIRST: arbiters.LOG_FIRST,

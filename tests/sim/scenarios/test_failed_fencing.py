@@ -12,6 +12,7 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Cleanup, FenceNode
+from hashelld.wire.self_check import AGENT
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import CHANGES, DATABASE, Trial, web
@@ -56,6 +57,15 @@ def test_the_only_member_that_can_use_the_device_fences_the_node(is_by_hand: boo
     assert [by for by, _ in shots(trial.world)] == ["n1", "n1", "n3", "n3", "n4"]
     status = status_of(trial.world, "n1")
     assert (status.dc, [(one.by, one.ok) for one in status.fenced]) == ("n1", [("n4", True)])
+
+
+def test_a_dc_that_never_had_the_agent_has_a_member_call_it() -> None:
+    trial = Trial(web())
+    trial.world.host("n1").equipment.take(AGENT, "stonith:fence_new")
+    trial.configure("primitive power stonith:fence_new params pcmk_host_list=n2\nfencing_topology n2: power")
+    trial.world.host("n2").power_cut()
+    trial.world.until(lambda: trial.places("web") == "n3", 5_000, "web is taken over")
+    assert shots(trial.world)[-1] == ("n3", "n2")
 
 
 def test_the_next_member_tries_when_a_delegate_is_lost() -> None:

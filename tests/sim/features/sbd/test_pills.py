@@ -144,7 +144,10 @@ def test_a_pill_is_not_believed_if_sbd_ends_while_it_is_under_way(is_restarted: 
     world.host(member).pause()  # Its silence would confirm the device's word.
     world.run(MSGWAIT_MS // 2 + 1_000)
     assert not confirmations(world, dc)
-    assert "reads no poison pill" in status_of(world, dc).fenced[0].reason
+    if is_restarted:  # The next member writes a new pill at once.
+        assert [by == dc for by, _ in shots(world)] == [True, False]
+    else:
+        assert "reads no poison pill" in status_of(world, dc).fenced[0].reason
 
 
 def test_a_node_remembers_across_a_reboot_who_reads_no_pill() -> None:
