@@ -154,7 +154,7 @@ if [ "$last" != "$order" ] && [ ! -s "$last" ]; then
 fi
 clock
 began=$now
-trap 'rm -f "$order" "$last"' EXIT # No stop follows a start that systemd was never told of.
+trap 'rm -f "$order" "$last"' EXIT # No stop follows a start that never reached systemd.
 show "$unit"
 clock
 # On a machine that is slow to answer, programs are also slow to fail.

@@ -95,6 +95,10 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
     stops_removed: bool
     cancels_removed: bool
     start_failure_is_fatal: bool
+    is_start_limited: bool
+    """The user has written that a failed start is fatal; it is not only the default."""
+    has_action_timeout: bool
+    """The user has written a default timeout as a property."""
     forgets_after_stop: bool
     no_quorum: NoQuorum
     no_quorum_policy: str
@@ -206,6 +210,8 @@ def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
         stops_removed=_flag(values, STOP_REMOVED),
         cancels_removed=_flag(values, "stop-orphan-actions"),
         start_failure_is_fatal=_flag(values, "start-failure-is-fatal"),
+        is_start_limited=_flag(values, "start-failure-is-fatal") and values.given("start-failure-is-fatal") is not None,
+        has_action_timeout=values.given("default-action-timeout") is not None,
         forgets_after_stop=_flag(values, "remove-after-stop"),
         no_quorum=NoQuorum.SUICIDE if policy == "fence" else NoQuorum(policy),
         no_quorum_policy=policy,

@@ -15,6 +15,7 @@ from hashelld.core.consensus.replication import MemberReplication
 from hashelld.core.consensus.two_node import TwoNodeClaim
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.role import DcRole
+from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Stored
 from hashelld.core.fencing.delegates import DelegatedCalls, Delegates
 from hashelld.core.fencing.fencer import Fencer
@@ -64,7 +65,9 @@ class Machines:
         self.alerts = Alerts(state, runs.take)
         self.claim = TwoNodeClaim(state, self.fencer, self._claim_delay_ms)
         self.stop_all = StopAll(state, self.lrm)
-        self.member = Member(state, self.lrm, self.stop_all, self.member_replication, lambda: self.role.summary)
+        self.member = Member(
+            state, self.lrm, self.stop_all, self.member_replication, lambda: last_summary(self.role.summary).unmanaged
+        )
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
         self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills))

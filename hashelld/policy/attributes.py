@@ -50,7 +50,7 @@ class Attributes:
         self.wake_ms: int | None = None
         self.action_timeout_ms = properties(cib).action_timeout_ms
         """The timeout of operations without op_defaults. Old configurations set it as a cluster property."""
-        self.has_unit_timeouts = is_own and properties(cib).values.given("default-action-timeout") is None
+        self.has_unit_timeouts = is_own and not properties(cib).has_action_timeout
         """Have units a default timeout of their own? Only on hashelld (`is_own`)."""
         self._sets = AttributeSets(cib)
         self._templates = {o.id: o for o in cib.objects if isinstance(o, Template)}

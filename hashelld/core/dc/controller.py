@@ -55,7 +55,7 @@ from hashelld.policy.graph import Transition
 from hashelld.policy.unfinished import Restarts
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
-from hashelld.wire.work import MEND_PLANNING, PLAN, UNPLANNED, Takeover, Unplanned
+from hashelld.wire.work import PLAN, Takeover
 
 
 _SWITCH: Final = -2
@@ -161,7 +161,7 @@ class Controller:
             version=self._state.log.acknowledged,
             in_flight=tuple(order.action.label for order in self.orders),
             pending=pending,
-            blocked=self._blocked(unplanned),
+            blocked=self.nodes.told_blocked(self._transition, unplanned),
             fencing=self._fencer.in_progress(),
             fenced=self._fencer.history.told(offset_ms),
             starting=self.orders.starting(),
@@ -174,15 +174,6 @@ class Controller:
             unmanaged=self.nodes.reprobes.told,
             to_fence=self.dc_fencing.targets,
         )
-
-    def _blocked(self, unplanned: Unplanned | None) -> tuple[str, ...]:
-        """What cannot be done. Without a plan, that is everything, and what the last plan said may be untrue."""
-        if unplanned is None:
-            return (*self.nodes.told_kept(), *(f"{b.resource}: {b.reason}" for b in self._transition.blocked))
-        own = (self._state.node,) if self._state.is_leaving else ()
-        leaving = sorted({*own, *self.nodes.leaving}) if unplanned.failure else ()
-        kept = (f"{node}: {CANNOT_LEAVE}: planning has failed; {MEND_PLANNING}" for node in leaving)
-        return (UNPLANNED + unplanned.text, *kept)
 
     def is_planning_due(self, now: Millis) -> bool:
         """Did something change, and is enough known to plan?"""
@@ -235,7 +226,7 @@ class Controller:
         is_awaited = is_probed and self.nodes.reprobes.on_probed(result.resource, peer, call)
         if self.orders.is_news(order, self.transition_number) or (is_awaited and not self.orders.looked_at):
             self.nodes.replan("the last probe ended", is_routine=True)
-        self._hold(peer, order.action, result)
+        self.nodes.take_result(peer, order.action, result)
         is_ok = order.is_expected(result)
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
@@ -252,14 +243,6 @@ class Controller:
             self.dc_fencing.drop(peer)
         if is_ok or not is_probe_answer(result) or not self._goes_on_probing(order):
             self.finished(order.transition, order.index, is_ok=is_ok, is_news=order.action.operation not in UNRECORDED)
-
-    def _hold(self, peer: NodeId, action: Action, result: ActionResult) -> None:
-        """The node's status may come later. Without the result, a plan would see neither the order nor its effect."""
-        held = self.nodes.statuses.get(peer)
-        if held is not None and action.kind is ActionKind.RESOURCE and result.operation not in UNRECORDED:
-            held.merge(result)
-        elif held is not None and action.kind is ActionKind.CANCEL:
-            held.drop(result)
 
     def _goes_on_probing(self, probe: Ordered) -> bool:
         """A probe has found something else than its plan assumed. Are there more to order before the next plan?"""

@@ -36,14 +36,17 @@ from hashelld.core.effects import Level
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.failed_stops import with_unstoppable
 from hashelld.core.log import TAKEOVER_DELAY
+from hashelld.core.lrm.results import UNRECORDED
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
-from hashelld.model.history import NodeStatus
+from hashelld.model.action import Action, ActionKind
+from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.model.unasked import HELD
+from hashelld.policy.graph import Transition
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -59,6 +62,7 @@ from hashelld.wire.log import (
 )
 from hashelld.wire.marks import is_command_record
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
+from hashelld.wire.work import MEND_PLANNING, UNPLANNED, Unplanned
 
 
 COMMITTED = "the configuration changed"
@@ -225,6 +229,14 @@ class ClusterNodes:
         """The whole status of a node; an empty one if it has not reported."""
         held = self.statuses.get(node)
         return NodeStatus(node=node) if held is None else held.status
+
+    def take_result(self, peer: NodeId, action: Action, result: ActionResult) -> None:
+        """The node's status may come later. Without the result, a plan would see neither the order nor its effect."""
+        held = self.statuses.get(peer)
+        if held is not None and action.kind is ActionKind.RESOURCE and result.operation not in UNRECORDED:
+            held.merge(result)
+        elif held is not None and action.kind is ActionKind.CANCEL:
+            held.drop(result)
 
     def ask_joins(self, now: Millis, void: int) -> None:
         """Ask connected nodes that have not joined, and repeat this. They must not begin orders up to `void`."""
@@ -425,6 +437,15 @@ class ClusterNodes:
         """A node wants to leave, in this incarnation."""
         self.leaving[node] = self._state.membership.incarnation(node)
         self.replan(f"{node} wants to leave")
+
+    def told_blocked(self, transition: Transition, unplanned: Unplanned | None) -> tuple[str, ...]:
+        """What cannot be done. Without a plan, that is everything, and what the last plan said may be untrue."""
+        if unplanned is None:
+            return (*self.told_kept(), *(f"{b.resource}: {b.reason}" for b in transition.blocked))
+        own = (self._state.node,) if self._state.is_leaving else ()
+        leaving = sorted({*own, *self.leaving}) if unplanned.failure else ()
+        kept = (f"{node}: {CANNOT_LEAVE}: planning has failed; {MEND_PLANNING}" for node in leaving)
+        return (UNPLANNED + unplanned.text, *kept)
 
     def told_kept(self) -> tuple[str, ...]:
         """A line for people about each node that cannot leave, with the reason."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from enum import Enum
 
+from hashelld.cib.view import Unmanaged
 from hashelld.core.consensus.replication import MemberReplication
-from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Effect, Exit
 from hashelld.core.incidents import Comparison
 from hashelld.core.lrm.lrm import Lrm
@@ -51,10 +51,10 @@ class Member:
         lrm: Lrm,
         stop_all: StopAll,
         member_replication: MemberReplication,
-        summary: Callable[[], bytes] = bytes,
+        unmanaged: Callable[[], Unmanaged] = Unmanaged,
     ) -> None:
-        self._summary = summary
-        """Gives what the last DC has reported."""
+        self._unmanaged = unmanaged
+        """Gives what the last DC has reported as unmanaged."""
         self._state = state
         self._lrm = lrm
         self._stop_all = stop_all
@@ -131,8 +131,7 @@ class Member:
         state, status = self._state, self._reports.for_join(now)
         begun = self._lrm.begun(state.epoch)
         known = (state.absences.all(), state.leases.told(now), state.watchdog_promises.all())
-        unmanaged = last_summary(self._summary()).unmanaged
-        state.send(peer, Join(status, self._void, begun, *known, state.may_get_migration, unmanaged=unmanaged))
+        state.send(peer, Join(status, self._void, begun, *known, state.may_get_migration, unmanaged=self._unmanaged()))
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""

@@ -36,8 +36,9 @@ def settle(item: Item, settings: ClusterProperties, *, has_unfencing: bool, is_p
     if item.threshold < 0:
         item.threshold = INFINITY
     item.failure_timeout_ms = span_ms(meta.get("failure-timeout", settings.failure_timeout), default=0)
-    is_start_limited = settings.start_failure_is_fatal and settings.values.given("start-failure-is-fatal") is not None
-    item.keeps_trying = truth(meta.get("keep-trying"), default=item.threshold >= INFINITY and not is_start_limited)
+    item.keeps_trying = truth(
+        meta.get("keep-trying"), default=item.threshold >= INFINITY and not settings.is_start_limited
+    )
     item.multiple_active = _multiple_active(meta.get("multiple-active"))
     item.is_critical = truth(meta.get("critical"), default=True)
     item.is_maintenance = settings.is_in_maintenance or truth(meta.get("maintenance"), default=False)
