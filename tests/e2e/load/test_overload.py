@@ -20,7 +20,7 @@ pytestmark = [
 PERCENT = 4
 
 
-@pytest.mark.parametrize(("timers", "cut_s"), [("lan", 3), ("vm", 15)])
+@pytest.mark.parametrize(("timers", "cut_s"), [("lan", 3), ("lan", 15), ("vm", 15)])
 def test_all_resources_run_again(tmp_path: Path, timers: str, cut_s: int) -> None:
     with starved(tmp_path, timers) as site:
         for quota in site.quotas.values():
