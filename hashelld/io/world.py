@@ -155,7 +155,10 @@ class World:
         stored, folder = self.store.load(), self._state_folder
         attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
         leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter, self._life)
-        started = inherit_started(folder, stored.previous_counter, stored.incarnation.counter, self._life)
+        has_log = stored.checkpoint is not None or bool(stored.entries)
+        started = inherit_started(
+            folder, stored.previous_counter, stored.incarnation.counter, self._life, has_log=has_log
+        )
         devices = started_devices(folder)
         return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases, started=started)
 

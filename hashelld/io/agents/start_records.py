@@ -23,15 +23,18 @@ _FOLDER: Final = "hashelld.started"
 _OWNER: Final = "owner"
 
 
-def inherit_started(folder: Path, previous: int, counter: int, life: str) -> tuple[StartRecord, ...]:
-    """The records of the daemon before, in this `life_of_machine`. They also count if the store was lost.
+def inherit_started(
+    folder: Path, previous: int, counter: int, life: str, *, has_log: bool = True
+) -> tuple[StartRecord, ...]:
+    """The records of the daemon before, in this `life_of_machine`.
 
-    If the store has counted a later daemon, that was of an older release, and has not kept them true.
+    If the store has counted a later daemon, that was of an older release, and has not kept them true. Without a log,
+    all resources would look deleted, and be stopped before the configuration is restored.
     """
     place, records = folder / _FOLDER, []
     with suppress(OSError, *UNDECODABLE):
         noted, noted_life = msgspec.json.decode(content_of(place / _OWNER), type=tuple[int, str])
-        if noted < previous or noted_life != life:
+        if noted < previous or noted_life != life or not has_log:
             shutil.rmtree(place)
     with suppress(OSError):
         (place / _OWNER).unlink(missing_ok=True)  # On a full disk, an old counter must not stay.
