@@ -49,4 +49,4 @@ def test_a_silent_systemd_is_told_from_a_missing_one(tmp_path):
     probe = ("monitor", "/bin/sh", "-c", systemd_scripts.PROBE, "monitor", "x.service", "0")
     assert judged(*probe, path=str(tmp_path)).is_lack
     program(tmp_path / "systemctl", "#!/bin/sh\necho Connection reset >&2; exit 1")
-    assert judged(*probe, path=str(tmp_path)) == ("systemd does not answer: Connection reset", False)
+    assert judged(*probe, path=str(tmp_path))[:2] == ("systemd does not answer: Connection reset", False)

@@ -26,6 +26,7 @@ from hashelld.core.events import (
     ClockSet,
     Event,
     KeysLoaded,
+    LinksHeard,
     MessageHeard,
     Persisted,
     StoreFailed,
@@ -68,7 +69,7 @@ class Recorder:
 
 
 def run(config: DaemonConfig, first: list[Effect], answer: Answer) -> tuple[int, list[Event], str]:
-    """Run the loop. Returns its exit code, the events (without idle turns) and the log."""
+    """Run the loop. Returns its exit code, the events (without those that only time brings) and the log."""
     read, write = os.pipe()
     world = World(config, CLOCK, Log(CLOCK.wall_ms, handle=write))
     machine = Recorder(first, answer)
@@ -80,7 +81,7 @@ def run(config: DaemonConfig, first: list[Effect], answer: Answer) -> tuple[int,
         os.close(write)
     with os.fdopen(read) as log:
         text = log.read()
-    return code, [event for event in machine.events if not isinstance(event, Woken)], text
+    return code, [event for event in machine.events if not isinstance(event, Woken | LinksHeard)], text
 
 
 END = Exit(0, "done")
@@ -125,7 +126,7 @@ def test_an_agent_runs_and_ends(config: DaemonConfig, tmp_path: Path) -> None:
 
 
 def test_an_agent_that_cannot_start_is_reported(config: DaemonConfig) -> None:
-    _, events, _ = run(config, [RunAgent(run=1, argv=("/none",), timeout_ms=1), KillAgent(2)], ends_at(AgentEnded))
+    _, events, _ = run(config, [RunAgent(run=1, argv=("/none",), timeout_ms=9_000), KillAgent(2)], ends_at(AgentEnded))
     assert any(isinstance(event, AgentEnded) and event.rc is None and event.error for event in events)
 
 
@@ -300,6 +301,8 @@ def test_a_port_in_use_gets_a_clear_message(config: DaemonConfig) -> None:
 def test_orphans_are_ended_before_the_store_is_read(config: DaemonConfig) -> None:
     world = World(config, CLOCK, Log(CLOCK.wall_ms))
     world.carry_out([RunAgent(run=1, argv=("/bin/sleep", "100"), timeout_ms=60_000)])
+    until(lambda: not world.processes.is_starting)
+    world.processes.on_ready(CLOCK.now())
     world.close()
     left = World(config, CLOCK, Log(CLOCK.wall_ms))
     _, status = os.waitpid(-1, 0)

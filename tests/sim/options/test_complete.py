@@ -6,6 +6,7 @@ Such a test has the marker `option`, with words like `batch-limit`, `meta notify
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -23,6 +24,7 @@ from tests.tidy.sources import ROOT
 TABLES = {"": CLUSTER_PROPERTIES, "meta ": META_ATTRIBUTES, "op ": OPERATION_ATTRIBUTES, "node ": NODE_ATTRIBUTES}
 ROWS = [(place, option) for place, table in TABLES.items() for option in table]
 IGNORED = [pytest.param(place, option, id=place + option.name) for place, option in ROWS if option.ignored]
+MARKING = re.compile(r"mark\.option|@outcomes")
 WITH_DAEMONS = ("sim", "e2e", "compare", "databases")
 """The folders whose tests run daemons."""
 
@@ -37,7 +39,7 @@ def needed(place: str, option: Option) -> Iterator[str]:
 
 def marked() -> set[str]:
     files = (path for folder in WITH_DAEMONS for path in (ROOT / "tests" / folder).rglob("test_*.py"))
-    chosen = [str(path) for path in files if path.parent.name == "options" or "mark.option" in path.read_text()]
+    chosen = [str(path) for path in files if path.parent.name == "options" or MARKING.search(path.read_text())]
     command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-p", "tests.sim.options.marked", *chosen]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
     return {line.removeprefix(PREFIX) for line in done.stdout.splitlines() if line.startswith(PREFIX)}

@@ -1,16 +1,12 @@
-"""What users copy gives a unit more time than systemd does. A stop that times out gets the node fenced."""
+"""What users copy gives a unit as much time as systemd does. A stop that times out gets the node fenced."""
 
 from __future__ import annotations
 
 import re
 
-import pytest
-
 from tests.labs.loopback import ROOT
 
 
-SYSTEMD_TIMEOUT_S = 90
-"""DefaultTimeoutStartSec and DefaultTimeoutStopSec."""
 FILES = (*sorted(ROOT.glob("hashell/cluster/recipes/built_in/*.crm")), *sorted(ROOT.glob("man/*.md")))
 UNITS = [
     (file.name, statement)
@@ -19,10 +15,11 @@ UNITS = [
 ]
 
 
-@pytest.mark.parametrize("operation", ["start", "stop"])
-def test_the_cluster_waits_longer_than_systemd(operation: str):
+def test_no_example_cuts_the_time_of_a_unit_short():
     assert {"service.crm", "drbd.crm", "hashell-services.7.md"} <= {name for name, _ in UNITS}
-    for name, statement in UNITS:
-        timeout = re.search(rf"op {operation} timeout=(\d+)s", statement)
-        assert timeout is not None, f"{name}: {statement}"
-        assert int(timeout[1]) > SYSTEMD_TIMEOUT_S, f"{name}: {statement}"
+    assert [name for name, statement in UNITS if re.search("op (start|stop) timeout", statement)] == []
+
+
+def test_recipes_write_timeouts_for_clusters_that_do_not_follow_the_unit():
+    recipes = [(name, statement) for name, statement in UNITS if name.endswith(".crm")]
+    assert [name for name, statement in recipes if "{cluster.unit-timeouts}" not in statement] == []

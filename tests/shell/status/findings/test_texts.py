@@ -268,7 +268,7 @@ def test_in_maintenance_no_target_role_is_blamed_for_a_missing_promotion() -> No
 
 def test_a_node_without_quorum_does_not_say_what_the_others_start() -> None:
     scene = Scene().breaks("*", "reboot").breaks("*", "off")
-    scene.switch_off(scene.peer(), then_ms=4_000)
+    scene.switch_off(scene.peer(), then_ms=8_000)  # Both other nodes try the device.
     assert "its resources are not started elsewhere" in screen(scene)
     scene.world.isolate(scene.viewer)
     assert "not started elsewhere" not in screen(scene.wait(2_000))

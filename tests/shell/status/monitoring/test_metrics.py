@@ -205,8 +205,9 @@ def test_metrics_are_served():
     with serving(iter(["a 1\n"])) as address:
         assert get(f"{address}/metrics") == "a 1\n"
         assert "/metrics" in get(f"{address}/")
-        with pytest.raises(urllib.error.HTTPError):
+        with pytest.raises(urllib.error.HTTPError) as refused:
             get(f"{address}/other")
+        refused.value.close()
 
 
 def test_a_client_that_goes_away_is_no_error(capfd: pytest.CaptureFixture[str]):
