@@ -15,7 +15,7 @@ HELD: Final = "cannot-manage"
 BARRED: Final = "cannot-start"
 """The node cannot start the resource as it is configured."""
 UNPROBED: Final = "cannot-probe"
-"""The node has not started the resource, but cannot tell whether somebody else has."""
+"""The node has not started the resource, but cannot tell whether somebody else has. `rc` is 5 if a file is gone."""
 MARKS: Final = frozenset({HELD, BARRED, UNPROBED})
 
 TRIAL: Final = "meta-data"

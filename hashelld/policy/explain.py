@@ -190,7 +190,9 @@ class _Explainer:
         first = self._of_primitive(members[0])
         if members[0].next is Stage.STOPPED:
             return first
-        others = (member for member in members[1:] if member.next is Stage.STOPPED or member.is_blocked)
+        others = (
+            member for member in members[1:] if member.next is Stage.STOPPED or member.is_blocked or member.why_unasked
+        )
         stopped = next((f"{one.id} {text}" for one in others if (text := self._of_primitive(one)) != first), "")
         return f"{first}; but {stopped}" if stopped else first
 
@@ -298,6 +300,8 @@ class _Explainer:
             return "" if objections.whole(decider) else objections.objection(decider, node)
         if home == node.index:
             return ""
+        if held := next((one for one in decider.top.primitives() if one.why_unasked and home in one.active), None):
+            return f"{held.called} has to stay: {held.why_unasked}"
         is_tie = decider.table.score(node.index) == decider.table.score(home)
         if is_tie and home in decider.active and not node.trouble:
             return self._reasons.why_here(decider, self._node(home))

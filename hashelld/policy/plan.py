@@ -39,13 +39,13 @@ from hashelld.policy.transition.promotion_loops import drawn_clones, ignore_depe
 from hashelld.policy.transition.propagate import propagate
 from hashelld.policy.transition.restarts import Implied, implied_restarts, resume_restarts
 from hashelld.policy.transition.stuck import held_by_stuck, hold
-from hashelld.policy.unasked import cancel_outdated, fence_for_tickets, heed_marks
+from hashelld.policy.unasked import cancel_outdated, fence_for_tickets, heed_marks, waiting_to_move
 
 
 class Plan:
     """A transition, with the data that explains it."""
 
-    __slots__ = ("_drawn", "_resting", "_rounds", "colocations", "graph", "situation", "transition")
+    __slots__ = ("_drawn", "_resting", "_rounds", "_waiting", "colocations", "graph", "situation", "transition")
     colocations: Colocations
     graph: Graph
     situation: Situation
@@ -59,6 +59,7 @@ class Plan:
         held: dict[str, str] = {}
         broken: frozenset[str] = frozenset()
         self._drawn: frozenset[str] = frozenset()
+        self._waiting: dict[str, str] = {}
         kept = self._make(view, ledger, broken, held)
         self._drawn = drawn_clones(self.situation, self.graph)
         if self._drawn:
@@ -84,6 +85,9 @@ class Plan:
         `held`, nothing restarts for the sake of a stop that does not happen; otherwise, it would in each plan.
         """
         situation, colocations = self._place(view, ledger, broken, held, {})
+        if waiting := waiting_to_move(situation, lambda: self._place(view, None, broken, {}, {}, has_marks=False)[0]):
+            self._waiting |= waiting
+            situation, colocations = self._place(view, ledger, broken, held, {})
         if retries := choose_retries(situation, lambda tried: self._place(view, None, broken, held, tried)[0]):
             situation, colocations = self._place(view, ledger, broken, held, retries)
         graph = Graph()
@@ -102,13 +106,21 @@ class Plan:
         return {name: reason for name, reason in kept.items() if name not in held}
 
     def _place(
-        self, view: ClusterView, ledger: Ledger | None, broken: frozenset[str], held: dict[str, str], retries: Retries
+        self,
+        view: ClusterView,
+        ledger: Ledger | None,
+        broken: frozenset[str],
+        held: dict[str, str],
+        retries: Retries,
+        *,
+        has_marks: bool = True,
     ) -> tuple[Situation, Colocations]:
         self._rounds += 1
         situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
         note_old_copies(situation)
-        heed_marks(situation)
+        if has_marks:
+            heed_marks(situation, self._waiting)
         resume_restarts(situation)
         keep_seats(situation)
         for item in situation.primitives() if retries else ():

@@ -1,15 +1,16 @@
 """What a plan does about nodes that cannot call an agent (hashelld-safety(7), "Could not ask" is no answer).
 
-A resource that such a node runs is stuck: it stays, and so does what it needs. Any other avoids the node.
+A resource that such a node runs is stuck: it stays, and so does what it needs, or what could only move with it.
+Any other avoids the node.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 
 from hashelld.model.action import ActionKind
-from hashelld.model.history import ActionResult
-from hashelld.model.unasked import HELD, mark_text
+from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
+from hashelld.model.unasked import HELD, UNPROBED, mark_text
 from hashelld.policy.history.observation import ban, block
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
@@ -19,17 +20,34 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 
 
-def heed_marks(situation: Situation) -> None:
-    """Hold or ban the resources that have a mark. Call it after `observe`."""
+def heed_marks(situation: Situation, waiting: Mapping[str, str]) -> None:
+    """Hold or ban the resources that have a mark, and hold those of `waiting_to_move`. Call it after `observe`."""
+    for name, text in waiting.items():
+        _hold(situation.by_id[name], text)
     for item, node, mark in _marked(situation):
         text, is_active = mark_text(mark, node.id), node.index in item.active
         if mark.operation == HELD and item.is_managed and (is_active or node.index in _to_stop(item)):
-            item.is_managed, item.why_unasked = False, text
-            item.held_on += item.active
-            if item.is_recovering:
-                block(item, text)  # Nothing may start after it.
+            _hold(item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
             ban(item, node.index, text)
+
+
+def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:
+    """The healthy resources that were placed nowhere only because one on their node is held, each with the reason."""
+    reasons = {
+        node.index: f"{node.id} cannot call the agent of {item.called}"
+        for item, node, _ in _marked(situation)
+        if item.why_unasked and not (item.is_failed or node.is_leaving)
+    }
+    homeless = {
+        item.id: reasons[item.active[0]]
+        for item in (situation.primitives() if reasons else ())
+        if item.home is None and not item.is_failed and len(item.active) == 1 and item.active[0] in reasons
+    }
+    if not homeless:
+        return {}
+    placed = (item for item in without_marks().primitives() if item.home is not None)
+    return {item.id: homeless[item.id] for item in placed if item.id in homeless}
 
 
 def fence_for_tickets(situation: Situation) -> None:
@@ -43,17 +61,36 @@ def fence_for_tickets(situation: Situation) -> None:
 
 
 def cancel_outdated(situation: Situation, graph: Graph) -> None:
-    """Remove the marks that are about other parameters than today's. The node would try those for ever."""
+    """Remove the marks that are about other parameters than today's. The node would try those for ever.
+
+    Also end the doubt about a node that has lost a file, once the resource runs elsewhere: it would block failovers.
+    """
     for item, node, mark in _marked(situation):
-        if _is_outdated(situation, item, node, mark):
+        is_found = mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED and _is_serving(situation, item)
+        if is_found or _is_outdated(situation, item, node, mark):
             step = graph.add(ActionKind.CANCEL, item, node.index, mark.operation, RUNNABLE)
-            step.reason = "its parameters changed since"
+            step.reason = "it runs on another node" if is_found else "its parameters changed since"
+
+
+def _hold(item: Item, text: str) -> None:
+    item.is_managed, item.why_unasked = False, text
+    item.held_on += item.active
+    if item.is_recovering:
+        block(item, text)  # Nothing may start after it.
 
 
 def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:
     for node in situation.nodes:
         for item, mark in node.unasked.values() if node.is_online and not node.is_unclean else ():
             yield item, node, mark
+
+
+def _is_serving(situation: Situation, item: Item) -> bool:
+    """Does an instance run in its highest role, where the cluster manages it?"""
+    stage = Stage.PROMOTED if item.is_promotable else Stage.STARTED
+    alike = (one for one in item.top.primitives() if one.history_id == item.history_id)
+    healthy = (one for one in alike if one.is_managed and one.stage is stage and not (one.is_failed or one.pending))
+    return any(situation.nodes[at].is_online and at in one.known for one in healthy for at in one.active)
 
 
 def _to_stop(item: Item) -> tuple[int, ...]:

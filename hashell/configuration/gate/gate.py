@@ -115,15 +115,16 @@ class Gate:
         if found is None:
             return replace(outcome, warnings=(*outcome.warnings, self._unforeseen)) if self._unforeseen else outcome
         from hashell.configuration.gate.cautions import cautions
-        from hashell.configuration.gate.new_secrets import unusable_secrets
+        from hashell.configuration.gate.new_secrets import HINDERED, hinders, unusable_secrets, warning
         from hashell.configuration.gate.sentences import effect, facts
 
         secrets = unusable_secrets(session, self._seen[0].cib, self._seen[2].edits)
+        is_hindered = any(hinders(one, found.planned) for one in secrets)
         said = replace(
             outcome,
-            effect=f"{effect(session, self._seen[2], found)}\n{outcome.effect}".strip(),
-            data={**facts(found.planned), **outcome.data},
-            warnings=(*outcome.warnings, *secrets, *cautions(session, found)),
+            effect=f"{HINDERED if is_hindered else effect(session, self._seen[2], found)}\n{outcome.effect}".strip(),
+            data=outcome.data if is_hindered else {**facts(found.planned), **outcome.data},
+            warnings=(*outcome.warnings, *map(warning, secrets), *cautions(session, found)),
         )
         return _with_obstacles(session, said, found)
 

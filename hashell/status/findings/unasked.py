@@ -7,6 +7,7 @@ from typing import Final
 
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts
+from hashelld.model.history import OCF_ERR_INSTALLED
 from hashelld.model.ids import without_number
 from hashelld.model.unasked import BARRED, HELD, MARKS, UNPROBED, mark_text
 
@@ -25,4 +26,8 @@ def unasked(facts: Facts) -> Iterator[Finding]:
         for name, mark in marks.items() if view.online else ():
             text = f"{name} {_EFFECTS[mark.operation].format(node=view.node)}: {mark_text(mark, view.node)}"
             advice = f"correct that on {view.node}; the cluster then goes on by itself"
+            if mark.operation == HELD and mark.reason.startswith("secret"):
+                text += f". If you have configured another secret instead: resource cleanup {name}"
+            elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
+                text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, view.node, advice=advice)

@@ -111,7 +111,9 @@ class Lrm:
 
     # Input.
 
-    def on_order(self, now: Millis, wall_ms: int, key: OrderKey, action: Action) -> list[LrmOutput]:
+    def on_order(
+        self, now: Millis, wall_ms: int, key: OrderKey, action: Action, *, is_dc_older: bool = False
+    ) -> list[LrmOutput]:
         """Carry out an order, once; if the order comes again, it gets its first answer."""
         assert action.resource is not None, action.label
         assert action.node in (None, self._settings.node), action.label
@@ -119,6 +121,7 @@ class Lrm:
             return [OrderDone(key, answered)]
         if not self._orders.accept(key):
             return []
+        self._unasked.is_dc_older = is_dc_older
         match action.kind:
             case ActionKind.RESOURCE:
                 self._accept(now, wall_ms, key, action)
@@ -361,7 +364,7 @@ class Lrm:
         job, action = run.job, run.job.action
         result = result_of_agent(run.began, wall_ms, event, self._exists)
         if job.recurring is None:
-            self._on_called(now, action, None)
+            self._on_called(now, job.with_old_secrets or action, None)
             settled = self.started.settle(job, with_reloadable(result, action, self._settings, self._read))
             if settled is None:
                 self._queue(result.resource).jobs.appendleft(job)
@@ -387,10 +390,16 @@ class Lrm:
             job.repeats, job.not_before = job.repeats + 1, now + pause_ms
             self._queue(resource).jobs.appendleft(job)
             return
-        mark = self._unasked.mark(now, run.began, why)
+        if why.is_lack and self.started.try_new_secrets(job):
+            self._queue(resource).jobs.appendleft(job)
+            return
+        mark = self._unasked.mark(now, Began(job.with_old_secrets or action, run.began.call, run.began.wall_ms), why)
         if mark.call == run.began.call:
             self._note("agent.refused", action, {"reason": why.reason})
-        if job.key is not None:
+        if self._unasked.has_to_keep(job):
+            job.not_before = now + MARKED_PAUSE_MS
+            self._queue(resource).jobs.appendleft(job)
+        elif job.key is not None:
             self._answer(job.key, local_result(action, wall_ms) if action.operation == "notify" else not_run(mark))
             if job.recurring is not None:
                 self._end_recurring(now, wall_ms, (resource, action.operation, action.interval_ms))
@@ -541,6 +550,7 @@ class Lrm:
     def _forget(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         self._end_all_recurring(now, wall_ms, resource)
         self._history.remove(resource)
+        self._unasked.forget(resource)
         self.last_words.forget(resource)
 
     def _queue(self, resource: ResourceId) -> Queue:

@@ -19,7 +19,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId, ResourceId
 from hashelld.model.incident import Incident
-from hashelld.wire.features import WATCHDOG_PROMISE
+from hashelld.wire.features import RETRIES, WATCHDOG_PROMISE
 from hashelld.wire.peer import ExpectMigration, ExpectMigrationHeard, Join, LeaveRequest, OrderResult, Refusal
 
 
@@ -170,7 +170,8 @@ class Member:
         if is_cleanup(action):
             self.on_outcomes(now, self.clean_up(action, OrderKey(epoch, call)))
             return
-        self.on_outcomes(now, self._lrm.on_order(now, wall_ms, OrderKey(epoch, call), action))
+        is_older = not self._state.membership.shares(peer, RETRIES)  # The marks have come with the same release.
+        self.on_outcomes(now, self._lrm.on_order(now, wall_ms, OrderKey(epoch, call), action, is_dc_older=is_older))
 
     def _is_unguarded(self, action: Action) -> bool:
         """Would it make a resource active before the watchdog is armed? Others may count on an earlier promise."""

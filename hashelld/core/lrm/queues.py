@@ -116,6 +116,8 @@ class Job:
     """The probe as it was ordered, while it runs with the parameters of the start."""
     first_result: ActionResult | None = None
     """The result of that run, if it counts although the probe runs again as ordered."""
+    with_old_secrets: Action | None = None
+    """The probe as started, which could not be called, while it runs with the configured secrets instead."""
     repeats: int = 0
     """How often it was put back, because its agent could not be called."""
     is_outdated: bool = False

@@ -31,6 +31,7 @@ from hashelld.model.history import (
     StopTerms,
 )
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.secret import referred
 from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.wire.started import StartRecord
 
@@ -119,12 +120,24 @@ class Started:
 
     def prepare(self, job: Job) -> Action:
         """Make the action of a job that for the instance as it runs."""
-        if job.first_result is None:
+        if job.first_result is None and job.with_old_secrets is None:
             ordered, job.action = job.action, self.as_started(job.action)
             is_other = (ordered.agent, ordered.parameters) != (job.action.agent, job.action.parameters)
             if is_other and is_probe(ordered) and ordered.agent is not None:
                 job.ordered = ordered
         return job.action
+
+    def try_new_secrets(self, job: Job) -> bool:
+        """A probe as started lacks a file. Give it the configured secrets, if they differ: the old ones may be gone."""
+        action, ordered = job.action, job.ordered
+        if ordered is None or ordered.agent != action.agent:
+            return False
+        old = {name for name, value in action.parameters.items() if referred(value) is not None}
+        parameters = action.parameters | {name: value for name, value in ordered.parameters.items() if name in old}
+        if parameters == action.parameters:
+            return False
+        job.with_old_secrets, job.action = action, replace(action, parameters=parameters)
+        return True
 
     def settle(self, job: Job, result: ActionResult) -> ActionResult | None:
         """The result that counts for a job. None: it was a probe as started, and has to run again as ordered.
@@ -134,9 +147,12 @@ class Started:
         ones do not even work for a probe.
         """
         ordered, job.ordered = job.ordered, None
+        replaced, job.with_old_secrets = job.with_old_secrets, None
         resource, record = result.resource, self._records.get(result.resource)
         if record is None:
             return result
+        if replaced is not None:
+            self._set(resource, replace(record, parameters=job.action.parameters))
         if job.first_result is not None:
             if not (result.is_failed or result.finds_stopped):
                 self._set(resource, replace(record, parameters=job.action.parameters, hidden={}))

@@ -21,7 +21,7 @@ from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Job, Run, resource_of
 from hashelld.core.lrm.results import RELOADS, Began, result_of
 from hashelld.core.statuses.table import operation_of
-from hashelld.core.transition import is_probe
+from hashelld.core.transition import ENDING, is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import (
     ACTIVITIES,
@@ -62,10 +62,24 @@ class Unasked:
     def __init__(self, history: OperationHistory) -> None:
         self._history = history
         self._cases: dict[ResourceId, _Case] = {}
+        self._worked: dict[ResourceId, Action] = {}
+        """The last call that was answered. Where that has worked, somebody may have started the resource by hand."""
+        self.is_dc_older = False
+        """The orders come from a DC that knows no marks."""
 
     def is_absent(self, action: Action, why: NoAnswer) -> bool:
-        """Is it the probe of a resource that this node has not started, and cannot run? That counts as stopped."""
-        return is_probe(action) and why.is_lack and not self._history.started.has(resource_of(action))
+        """Is it the probe of a resource that this node has not started, and never could? That counts as stopped."""
+        return is_probe(action) and self._never_had(action, why) and not self._history.started.has(resource_of(action))
+
+    def _never_had(self, action: Action, why: NoAnswer) -> bool:
+        """An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway."""
+        self._case(resource_of(action))  # This notices a cleanup.
+        worked = self._worked.get(resource_of(action))
+        return why.is_lack and (self.is_dc_older or worked is None or not _is_alike(action, worked))
+
+    def forget(self, resource: ResourceId) -> None:
+        """From now on, it is as if this node had never called the agent."""
+        self._worked.pop(resource, None)
 
     def take_back(self, run: Run) -> None:
         """Undo what the beginning of a run has recorded."""
@@ -87,7 +101,14 @@ class Unasked:
         is_in_vain = case is not None and job.action.operation == "notify"  # Its whole clone would wait each time.
         if job.key is None or job.is_outdated or job.repeats >= ORDER_REPEATS or is_in_vain:
             return None
-        return backoff_ms(FIRST_PAUSE_MS, job.repeats + (case.repeats if case else 0), MARKED_PAUSE_MS)
+        return backoff_ms(
+            FIRST_PAUSE_MS, job.repeats + (case.repeats if case and self.is_dc_older else 0), MARKED_PAUSE_MS
+        )
+
+    def has_to_keep(self, job: Job) -> bool:
+        """Must the order stay open? With on-fail=ignore, an older DC starts a second copy after any answer."""
+        is_ignored = job.action.on_fail == "ignore" and job.action.operation in ENDING
+        return self.is_dc_older and is_ignored and not job.is_outdated
 
     def on_absent(self, now: Millis, began: Began, wall_ms: int, why: NoAnswer) -> ActionResult:
         """The result of such a probe, for the history. It is taken back when the agent can be called."""
@@ -108,12 +129,13 @@ class Unasked:
             kind = HELD if is_as_started or action.operation not in _DISPENSABLE else BARRED
         if (case := self._case(resource)) is not None and case.told.operation in (kind, HELD):
             return case.told
+        role = OCF_RUNNING_PROMOTED if resource in started.promoted() else OCF_OK
         mark = ActionResult(
             resource=resource,
             operation=kind,
             call=began.call,
             status=OpStatus.CANCELLED,
-            rc=OCF_RUNNING_PROMOTED if resource in started.promoted() else OCF_OK,
+            rc=OCF_ERR_INSTALLED if kind == UNPROBED and why.is_lack else role,
             reason=why.reason,
             started_ms=began.wall_ms,
             ended_ms=began.wall_ms,
@@ -129,9 +151,12 @@ class Unasked:
     def on_called(self, action: Action, why: NoAnswer | None) -> bool:
         """A single operation has a result, or a trial has ended. Has that removed a mark?"""
         case = self._case(resource_of(action))
+        if why is None:
+            self._worked[resource_of(action)] = action
         if case is None or not _is_alike(action, case.trial):
             return False
-        if why is not None and not (why.is_lack and case.told.operation == UNPROBED):
+        was_shortage = case.told.operation == UNPROBED and case.told.rc != OCF_ERR_INSTALLED
+        if why is not None and not (why.is_lack and was_shortage):
             return False
         self._end(case)
         return why is None and case.told.operation in MARKS
@@ -163,6 +188,7 @@ class Unasked:
         told = None if case is None else self._history.newest(operation_of(case.told))
         if case is not None and (told is None or told.call != case.told.call):
             del self._cases[resource]
+            self.forget(resource)
             return None
         return case
 

@@ -88,7 +88,7 @@ class Maker:
             return False
         if at.pauses and why_paused(self.situation, item, task, node):
             return False
-        if (task == "demote" and item.why_unasked) or (task == "monitor" and item.history_id in at.unasked):
+        if (task == "demote" and item.why_unasked) or (task == "monitor" and not at.can_monitor(item)):
             return False
         if task in UPWARD and item.needs > Needs.NOTHING:
             return self.has_right(item)

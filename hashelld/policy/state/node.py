@@ -5,6 +5,7 @@ from __future__ import annotations
 from hashelld.cib.view import NodeView
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId
+from hashelld.model.unasked import BARRED
 from hashelld.policy.state.items import Item
 
 
@@ -99,6 +100,11 @@ class Node:
         """Is it known that the item can do no harm on this lost node?"""
         view = self.view
         return view is not None and view.unclean and bool(item.fencing_device) and item.fencing_device in view.cut
+
+    def can_monitor(self, item: Item) -> bool:
+        """Can it call the agent? If only new parameters are at fault, it monitors with those of the start."""
+        _, mark = self.unasked.get(item.history_id, (None, None))
+        return mark is None or (mark.operation == BARRED and self.index in item.old_on)
 
     def condemn(self, reason: str) -> None:
         """The node has to be fenced. A guest is fenced by restarting its container, so it may be back at once."""

@@ -65,6 +65,8 @@ def test_only_the_restart_that_was_asked_for_happens(tmp_path: Path):
         give("node1", "new")
         changed = shell("--force", "resource", "param", "db", "set", "password", "secret:new").ok()
         assert "node2 lacks the secret new" in changed.err
+        assert "will now" not in changed.err
+        assert "until the secret is usable" in " ".join(changed.err.split())
         await_status("db cannot start or restart on node2")
         agent.chmod(0o644)
         give("node2", "new")
@@ -72,3 +74,11 @@ def test_only_the_restart_that_was_asked_for_happens(tmp_path: Path):
         agent.chmod(0o755)
         wait_until(lambda: "new" in calls.read_text(), LIMIT_S, "the restart")
         assert calls.read_text().splitlines() == ["start node2 old", "stop node2 old", "start node2 new"]
+
+        (cluster["node2"].folder / "new").unlink()
+        shell("--force", "resource", "param", "db", "set", "password", "secret:old").ok()
+        await_status("another secret instead: resource cleanup db")
+        shell("resource", "cleanup", "db").ok()
+        wait_until(
+            lambda: calls.read_text().endswith("new\nstop node2 old\nstart node2 old\n"), LIMIT_S, "the rotation"
+        )

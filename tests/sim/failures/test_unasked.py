@@ -6,6 +6,7 @@ from typing import Final
 
 import pytest
 
+from hashell.errors import Failed
 from hashell.outcomes import StatusReport
 from hashelld.core.events import Terminate
 from hashelld.wire.client import SetTicket
@@ -233,4 +234,106 @@ def test_a_node_that_cannot_start_a_resource_does_not_prolong_its_maintenance():
     trial.do("maintenance off")
     assert trial.is_untouched
     trial.crash("web", "n2")
+    assert trial.places("web") == "n2"
+
+
+@pytest.mark.parametrize(
+    ("text", "line"),
+    [
+        (WEB + BETWEEN, "node standby n2"),
+        (WEB + BETWEEN, "resource ban ip n2"),
+        (PROMOTABLE, "node standby n2"),
+        (f"{WEB}primitive fs Dummy\nprimitive ip Dummy\ngroup g fs web\ncolocation c inf: ip fs", "node standby n2"),
+    ],
+    ids=["group", "ban", "promotable", "beside"],
+)
+def test_what_could_only_move_with_a_held_resource_stays_too(text, line):
+    trial = Lacking(text)
+    trial.do()
+    trial.take("n2").do()
+    trial.do(line)
+    assert trial.is_untouched
+    trial.mend()
+    assert trial.places("ip") in ("n1", "n3")
+
+
+def test_a_move_names_the_held_resource_that_prevents_it():
+    trial = Lacking(WEB + BETWEEN).take("n2")
+    trial.do()
+    with pytest.raises(Failed, match="web has to stay: n2 cannot call its agent"):
+        trial.do("resource move g n3")
+
+
+def test_what_waits_for_a_held_resource_can_still_be_stopped():
+    trial = Lacking(WEB + BETWEEN).take("n2")
+    for line in ("", "node standby n2", "resource stop ip"):
+        trial.do(line)
+    assert trial.agents("n2").active() == ["fs", "web"]
+
+
+@pytest.mark.parametrize("is_new_usable", [True, False])
+def test_after_a_cleanup_the_configured_secret_replaces_one_that_is_gone(is_new_usable):
+    trial = Lacking(WEB).take("n2")
+    if not is_new_usable:
+        trial.take("n2", thing=(SECRET, "new"))
+    trial.configure(WEB.replace(":pw", ":new"), WHILE_MS)
+    trial.do("resource cleanup web")
+    if not is_new_usable:
+        assert trial.is_untouched
+        trial.mend()
+    assert (trial.changes("web"), trial.told()) == ("stop n2, start n2", [])
+
+
+@pytest.mark.parametrize("lines", [["resource refresh"], ["maintenance on", "maintenance off"]], ids=lambda one: one[0])
+def test_a_resource_that_cannot_restart_is_monitored_again_after_a_probe(lines):
+    trial = Lacking(WEB).take("n2", thing=(SECRET, "new"))
+    trial.configure(WEB.replace(":pw", ":new"), WHILE_MS)
+    for line in lines:
+        trial.do(line)
+    assert trial.is_untouched
+    assert trial.called("monitor")[-1].ended_ms > trial.world.timeline.now - 2_000
+    trial.mend()
+    assert trial.changes("web") == "stop n2, start n2"
+
+
+def test_a_resource_that_cannot_restart_moves_soon_after_a_crash():
+    trial = Lacking(WEB).take("n2", thing=(SECRET, "new"))
+    trial.configure(WEB.replace(":pw", ":new"), WHILE_MS)
+    trial.crash("web", "n2")
+    assert trial.places("web") == "n3"
+
+
+@pytest.mark.parametrize("thing", [(SECRET, "pw"), (AGENT, "ocf:heartbeat:Dummy")])
+def test_no_second_copy_starts_after_a_move_by_hand_to_a_node_that_then_lacks_a_file(thing):
+    trial = Lacking(WEB)
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.start_by_hand("web", "n3")
+    trial.take("n3", thing=thing).do("maintenance off")
+    assert trial.is_untouched
+    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+    trial.mend()
+    assert trial.changes("web") == "stop n3, start n2"
+
+
+@pytest.mark.parametrize("text", [WEB + BETWEEN, f"{WEB}clone c web meta clone-max=1"], ids=["group", "clone"])
+def test_a_standby_that_has_lost_a_file_blocks_no_failover_of_what_was_found_running(text):
+    trial = Lacking(text)
+    trial.do("maintenance on")
+    trial.take("n3").do("maintenance off")
+    assert trial.is_untouched
+    trial.world.host("n2").power_cut()
+    trial.do()
+    assert trial.places("web") == "n1"
+
+
+@pytest.mark.parametrize("is_leaving", [False, True])
+def test_a_cleanup_or_a_departure_ends_the_wait_for_a_node_that_has_lost_a_file(is_leaving):
+    trial = Lacking(WEB).take("n3")
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.do("maintenance off")
+    if is_leaving:
+        leave(trial.world, "n3")
+    trial.do("" if is_leaving else "resource cleanup web")
     assert trial.places("web") == "n2"
