@@ -68,7 +68,7 @@ class Dc:
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.controller.reports.listeners.append(self.recorder.on_status)
         self.pictures = PictureSender(state, self.recorder, self._table_of, now)
-        self._waits = Waits(state, self.controller)
+        self._waits = Waits(state, self.controller, fencer)
         self._has_all = False
         """Whether all connected nodes had joined in the last round of work."""
         self._answers: list[tuple[Origin, Answer]] = []

@@ -15,10 +15,13 @@ import msgspec
 from hashelld.cib.properties import properties
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.controller import Controller
+from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.state import NodeState
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.values import secrets_in
 from hashelld.model.wording import listed, shortened
 from hashelld.policy.pending import pending_operations
 from hashelld.takeover import watchdog
@@ -42,7 +45,8 @@ class Awaited(msgspec.Struct, frozen=True):
 class Waits:
     """The long waits of one DC."""
 
-    def __init__(self, state: NodeState, controller: Controller) -> None:
+    def __init__(self, state: NodeState, controller: Controller, fencer: Fencer) -> None:
+        self._fencer = fencer
         self._state = state
         self._controller = controller
         self._nodes = controller.nodes
@@ -66,7 +70,16 @@ class Waits:
         for text in logged:
             if text not in self._logged:
                 self._state.note("dc.waits", reason=text)
-        self.told, self._logged = told, logged
+        self.told, self._logged = (*told, *self._delegates()), logged
+
+    def _delegates(self) -> Iterator[str]:
+        """With devices that hang, the first result of a fencing takes minutes. The fencer logs the failures itself."""
+        state = self._state
+        for one in self._fencer.delegated():
+            if not one.is_repeat:
+                why = Known(secrets_in(state.log.cib), state.configured).masked_free(one.told_failures)
+                what = f"{one.delegate} to fence {one.target}, which has failed so far ({why})"
+                yield f"the DC waits for {what}; check the device"
 
     def _takeovers(self, now: Millis) -> Iterator[str]:
         """Without fencing, no failed request tells the log that a watchdog does not count. The status does."""

@@ -53,6 +53,11 @@ class Delegates:
         self._is_joined = is_joined
         self._awaited: dict[int, _Awaited] = {}
 
+    @property
+    def can_call(self) -> bool:
+        """Would a call leave at once? Behind a write, it could leave when the target must no longer be fenced."""
+        return not self._state.is_writing
+
     def next_for(self, request: Request) -> NodeId | None:
         """The member whose turn it is to try the devices; None if all have tried."""
         left = (

@@ -235,6 +235,10 @@ class Fencer:
         called = tuple(f"{r.target} {words[r.key]}: {r.device.id}" for r in self._requests.values())
         return called if self._watchdog_fencing is None else (*called, *self._watchdog_fencing.in_progress())
 
+    def delegated(self) -> list[Request]:
+        """The requests that have failed on this node, and that a member is trying."""
+        return [one for one in self._requests.values() if one.delegate is not None and not one.is_told]
+
     def waiting(self, target: NodeId) -> tuple[str, Millis | None]:
         """What the fencing of a lost node waits for (`Takeover.waits_for`), and until when if time ends the wait."""
         reset_ms = None if self._watchdog_fencing is None else self._watchdog_fencing.reset_by_ms(target)
@@ -323,7 +327,8 @@ class Fencer:
             at_once = request.device.at_once
             running = sum(r.run is not None and r.device.id == request.device.id for r in self._requests.values())
             is_over = not request.is_harmless and (request.is_withdrawn or objection(request.target))
-            if is_over or at_once is None or running < at_once:
+            can_call = self._delegates is None or request.delegate is None or self._delegates.can_call
+            if is_over or (can_call and (at_once is None or running < at_once)):
                 return request
         return None
 

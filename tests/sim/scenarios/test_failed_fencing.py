@@ -59,6 +59,17 @@ def test_the_only_member_that_can_use_the_device_fences_the_node(is_by_hand: boo
     assert (status.dc, [(one.by, one.ok) for one in status.fenced]) == ("n1", [("n4", True)])
 
 
+def test_status_tells_the_failures_so_far_while_a_member_has_its_turn() -> None:
+    trial = Trial(web())
+    refusing(trial, "n2", "n1")
+    trial.agents("n3").slow_ms["n2", "reboot"] = 5_000
+    trial.world.host("n2").power_cut()
+    for expected in (True, False):
+        trial.world.run(4_000)
+        notices = " ".join(status_of(trial.world, "n3").notices)
+        assert ("waits for n3 to fence n2, which has failed so far (" in notices) == expected
+
+
 def test_a_dc_that_never_had_the_agent_has_a_member_call_it() -> None:
     trial = Trial(web())
     trial.world.host("n1").equipment.take(AGENT, "stonith:fence_new")
