@@ -31,6 +31,8 @@ _PROBE_MS: Final = 500
 """While agents run, the journal is written this often, so that a stall of its disk is noticed. It only sets a pace."""
 _CROWDED: Final = "it was not started, because too many agents were running"
 _UNLOADED: Final = "it was not started, because its file, a secret or a user could not be read in time"
+_HANGING_MAX: Final = 8
+"""If the threads of so many timed-out starts of an operation still hang, the next one fails at once."""
 _READS_PER_TURN_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
 
@@ -112,6 +114,7 @@ class Processes:
         calls = Calls(self._ring)
         self._launcher = Launcher(calls, journal, self._secrets, Accounts(calls), self._files, self.oom_score)
         self._launches: dict[int, Launch] = {}
+        self._hanging: list[tuple[RunAgent, Launch]] = []
         self._epoll = select.epoll()
         self._runs: dict[int, _Run] = {}
         self._by_handle: dict[int, int] = {}
@@ -151,6 +154,10 @@ class Processes:
         os.eventfd_write(self._bell, 1)
 
     def _start(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
+        self._hanging = [(one, launch) for one, launch in self._hanging if not launch.call.has_ended]
+        calls = [(one.label, one.argv, one.stdin) for one, _ in self._hanging]
+        if calls.count((effect.label, effect.argv, effect.stdin)) >= _HANGING_MAX:
+            return AgentEnded(run=effect.run, rc=None, stderr=_UNLOADED)
         run = self._runs[effect.run] = _Run(effect, now, self._journal.writer.stalled_ms())
         heappush(self._deadlines, (now + effect.timeout_ms, effect.run, signal.SIGTERM))
         launch = self._launches[effect.run] = Launch(self._launcher, effect)
@@ -190,7 +197,7 @@ class Processes:
         if number not in self._launches:
             signal_group(run.pid, what)
         elif self._launches[number].cancel():
-            del self._launches[number]
+            self._hanging.append((run.effect, self._launches.pop(number)))
             self._forget(number)
             self._give_up(AgentEnded(run=number, rc=None, stderr=_UNLOADED if what == signal.SIGTERM else ""))
 

@@ -89,6 +89,17 @@ def test_an_agent_that_is_slow_to_load_is_late_alone(processes: Processes, tmp_p
     assert ran.exists() != times_out
 
 
+@pytest.mark.gate
+def test_the_repeats_of_an_agent_whose_file_hangs_leave_only_a_few_threads(processes: Processes, tmp_path: Path):
+    agent, before = str(shutil.copy("/bin/true", tmp_path)), set(Path("/proc/self/task").iterdir())
+    with leased(agent):
+        for run in range(12):
+            ended = processes.spawn(0, RunAgent(run=run, argv=(agent,), timeout_ms=TIMEOUT_MS))
+            assert (ended or next_ended(processes, TIMEOUT_MS)).rc is None
+        assert len(set(Path("/proc/self/task").iterdir()) - before) <= 8
+    until(lambda: (processes.spawn(0, RunAgent(run=12, argv=(agent,), timeout_ms=1)) or next_ended(processes)).rc == 0)
+
+
 @pytest.mark.parametrize(
     ("urgency", "stall_ms", "added_ms"),
     [(Urgency.MONITOR, 20_000, 20_000), (Urgency.STOP, 2 * GRACE_MS, GRACE_MS), (Urgency.FENCING, 20_000, 0)],
