@@ -114,6 +114,8 @@ class Recurring:
                     if item.next in _UP:
                         graph.link_all([cancel], graph.find(item, "start"), _AFTER)
                 continue
+            if node.is_maintenance and self._maker.is_own:
+                continue  # If it found the resource running, it would be cancelled and begun again for ever.
             monitor = self._new(item, op, at, is_required=key not in item.recurring.get(at, ()))
             monitor.expected_rc = OCF_NOT_RUNNING
             if not node.is_online or node.is_unclean:

@@ -80,6 +80,9 @@ def test_a_resource_whose_monitor_failed_may_be_running(maintenance: Maintenance
     world.run(MONITORED_MS)
     change(world, maintenance(world, node, "true"))
     assert shown(world) == ("Unknown", (), (node,))
+    ordered = world.timeline.watch("note action.ordered")
+    world.run(1_000)
+    assert not ordered
 
 
 def test_a_failure_that_was_over_does_not_count(maintenance: Maintenance) -> None:
