@@ -69,6 +69,7 @@ def with_daemons(cib: Cib) -> str:
     return f"{format_cib(Cib(tuple(kept)))}\nproperty stonith-enabled=false\n"
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", CLUSTERS)
 def test_an_imported_cluster_fails_over_as_it_did(tmp_path: Path, name: str) -> None:
     convert_it, preferred, returns = CLUSTERS[name]

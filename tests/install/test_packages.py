@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 import tomllib
 from pathlib import Path
 
@@ -15,7 +16,7 @@ from hashelld.config.file import load
 from tests.install.debian import BUILD_LIMIT_S, Debian
 from tests.install.machines import Lan, Machine
 from tests.install.web import PACKAGES, check_web
-from tests.labs.loopback import ROOT
+from tests.labs.loopback import ROOT, environment, run_to_end
 
 
 BROUGHT = (
@@ -68,7 +69,18 @@ def test_the_example_of_the_debian_package_is_valid() -> None:
     assert load(str(example), "node1").founding.two_node
 
 
-@pytest.mark.gate
+@pytest.mark.slow
+def test_the_wheel_brings_all_files_and_runs_the_demo(tmp_path: Path) -> None:
+    (wheel,) = WheelBuilder(str(ROOT)).build(directory=str(tmp_path), versions=["standard"])
+    place = tmp_path / "installed"
+    install = ["-m", "pip", "install", "--no-deps", "--no-index", "--no-compile", "-I", "--prefix", str(place), wheel]
+    run_to_end([sys.executable, *install], limit_s=BUILD_LIMIT_S).ok()
+    (library,) = place.glob("lib/python*/site-packages")
+    files = (*map(library.joinpath, SCRIPTS), *map(place.joinpath, BROUGHT))
+    assert [file for file in files if not file.is_file()] == []
+    run_to_end(f"{place}/bin/{DEMO}".split(), limit_s=BUILD_LIMIT_S, env=environment(library), cwd="/").ok()
+
+
 @pytest.mark.slow
 @pytest.mark.needs("root", "debootstrap", "git")
 def test_pip_and_pipx(builder: Debian) -> None:

@@ -31,6 +31,7 @@ SHAPES = {
 }
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("name", SHAPES)
 def test_it_is_planned(name: str) -> None:
     lines, placed = SHAPES[name]

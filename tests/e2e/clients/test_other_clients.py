@@ -82,6 +82,7 @@ def test_pcs_modules_replaces_a_resource_in_the_copy_that_it_pushes(machine: Mac
     assert "primitive old" not in machine.stored()
 
 
+@pytest.mark.release
 def test_the_role_ha_cluster_builds_everything_anew_and_sends_the_difference(machine: Machine):
     lines = "".join(f"pcs -f wanted {line}\n" for line in WANTED.strip().splitlines())
     build = f"""cibadmin --query | tee original >wanted

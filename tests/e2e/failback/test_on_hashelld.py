@@ -60,6 +60,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         yield made
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("step", STEPS)
 def test_a_failback(site: Site, step: Callable[[Site], None]):
     step(site)

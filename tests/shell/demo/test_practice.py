@@ -35,6 +35,7 @@ def test_recipes_run_with_stand_ins(demo: DemoCluster) -> None:
     assert started >= {"v", "shop-ip", "shop-unit", "fence-node1"}
 
 
+@pytest.mark.release
 def test_a_rolling_run_is_interrupted_and_continued_and_runs_nothing(demo: DemoCluster, tmp_path: Path) -> None:
     rolling = program("hashell", "--socket", demo.nodes[0].socket, "cluster", "rolling")
     patch, touched = ("--reboot", f": >{tmp_path}/touched"), tmp_path / "touched"

@@ -56,6 +56,7 @@ def test_the_failover_script(tmp_path: Path) -> None:
     assert left_behind(tmp_path) == []
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["heartbeat", "keepalived", "corosync", "rhcs"])
 def test_the_example_of_an_older_cluster(tmp_path: Path, kind: str) -> None:
     environment = {**os.environ, "TMPDIR": str(tmp_path)}

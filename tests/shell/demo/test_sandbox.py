@@ -59,6 +59,7 @@ def recorder(path: Path, log: Path) -> Path:
     return path
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_no_command_touches_the_machine(demo: DemoCluster, tmp_path: Path) -> None:
     home, named, calls = tmp_path / "home", tmp_path / "named", tmp_path / "calls"

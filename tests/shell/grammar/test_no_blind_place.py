@@ -184,7 +184,7 @@ def following(line: str, begun: str = "") -> Iterator[str]:
         yield begun + ("a=b" if "=" in choice.hint.text else "1" if begun else f"x{len(line)}")
 
 
-@pytest.mark.gate
+@pytest.mark.release
 @pytest.mark.parametrize("name", sorted(STATEMENTS.keys() - {"update", "xml"}))
 def test_whatever_tab_offers_in_a_statement_is_valid_and_leads_on(name):
     lines, seen = [f"{name} "], set()

@@ -14,7 +14,7 @@ from hashell.migration.sources import Order
 from tests.shell.migration.changes import SAMPLES, UNKNOWN, Importer, Trial, without_resolver
 
 
-@pytest.mark.gate
+@pytest.mark.release
 @pytest.mark.parametrize("sample", sorted(SAMPLES.glob("*/*")), ids=lambda path: f"{path.parent.name}-{path.name}")
 def test_a_changed_statement_changes_the_result_unless_the_account_says_why_not(sample: Path, tmp_path: Path) -> None:
     assert list(Trial(sample.parent.name, sample, tmp_path).complaints()) == []

@@ -33,6 +33,7 @@ def example(parameter: Parameter) -> str:
     return parameter.values[0] if parameter.values else by_type
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["resource", "device"])
 def test_the_form_adds_it_and_an_unchanged_edit_commits_nothing(kind: str) -> None:
     agents = ListedOnce()

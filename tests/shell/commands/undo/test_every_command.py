@@ -114,6 +114,7 @@ def prepared(path: str, folder: Path) -> tuple[Site, User, str]:
     return site, user, last
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("furnished")
 @pytest.mark.parametrize("path", sorted(RESTORED))
 def test_configuration_and_placement_are_as_before(path: str, tmp_path: Path) -> None:

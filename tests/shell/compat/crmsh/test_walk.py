@@ -178,7 +178,7 @@ def is_offered(path: str) -> bool:
     return not any(f" {name} " in f" {path.replace('-', '_')} " for name in INSTEAD)
 
 
-@pytest.mark.gate
+@pytest.mark.release
 @pytest.mark.needs("crm")
 def test_every_command_with_every_word(crmsh: dict, tmp_path: Path):
     wrong, folder = [], tmp_path / "walk"

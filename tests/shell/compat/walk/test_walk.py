@@ -39,7 +39,7 @@ def test_what_a_command_does_not_declare_is_refused(folder: Path, program: str):
     assert [fault for command in known.commands for fault in walk.not_refused(command)] == []
 
 
-@pytest.mark.gate
+@pytest.mark.release
 @pytest.mark.parametrize("program", EXAMPLES)
 def test_what_a_command_declares_has_an_effect_or_is_harmless(folder: Path, program: str):
     known, elsewhere = declaration_of(program), SHOWN_ELSEWHERE.get(program, {})

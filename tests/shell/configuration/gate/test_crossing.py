@@ -57,7 +57,7 @@ def test_every_command_for_nodes_is_classified() -> None:
     assert OF_NODES - CROSSED.keys() == FREE
 
 
-@pytest.mark.gate
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("path", "procedure"),
     # For a change of the configuration, all other procedures have a part of the rules of these two.
