@@ -155,11 +155,15 @@ fi
 clock
 began=$now
 trap 'rm -f "$order" "$last"' EXIT # No stop follows a start that never reached systemd.
-show "$unit"
+find_daemon
+show "$daemon" "$unit"
+# The daemon's stop waits for this start. With any order between the two, systemd would make the start wait instead.
+case $ActiveState:${Job#0} in activating:* | *:) is_ending= ;; *) is_ending=1 && rm -f "$order" ;; esac
+next_unit
 clock
 # On a machine that is slow to answer, programs are also slow to fail.
 wait_ms=$(((now - began) * 4))
-case $LoadState:$NeedDaemonReload:$DropInPaths in
+case $is_ending$LoadState:$NeedDaemonReload:$DropInPaths in
 masked:no:* | loaded:no:*"/${last##*/}"*) ;;
 *) tell systemctl daemon-reload ;;
 esac
@@ -172,7 +176,7 @@ earliest=$((now + (wait_ms > 200 ? wait_ms : 200)))
 latest=$((now + (timeout_ms < 8000 ? timeout_ms / 4 : 2000)))
 show "$unit"
 if [ $code = 124 ]; then
-	[ -z "${Job#0}" ] || continue_later
+	[ -z "${Job#0}" ] || [ "$is_ending:$ActiveState" = 1:inactive ] || continue_later
 	code=0
 fi
 while [ $code = 0 ]; do

@@ -220,7 +220,7 @@ def test_the_journal_finds_lines_by_resource_and_level(host: SystemdHost):
 def test_a_daemon_that_hangs_is_killed_by_its_watchdog_and_started_again(host: SystemdHost):
     file = "/etc/hashell/hashelld.toml"
     before = host.run("cat", file).out
-    host.write(file, f'{before}\n[watchdog]\nmode = "supervisor"\ntimeout = "3s"\n')
+    host.write(file, f'{before}\n[watchdog]\nmode = "supervisor"\n')
     host.run("systemctl", "restart", "hashelld").ok()
     host.shell("cluster", "wait_for_startup").ok()
     await_web(host)

@@ -278,6 +278,20 @@ def test_the_order_names_the_service_that_the_daemon_runs_in(make: Make):
     unit.assert_stops()
 
 
+def test_a_start_does_not_wait_for_the_end_of_the_daemon_that_waits_for_it(make: Make):
+    unit = make("simple")
+    slow = "[Service]\nExecStart=/bin/sleep 100000\nKillSignal=SIGCONT\nTimeoutStopSec=infinity\n"
+    unit.host.write(f"{UNITS}/hashelld.service", slow)
+    unit.host.run(
+        "sh", "-ec", "systemctl daemon-reload; systemctl start hashelld; systemctl stop --no-block hashelld"
+    ).ok()
+    try:
+        assert unit.start() == (0, "")
+        unit.assert_stops()
+    finally:
+        unit.host.run("systemctl", "kill", "-s", "KILL", "hashelld")
+
+
 def test_older_daemons_know_the_drop_in_with_the_order(make: Make):
     unit = make("notify")
     dropin = f"/run/systemd/system/{unit.unit}.d/50-hashelld.conf"
