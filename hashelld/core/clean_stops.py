@@ -59,7 +59,10 @@ def explains_missed(state: NodeState, dc: NodeId) -> bool:
     """Has this DC given up its role because it, or the other node of its pair, was stopped?"""
     if not state.membership.is_heard(dc):
         return has_stopped(state, dc)
-    is_alone = state.electorate.two_node and any(has_stopped(state, peer) for peer in state.electorate.votes)
+    voters = state.electorate.votes if state.electorate.two_node else {}
+    # After a quick restart, the new daemon may be heard before the DC has said that it gave up.
+    is_back = properties(state.log.cib).is_in_maintenance and any(map(state.membership.is_restarting, voters))
+    is_alone = is_back or any(has_stopped(state, peer) for peer in voters)
     return dc in state.membership.leaving or state.is_arbiter(dc) or is_alone
 
 

@@ -57,8 +57,12 @@ class PictureSender:
         """There may be news that had to wait."""
 
     def is_due(self, now: Millis) -> bool:
-        """May news be sent now? If not, `deadline` says when to ask again."""
-        self._is_owed = now < self._next_ms
+        """May news be sent now? If not, `deadline` says when to ask again.
+
+        That a node leaves with its resources running is told at once: it may take this DC's quorum with it.
+        """
+        has_left = any(one.left and one.stamp != self._stamps.get(one.node) for one in self._state.absences.all())
+        self._is_owed = now < self._next_ms and not has_left
         return not self._is_owed
 
     def deadline(self) -> Millis:
