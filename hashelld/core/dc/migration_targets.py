@@ -16,7 +16,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.maintenance import is_in_maintenance
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
@@ -112,6 +112,9 @@ class MigrationTargets:
                 self._tell(now, node, is_expected=False)
             if self._nodes.kept.pop(node, None) is not None:
                 self._nodes.replan(f"no migration can arrive on {node} any more", is_routine=True)
+        for node in self._expecting.intersection(self._nodes.kept):
+            if self._lacks_a_sender(now):  # Plans may not reach its departure again before that node is fenced.
+                self._nodes.kept[node] = f"{CANNOT_LEAVE}: {MAY_ARRIVE}"
         for node in self._told:
             told = self._current(node)
             if told is not None and told.sent is not None and now >= self._state.repeats.due_ms(node, told.sent):

@@ -116,7 +116,8 @@ def test_a_new_daemon_finds_the_addresses_and_watches_them(network: Network):
 def test_a_start_that_times_out_is_followed_by_a_stop(network: Network):
     host, before = network["node1"], log(network, "node1")
     text = (
-        "primitive slow ocf:hashell:Address params ip=10.211.56.25 arp_bg=false arp_count=9999 op start timeout=1s\n"
+        "primitive slow ocf:hashell:Address params ip=10.211.56.25 arp_bg=false arp_count=9999 op start timeout=1s"
+        " meta keep-trying=false\n"
         "location only-first slow rule -inf: #uname ne node1\n"
     )
     host.shell("configure", "load", "update", "-", text=text).ok()

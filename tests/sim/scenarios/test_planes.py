@@ -6,7 +6,6 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.core.events import Terminate
-from hashelld.wire.client import ChangeQuorum, Done
 from tests.sim.checks.convergence import converge
 from tests.sim.configuration import properties
 from tests.sim.faults.settings import Faults
@@ -207,19 +206,20 @@ def test_a_member_that_gets_no_messages_is_lost_although_it_sends_some(nodes: in
 
 
 def test_a_repaired_link_between_members_is_noticed() -> None:
-    """The DC misses a node's messages and hands over. As DC again, it hears that node, and does not fence it."""
+    """The DC misses a node's messages and hands over. After the repair, the two are a quorum again."""
     world = settled(3)
     dc, member = pair(world)
     world.cut_way(member, dc, (MESSAGES,))
     world.until(lambda: world.dcs() not in ([], [dc]), 30_000, "the DC hands over")
     heir = world.dc()
     world.run(5_000)
+    world.network.forget_sender(world.host(member).name)  # What has queued up must not tell of the repair.
     world.heal()
-    assert isinstance(world.answer(heir, ChangeQuorum(votes={world.host(dc).name: 3})), Done)
     world.run(10_000)
+    assert member in world.daemon(dc).node.state.membership.heard
     began = world.timeline.now
     world.host(heir).power_cut()
-    world.until(lambda: dc in world.dcs(), 10_000, "it is a quorum by itself")
+    world.until(lambda: bool(world.dcs()), 10_000, "the two elect a DC")
     world.run(10_000)
     assert {target for _, target in shots(world, began)} <= {heir}
     finish(world)
