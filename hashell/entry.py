@@ -1,12 +1,15 @@
 """The entry point of `hashell`. It imports almost nothing, because imports are much of what a `check` costs."""
 
+import errno
 import os
 import sys
+import time
 
 
-_NICENESS = (0, 10, 15)
-"""For the first checks that run on a machine at the same time. A single one must answer in time on a busy machine."""
-_LOWEST = 19
+_NICENESS = 15
+_WAIT_S = 5
+"""The longest wait of a check for others. A failover is usually over by then, and monitoring systems allow 10 s."""
+_LOOK_S = 0.1
 
 
 def entry() -> None:
@@ -21,20 +24,26 @@ def entry() -> None:
 
 
 def _give_way(daemon: str) -> None:
-    """Lower the priority if other checks are running: a monitoring system starts many just when a node has failed.
+    """Let checks take turns: a monitoring system starts many just when a node has failed.
 
-    Each holds an abstract socket name until it ends. Nothing listens there, and no check waits for another.
+    A low priority alone does not help where they share a processor quota with the daemon. The check whose turn it is
+    holds an abstract socket name until it ends. Nothing listens there.
     """
     from _socket import AF_UNIX, socket
 
-    niceness = _LOWEST
-    for place in _NICENESS:
+    try:
+        held, until_s = socket(AF_UNIX), time.monotonic() + _WAIT_S
+    except OSError:
+        return
+    niceness = _NICENESS
+    while time.monotonic() < until_s:
         try:
-            held = socket(AF_UNIX)
-            held.bind(b"\0hashell-check-%d-%s" % (place, os.fsencode(daemon)[-80:]))
-        except OSError:
-            continue
-        held.detach()
-        niceness = place
-        break
-    os.nice(niceness)
+            held.bind(b"\0hashell-check-" + os.fsencode(daemon)[-80:])
+            break
+        except OSError as failure:
+            if failure.errno != errno.EADDRINUSE:
+                break
+        os.nice(niceness)
+        niceness = 0
+        time.sleep(_LOOK_S)
+    held.detach()

@@ -6,8 +6,8 @@ import os
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Callable
-from contextlib import ExitStack
 from typing import Any
 
 import pytest
@@ -21,7 +21,7 @@ from hashelld.io.readers import ACTING_MS, Readers
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import Cleanup, GetStatus
 from tests.core.node_rig import ADMIN
-from tests.labs.loopback import environment
+from tests.labs.loopback import environment, run_to_end
 from tests.labs.waiting import let_pass, wait_until
 
 
@@ -103,11 +103,12 @@ def test_readers_wait_while_the_cluster_acts_but_changes_do_not() -> None:
 
 
 @pytest.mark.gate
-def test_checks_that_run_beside_another_lower_their_priority() -> None:
+def test_a_check_waits_for_another_with_a_low_priority_but_not_for_ever() -> None:
     code = f"import os, hashell.entry as e; e._give_way('{os.getpid()}'); print(os.nice(0), flush=True); os.read(0, 1)"
-    with ExitStack() as stack:
-        for lower in (0, 10, 15, 19, 19):
-            pipes: Any = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-            check = stack.enter_context(subprocess.Popen([sys.executable, "-c", code], env=environment(), **pipes))
-            assert check.stdout is not None
-            assert int(check.stdout.readline()) == min(19, os.nice(0) + lower)
+    line = [sys.executable, "-c", code]
+    with subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment()) as first:
+        assert int(first.stdout.readline()) == os.nice(0)
+        began_s = time.monotonic()
+        assert int(run_to_end(line, env=environment()).out) == min(19, os.nice(0) + 15)
+        assert time.monotonic() - began_s >= 5
+    assert int(run_to_end(line, env=environment()).out) == os.nice(0)
