@@ -18,6 +18,7 @@ PRIORITY: Final = 1
 """Lower than the beat thread's. Both are lower than the kernel's own urgent threads."""
 _SWITCHES_PER_BEAT: Final = 20
 _FINE_SWITCH_S: Final = 0.000_1
+"""Far below the tick by which the kernel shares out a quota. It only sets a pace."""
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 _MCL_CURRENT, _MCL_FUTURE, _MCL_ONFAULT = 1, 2, 4
 
