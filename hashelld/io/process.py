@@ -31,7 +31,7 @@ _PROBE_MS: Final = 500
 """While agents run, the journal is written this often, so that a stall of its disk is noticed. It only sets a pace."""
 _CROWDED: Final = "it was not started, because too many agents were running"
 _UNLOADED: Final = "it was not started, because its file, a secret or a user could not be read in time"
-_HANGING_MAX: Final = 8
+_HANGING_TRIES_MAX: Final = 8
 """If the threads of so many timed-out starts of an operation still hang, the next one fails at once."""
 _READS_PER_TURN_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
@@ -156,7 +156,7 @@ class Processes:
     def _start(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
         self._hanging = [(one, launch) for one, launch in self._hanging if not launch.call.has_ended]
         calls = [(one.label, one.argv, one.stdin) for one, _ in self._hanging]
-        if calls.count((effect.label, effect.argv, effect.stdin)) >= _HANGING_MAX:
+        if calls.count((effect.label, effect.argv, effect.stdin)) >= _HANGING_TRIES_MAX:
             return AgentEnded(run=effect.run, rc=None, stderr=_UNLOADED)
         run = self._runs[effect.run] = _Run(effect, now, self._journal.writer.stalled_ms())
         heappush(self._deadlines, (now + effect.timeout_ms, effect.run, signal.SIGTERM))

@@ -25,12 +25,12 @@ from hashelld.policy.placing.assign import place
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
-from hashelld.policy.placing.retries import Retries, choose_retries
 from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.reprobes import with_reprobes
 from hashelld.policy.resting.coupling import is_coupled
 from hashelld.policy.resting.find import Rest, rest_after
 from hashelld.policy.resting.reach import unreached
+from hashelld.policy.retries import Retries, choose_retries
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.resting import Resting
 from hashelld.policy.state.situation import Ledger, Situation

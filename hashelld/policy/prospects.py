@@ -27,8 +27,8 @@ from hashelld.policy.placing.location_scores import (
     threshold_text,
 )
 from hashelld.policy.placing.read_colocations import read_colocations
-from hashelld.policy.placing.retries import may_retry
 from hashelld.policy.placing.tickets import apply_tickets
+from hashelld.policy.retries import may_retry
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
