@@ -17,7 +17,7 @@ from hashelld.model.action import Action
 _LOADER_CODES: Final = frozenset({1, 2, 126, 127})
 _LIBRARY: Final = r"\S*/(\.?ocf-(shellfuncs|binaries|returncodes|directories|rarun|distro)|init-functions)"
 _NOT_LOADED: Final = re.compile(
-    r"/usr/bin/env: .*: (No such file or directory|Permission denied|Text file busy)"
+    r"(\S*/)?env: .*: (No such file or directory|Permission denied|Text file busy)"
     rf"|\S+ \d+: (\S+ )?\.: (cannot|Can't) open {_LIBRARY}.*"
     # The agents of this package are read by /bin/sh, and some go on in Python.
     r"|\S+: (0: (cannot|Can't) open |can't open file ')?\S*/ocf/hashell/\w+'?(: (\[Errno|No such|Permission).*)?"
