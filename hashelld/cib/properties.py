@@ -95,10 +95,6 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
     stops_removed: bool
     cancels_removed: bool
     start_failure_is_fatal: bool
-    is_start_limited: bool
-    """The user has written that a failed start is fatal; it is not only the default."""
-    has_action_timeout: bool
-    """The user has written a default timeout as a property."""
     forgets_after_stop: bool
     no_quorum: NoQuorum
     no_quorum_policy: str
@@ -140,6 +136,16 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
     migration_threshold: str | None
     is_managed_by_default: bool
     action_timeout_ms: int
+
+    @property
+    def is_start_limited(self) -> bool:
+        """Has the user written that a failed start is fatal? The default says so, too."""
+        return _valid(self.values, "start-failure-is-fatal") is not None and self.start_failure_is_fatal
+
+    @property
+    def has_action_timeout(self) -> bool:
+        """Has the user written a default timeout as a property?"""
+        return _valid(self.values, "default-action-timeout") is not None
 
 
 def properties(cib: Cib) -> ClusterProperties:
@@ -210,8 +216,6 @@ def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
         stops_removed=_flag(values, STOP_REMOVED),
         cancels_removed=_flag(values, "stop-orphan-actions"),
         start_failure_is_fatal=_flag(values, "start-failure-is-fatal"),
-        is_start_limited=_flag(values, "start-failure-is-fatal") and values.given("start-failure-is-fatal") is not None,
-        has_action_timeout=values.given("default-action-timeout") is not None,
         forgets_after_stop=_flag(values, "remove-after-stop"),
         no_quorum=NoQuorum.SUICIDE if policy == "fence" else NoQuorum(policy),
         no_quorum_policy=policy,
@@ -262,13 +266,17 @@ def _option(name: str) -> Option:
     return option
 
 
+def _valid(values: Values, name: str) -> str | None:
+    """The value in lower case; None if it is missing or not valid."""
+    given = values.given(name)
+    return given.strip().lower() if given is not None and _option(name).objection(given.strip()) is None else None
+
+
 def _word(values: Values, name: str) -> str:
-    """The value in lower case; the default if it is missing or not valid."""
-    option, given = _option(name), values.given(name)
-    if given is not None and option.objection(given.strip()) is None:
-        return given.strip().lower()
-    assert option.default is not None, name
-    return option.default
+    """The same, or else the default."""
+    word = _option(name).default if (valid := _valid(values, name)) is None else valid
+    assert word is not None, name
+    return word
 
 
 def _flag(values: Values, name: str) -> bool:
