@@ -11,7 +11,7 @@ from hashell.outcomes import Message
 from hashell.session.draft import edited
 from hashell.session.names import refuse_new_options
 from hashell.session.session import Session
-from hashell.settings import PACEMAKER
+from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.model.node import Node
@@ -108,11 +108,12 @@ def with_agents_values(
 ) -> tuple[Cib, Notes]:
     """Leave what agents have written as it is in `before`; with a note for the user if that makes a difference.
 
-    The same holds for the properties that Pacemaker's tools only show, and for the records of procedures. A CIB file
-    has no cluster behind it, and so no agents.
+    The same holds for the properties that Pacemaker's tools only show, for holds, and for the records of procedures.
+    A CIB file has no cluster behind it, and so no agents.
     """
     from hashelld.answers.own_properties import was_shown, without_own
     from hashelld.cib.agents_values import keeping
+    from hashelld.cib.holds import is_hold, with_holds_of
     from hashelld.cib.procedures import with_records_of
 
     if not session.live_client.has_cluster or not session.client.software:
@@ -126,8 +127,11 @@ def with_agents_values(
         is_earlier=is_earlier,
         sets_bans=sets_bans,
     )
-    note = f"Kept the values that agents wrote: {shortened(kept.names, NAMED_MAX)}."
-    return with_records_of(before, kept.cib), (note,) if kept.names else ()
+    cib = with_holds_of(before, kept.cib) if session.client.software == HASHELLD else kept.cib
+    notes = [f"Kept the values that agents wrote: {shortened(kept.names, NAMED_MAX)}."] if kept.names else []
+    holds = (one for one in filter(is_hold, cib.constraints) if after.find(one.id) is None)
+    notes += (f"{one.resource} stays held on {one.node}." for one in holds)
+    return with_records_of(before, cib), tuple(notes)
 
 
 def with_left_behind(session: Session, before: Cib, after: Cib) -> tuple[Cib, Notes]:

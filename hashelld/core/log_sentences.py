@@ -43,6 +43,7 @@ SENTENCES: Final = {
     "log.admission": "The remote node {peer} is added to the cluster.",
     "log.electorate": "The votes are now {votes}: {reason}.",
     "request.done": "{user} on {at}: {what}.",
+    "primary.held": "{resource} is held on {peer}, where its primary was lost; see: hashell status.",
     "commit.acknowledged": "{user} on {at} committed {version}: {what}.",
     "ticket.changed": "{user} on {at}: {what}.",
     "ticket.ended": "The {what}.",

@@ -15,7 +15,8 @@ from typing import Final, NamedTuple
 
 from hashelld.core.load import Key, Limits, Load, Place, is_limited, key_of, place_of
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
-from hashelld.model.ids import NodeId
+from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition
 
 
@@ -205,6 +206,15 @@ class TransitionRun:
             is_idle = action.kind is ActionKind.PSEUDO or action.operation == "notify" or LEFT_RUNNING in action.meta
             if not is_idle and index not in self._left_out:
                 yield action
+
+    def fencing_index(self, target: NodeId, device: ResourceId | None) -> int | None:
+        """The index of the action under way that fences a node, or cuts off its storage with this device."""
+        for index in self._in_flight:
+            action = self._transition.actions[index]
+            is_fencing = action.kind is ActionKind.FENCE and action.operation != "on"
+            if is_fencing and action.node == target and action.meta.get(FENCING_DEVICE) == device:
+                return index
+        return None
 
     @property
     def in_flight(self) -> frozenset[int]:

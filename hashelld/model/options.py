@@ -354,6 +354,12 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         help="How many copies may be promoted on one node.",
         aliases=("master-node-max",),
     ),
+    _boolean(
+        "hold-lost-primary",
+        "false",
+        "If the promoted copy of a clone is replaced without a clean demotion, keep the clone off that node until"
+        " resource release. Not with Pacemaker.",
+    ),
     _boolean("collocated", "true", "Keep the members of a group on one node.", deprecated="use constraints instead"),
     _text("container", None, "The resource inside which this one runs."),
     _ignored(

@@ -18,6 +18,7 @@ from hashelld.model.device import FENCING_DEVICE, UNFENCED
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition
+from hashelld.policy.primaries import after_actions
 from hashelld.policy.settings import settings_of
 from hashelld.policy.simulated_node import Notebook
 
@@ -56,7 +57,9 @@ def execute(view: ClusterView, transition: Transition, failures: Mapping[str, in
         elif not nodes.do(action, failures.get(action.label) if failures else None):
             failed.append(at)
             lost.add(at)
-    return Execution(nodes.view(), tuple(failed), tuple(skipped))
+    after, left_out = nodes.view(), set(skipped)
+    cib = after_actions(after, (one for at, one in enumerate(transition.actions) if at not in left_out))
+    return Execution(msgspec.structs.replace(after, cib=cib), tuple(failed), tuple(skipped))
 
 
 def without_departures(transition: Transition) -> Transition:

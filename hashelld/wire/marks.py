@@ -18,6 +18,8 @@ AUTOMATIC: Final = "a"
 """An agent or the demo has run the command, not a person."""
 PROCEDURE: Final = "p"
 """The command also works on machines, so its commits are only a part of it."""
+RELEASE: Final = "r"
+"""The commit is meant to end the hold of a lost primary. The DC lets no other one do that."""
 UNFINISHED: Final = "u"
 """The undo still has to move resources back."""
 

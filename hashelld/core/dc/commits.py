@@ -19,8 +19,10 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Edit, EditRefused, Put, apply, touched
+from hashelld.cib.holds import marks_of, why_kept, with_holds_of
 from hashelld.cib.rights.writing import NotPermitted
 from hashelld.cib.summary import Summaries
 from hashelld.cib.unsupported import unsupported_diagnostics
@@ -38,10 +40,12 @@ from hashelld.core.planning import Job
 from hashelld.core.properties import unsafe_reasons
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
+from hashelld.model.node import Node
 from hashelld.model.unplannable import Unplannable
 from hashelld.takeover.upgrades import too_early
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
+from hashelld.wire.marks import RELEASE, read_mark
 
 
 QUEUE_MAX: Final = 1000
@@ -82,7 +86,8 @@ class Commits:
         repeat a commit that the last DC ordered, and that id is applied only with the barrier.
         """
         self._check: Job[MakeCommit | Answer] | None = None
-        """That of the first of them. No other commit is ordered meanwhile, so the tail keeps its configuration."""
+        """That of the first of them. Only the DC's own commits (`holds`) are ordered meanwhile."""
+        self._checked_cib: Cib | None = None
 
     def on_commit(self, now: Millis, author: Author, request: MakeCommit, origin: Origin) -> Answer | None:
         """Check a commit, and order it.
@@ -137,6 +142,8 @@ class Commits:
         state, tail = self._state, self._state.log.tail
         assert tail is not None
         author, request, _ = self._queue[0]
+        if self._checked_cib is not tail.cib:
+            self._check, self._checked_cib = None, tail.cib
         is_late = self._check is not None
         if self._check is None:
             if self._is_repeated(request):
@@ -173,7 +180,8 @@ class Commits:
             return Refused("permission", "you are not permitted to make this change", refusal.texts)
         except EditRefused as refusal:
             return Refused("invalid", str(refusal))
-        return self._conflict(request) or self._objection(author, meant) or meant
+        kept = self._conflict(request) or _with_holds(cib, meant)
+        return (self._objection(author, kept) or kept) if isinstance(kept, MakeCommit) else kept
 
     def on_acknowledged(self, entry: Entry) -> list[tuple[Origin, Answer]]:
         """The answers that became possible with an acknowledged entry."""
@@ -311,6 +319,22 @@ class Commits:
                 advice = f"first: cluster stop {node}" if is_here else fence
                 return Refused("invalid", f"the node {node} cannot be deleted: {why}", (advice,))
         return changed_kind(tail, before, after)
+
+
+def _with_holds(before: Cib, request: MakeCommit) -> MakeCommit | Refused:
+    """The commit with the edits that keep the holds as they are, whichever program has sent it."""
+    mark = read_mark(request.id)
+    is_concerned = marks_of(before) or any(isinstance(e, Put) and isinstance(e.object, Node) for e in request.edits)
+    if not is_concerned or (mark is not None and RELEASE in mark.flags):
+        return request
+    try:
+        after = apply(before, request.edits)
+    except EditRefused as refused:
+        return Refused("invalid", str(refused))
+    if (kept := with_holds_of(before, after)) is after:
+        return request
+    why = why_kept(before, after, kept)
+    return Refused("invalid", why) if why else replace(request, edits=difference(before, kept))
 
 
 def _without_room(author: Author, waiting: Collection[Author]) -> Refused | None:

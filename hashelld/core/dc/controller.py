@@ -24,6 +24,7 @@ from hashelld.core import clean_stops
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.disk_wait import DiskWait
 from hashelld.core.dc.fencing import DcFencing
+from hashelld.core.dc.holds import Holds
 from hashelld.core.dc.migration_targets import MigrationTargets
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
@@ -46,7 +47,6 @@ from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun, is_probe
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
-from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.secrecy.known import Known
@@ -104,7 +104,7 @@ class Controller:
         self.orders = cluster_nodes.orders
         self.notifications = Notifications(self.orders, cluster_nodes.is_there, state.off_nodes.is_off)
         self.reports = Reports(state.node, cluster_nodes, lrm, lambda: self._execution is not None)
-        self._restarts = Restarts()
+        self._restarts, self._holds = Restarts(), Holds(state, cluster_nodes, lrm)
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._planned_ms: Millis | None = None
@@ -190,7 +190,7 @@ class Controller:
         Before the barrier is acknowledged, the applied configuration may lack commits that an earlier DC has
         acknowledged.
         """
-        is_possible = self.nodes.replication.has_barrier and not self.nodes.is_confirming
+        is_possible = self.nodes.replication.has_barrier and not (self.nodes.is_confirming or self._holds.is_storing)
         return self.nodes.needs_plan and is_possible and not self.attempts.is_waiting
 
     @property
@@ -269,6 +269,7 @@ class Controller:
         """An entry is acknowledged: close the orders of a node that is off, and end the action that waited for it."""
         waiting = self._entries.pop(entry.version.serial, None)
         is_expected = waiting is not None and self._execution is not None and waiting[0] == self.transition_number
+        is_expected |= self._holds.on_acknowledged(entry) and self._execution is not None
         self.nodes.on_acknowledged(entry, is_expected=is_expected)
         self.dc_fencing.on_acknowledged(entry)
         change = entry.change
@@ -302,18 +303,7 @@ class Controller:
 
     def fencing_index(self, target: NodeId, device: ResourceId | None) -> int | None:
         """The index of the action under way that fences a node, or cuts off its storage with this device."""
-        if self._execution is None:
-            return None
-        actions = self._transition.actions
-        indexes = [
-            i
-            for i in self._execution.in_flight
-            if actions[i].kind is ActionKind.FENCE
-            and actions[i].node == target
-            and actions[i].operation != "on"
-            and actions[i].meta.get(FENCING_DEVICE) == device
-        ]
-        return indexes[0] if indexes else None
+        return None if self._execution is None else self._execution.fencing_index(target, device)
 
     def wait_for(self, serial: int, index: int) -> None:
         """An action of this transition is done when the entry with this serial is acknowledged."""
@@ -399,10 +389,12 @@ class Controller:
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         self._pace.on_time(now)
-        if self.is_planning_due(now):
+        if self.is_planning_due(now) and self._holds.store(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
         for index, action in self.migration_targets.take_ready():
             self._begin(now, wall_ms, index, action)
+        while ready := self._holds.take_ready():
+            self._begin(now, wall_ms, *ready)
         self._walk(now, wall_ms)
         self.migration_targets.on_time(now)
         self._notify_late(now, wall_ms)
@@ -432,6 +424,7 @@ class Controller:
         transition = with_trials(self.notifications.adopt(made.transition, view.cib, notifying), view)
         self._restarts.on_plan(transition, made.implied)
         self.dc_fencing.on_plan(transition.actions, self.plan_reasons)
+        self._holds.on_plan(now, transition.actions)
         self._transition = transition
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
@@ -453,6 +446,7 @@ class Controller:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
         self.notifications.close()
         self.migration_targets.drop()
+        self._holds.drop()
         self._execution, self._is_abandoned, self._disproof = None, True, ""
         self._state.note("plan.aborted", self.dc_fencing.plan_level, number=self.transition_number, reason=reason)
 
@@ -495,8 +489,8 @@ class Controller:
             self._state.note("action.refused", action=action.label)  # What depends on it waits for another plan.
         elif self.attempts.overtaken_by is not None and self.attempts.overtaken_by.forbid(action):
             pass  # The next plan knows more of this resource.
-        elif self.migration_targets.holds(now, index, action):
-            pass  # It begins when its target has answered.
+        elif self.migration_targets.holds(now, index, action) or self._holds.delays(now, index, action):
+            pass  # It begins when its target has answered, or its commit is acknowledged.
         elif action.kind in _LRM_KINDS:
             self.notifications.on_ordered(action)
             self._restarts.on_ordered(action)

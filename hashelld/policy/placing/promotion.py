@@ -10,6 +10,7 @@ from hashelld.policy.placing.clone_pairs import home_of
 from hashelld.policy.placing.colocation_scores import has_influence
 from hashelld.policy.placing.placement import Placement
 from hashelld.policy.placing.tickets import ban_promotion_without_ticket
+from hashelld.policy.primaries import to_recover
 from hashelld.policy.settings import score_of
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -90,6 +91,9 @@ def choose_roles(placement: Placement, clone: Item, instances: list[Item]) -> No
     order = instance_order(placement)
     ranked = sorted(instances, key=order)
     ranked.sort(key=lambda instance: (-instance.sort_index, -instance.highest_stage()))
+    if (crashed := to_recover(placement.situation.view, clone.id)) is not None:
+        home = placement.situation.node_by_id[crashed]
+        ranked.sort(key=lambda instance: home_of(instance) != home or instance.sort_index < 0)
     clone.ranked = ranked
     clone.counts = {}
     is_own = not placement.situation.view.feature_set

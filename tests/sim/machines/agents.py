@@ -13,6 +13,7 @@ from hashelld.model.history import (
     OCF_ERR_GENERIC,
     OCF_ERR_INSTALLED,
     OCF_ERR_UNIMPLEMENTED,
+    OCF_FAILED_PROMOTED,
     OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
@@ -44,6 +45,7 @@ _AFTER: Final = {
     "migrate_to": Running.NO,
     "migrate_from": Running.YES,
 }
+_ROLE_TASKS: Final = ("demote", "promote")
 _HARMLESS: Final = frozenset({"meta-data", "validate-all", "notify", "reload", "reload-agent"})
 
 
@@ -121,6 +123,8 @@ class Agents:
         self.running: dict[str, Running] = {}
         self.died: set[str] = set()
         """Instances that have ended by themselves, which no agent has seen yet."""
+        self.crashed: set[str] = set()
+        """Instances that were promoted when they ended. Their data shows that, also after a reboot."""
         self.devices: frozenset[ResourceId] = frozenset()
         """The fencing devices that a daemon has noted as started."""
         self.records: dict[ResourceId, StartRecord | None] = {}
@@ -157,7 +161,8 @@ class Agents:
 
     def let_die(self, instance: str) -> None:
         """An instance ends by itself."""
-        self.running.pop(instance, None)
+        if self.running.pop(instance, None) is Running.PROMOTED:
+            self.crashed.add(instance)
         self.died.add(instance)
 
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
@@ -206,6 +211,7 @@ class Agents:
         for process in self.processes:
             process.is_over = True
         self.processes.clear()
+        self.crashed.update(name for name, state in self.running.items() if state is Running.PROMOTED)
         self.running.clear()
         self.died.clear()
         self.devices = frozenset()
@@ -224,7 +230,7 @@ class Agents:
     def _finish(self, process: Process) -> None:
         if process.is_over:
             return
-        rc = self._rc_if_missing(process) or self._rc(process)
+        rc = self._rc_if_missing(process) or self._rc_if_crashed(process) or self._rc(process)
         if process.operation not in _HARMLESS:
             self.died.discard(process.instance)
         if process.agent == "Stateful":
@@ -240,6 +246,18 @@ class Agents:
             self._surroundings.scores(self._machine, process.instance, "-v 10")
         elif rc == OCF_OK and (is_probe or process.operation in ("start", "demote")):
             self._surroundings.scores(self._machine, process.instance, "-v 5")
+
+    def _rc_if_crashed(self, process: Process) -> int | None:
+        """Like PAF, the agent Recovering can end a crashed primary only if it is told that it is promoted again."""
+        if process.agent != "Recovering" or process.instance not in self.crashed:
+            return None
+        told = (process.effect.environment.get(f"OCF_RESKEY_CRM_meta_notify_{task}_uname", "") for task in _ROLE_TASKS)
+        if process.operation == "notify" and all(self._machine in names.split() for names in told):
+            self.crashed.remove(process.instance)
+        if process.operation in _HARMLESS:
+            return None
+        self.has_failed_stop |= process.operation == "stop"
+        return OCF_FAILED_PROMOTED if process.operation == "monitor" else OCF_ERR_GENERIC
 
     def _rc_if_missing(self, process: Process) -> int | None:
         """An instance that runs has its program. Otherwise a probe would say that it is stopped, and be wrong."""
