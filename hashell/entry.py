@@ -18,6 +18,12 @@ def entry() -> None:
     socket, words = (words[1:2], words[2:]) if words[:1] == ["--socket"] else ([], words)
     if words[:1] == ["check"] and sys.platform == "linux":
         _give_way("".join(socket))
+    from hashell.start import run_program
+
+    run_program(_load_and_run)
+
+
+def _load_and_run() -> int:
     from hashell import main
 
     main.entry()

@@ -68,9 +68,11 @@ def _is_changed(outcome: Outcome | None) -> bool:
 
 def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran:
     """Run one line, with this status of the cluster if one is given. Raises the errors of `hashell.errors`."""
+    caller = session.running
     session.begin(line.strip(), status)
-    outer, session.needs_file = session.needs_file, not session.is_dirty
-    if session.needs_file:
+    running = session.running
+    running.needs_file = not session.is_dirty
+    if running.needs_file:
         session.drafts.places.clear()
     try:
         return _run(session, call_of(line, session))
@@ -78,25 +80,27 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
         mask_error(session, error)
         raise
     except Unplannable as failure:
-        raise (Refused if session.committed is None and not session.has_waited else Failed)(
+        raise (Refused if running.committed is None and not running.has_waited else Failed)(
             report_of(failure)
         ) from failure
     finally:
-        session.needs_file = outer
+        # A command may run other lines. It learns what they have committed, and which goals are still open.
+        caller.committed, caller.goals = running.committed or caller.committed, running.goals
+        session.running = caller
 
 
 def _run(session: Session, wanted: Call | Target | None) -> Ran:
     if wanted is None:
         return Ran()
     if isinstance(wanted, Target):
-        session.needs_file = False
+        session.running.needs_file = False
         session.enter(wanted.level)
         return Ran(_left_behind(session) if wanted.level == CONFIGURE and session.is_interactive else None)
     if "--help" in wanted.common:
         from hashell.grammar.helptext import command_help
 
         return Ran(command_help(wanted.command, session.options.width))
-    before, outer = session.options, session.gate
+    before = session.options
     session.options = _with(before, wanted.common)
     session.options.wait_ms = wanted.wait_ms or before.wait_ms
     session.options.wait = session.options.wait or wanted.options.get("wait") is True
@@ -107,10 +111,10 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
     try:
         with session.marking.command(wanted.command.path):
             outcome = _through_gate(session, wanted)
-        session.goals = ()  # They are answered for. A command that has run this one must not do it again.
+        session.running.goals = ()  # They are answered for. A command that has run this one must not do it again.
         return Ran(shown(session, outcome), session.options.json, "exit_code" in wanted.options)
     finally:
-        session.options, session.gate = before, outer
+        session.options = before
 
 
 def shown(session: Session, outcome: Outcome | None) -> Outcome | None:
@@ -130,16 +134,17 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     """Carry out a command so that all its changes pass the gate."""
     is_dry = session.options.dry_run
     if _takes_absent_file(session, call.command):
-        session.needs_file = False
+        session.running.needs_file = False
     gate = Gate(implies_goals=call.command.level == CONFIGURE or call.command.path in _EDITORS)
-    session.gate = gate.admit
+    session.running.gate = gate.admit
     if not is_dry:
         outcome = _carry_out(session, call)
         _wait(session, gate)
-        if session.has_waited and session.touched and isinstance(outcome, Message):
+        if session.running.has_waited and session.running.touched and isinstance(outcome, Message):
             from hashell.status.unmet_changes import awaited_tickets, fencings_since
 
-            fenced = () if session.before is None else fencings_since(session, session.before).values()
+            before = session.running.before
+            fenced = () if before is None else fencings_since(session, before).values()
             outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *fenced, *awaited_tickets(session)))
         return gate.told(session, outcome)
     from hashell.configuration.gate.dry_run import rehearse
@@ -162,12 +167,13 @@ def _takes_absent_file(session: Session, command: Command) -> bool:
 
 def _wait(session: Session, gate: Gate) -> None:
     """With --wait, wait after a change until the cluster is idle. Raise `Failed` if the cluster could not do it."""
-    is_open = session.committed is not None or ((gate.settings or session.goals) and not session.has_waited)
+    running = session.running
+    is_open = running.committed is not None or ((gate.settings or running.goals) and not running.has_waited)
     if session.options.wait and is_open and session.client.has_cluster:
         from hashell.planning.wait import settle, showing
 
-        settle(session, session.committed, shows_change=showing(gate.settings))
-    if session.before is not None or (session.goals and session.has_waited):
+        settle(session, running.committed, shows_change=showing(gate.settings))
+    if running.before is not None or (running.goals and running.has_waited):
         from hashell.status.unmet_changes import complain
 
         complain(session)

@@ -1,1 +1,1 @@
-"""`hashell.connect()`: the cluster in a Python program. hashell-api(7) says what is promised."""
+"""The ways into the shell: its command line, another host, and `hashell.connect()` of hashell-api(7)."""

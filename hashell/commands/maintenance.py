@@ -46,7 +46,7 @@ def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False
     cib = session.applied().cib
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", "true"))
-        session.goals = tuple(Goal(Want.UNMANAGED, name) for name in resources)
+        session.running.goals = tuple(Goal(Want.UNMANAGED, name) for name in resources)
     else:
         edits = () if properties(cib).values.given(MAINTENANCE) == "true" else set_property(cib, MAINTENANCE, "true")
     return _done(session, edits, resources, "in maintenance", wait=wait)
@@ -58,10 +58,10 @@ def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = Fals
     cib = session.applied().cib
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", None))
-        session.goals = tuple(Goal(Want.MANAGED, name) for name in resources)
+        session.running.goals = tuple(Goal(Want.MANAGED, name) for name in resources)
     else:
         edits = unset_property(cib, MAINTENANCE) if is_set(cib, MAINTENANCE) else ()
-        session.goals = (Goal(Want.NO_MAINTENANCE, is_optional=properties(cib).is_in_maintenance),)
+        session.running.goals = (Goal(Want.NO_MAINTENANCE, is_optional=properties(cib).is_in_maintenance),)
     return _done(session, edits, resources, "out of maintenance", wait=wait)
 
 

@@ -64,7 +64,7 @@ def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: boo
     """
     is_waited_for = wait or (session.options.wait and not edits)
     if is_waited_for and session.client.has_cluster:
-        session.before = session.status()
+        session.running.before = session.status()
     if not edits:
         if is_waited_for:
             settle(session)

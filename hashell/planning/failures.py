@@ -14,9 +14,9 @@ Failure = tuple[NodeId, ActionResult]
 
 def fresh_failures(session: Session) -> tuple[str, ...]:
     """The operations that have failed since the current command changed something."""
-    if session.before is None:
+    if session.running.before is None:
         return ()
-    before = failures_of(session.before)
+    before = failures_of(session.running.before)
     fresh = (failure for failure in failures_of(session.status()) if failure not in before)
     return tuple(f"{without_number(result.resource)}: {failure_text(result, node)}" for node, result in fresh)
 

@@ -65,7 +65,7 @@ def forecast_of_dc(session: Session, before: ClusterView, intent: Intent) -> For
     is_offered = status.can_forecast and status.phase == "idle" and session.client.has_cluster
     if not is_offered or intent.requests or intent.events or len(msgspec.msgpack.encode(intent.edits)) > _SMALL_BYTES:
         return None
-    meant = tuple(sorted(session.meant_to_stop))
+    meant = tuple(sorted(session.running.meant_to_stop))
     request = GetForecast(state=state_digest(before), now_ms=before.now_ms, edits=intent.edits, meant_to_stop=meant)
     try:
         changed = replace(before, cib=edited(before.cib, intent.edits))

@@ -50,8 +50,8 @@ def settle(
     limit_ms = session.options.wait_ms if timeout_ms is None else timeout_ms
     clock = EventClock(session.client)
     busy_at = begun_at = checked_at = clock.now()
-    awaits_quorum = version is None and bool(session.goals)
-    before = session.before
+    awaits_quorum = version is None and bool(session.running.goals)
+    before = session.running.before
     seen_ms: dict[str, int] = {}
 
     def look() -> StatusIs | NotYet:
@@ -62,7 +62,11 @@ def settle(
         awaits_quorum = awaits_quorum and not (status.dc or status.quorum.has_quorum or status.is_restricted)
         if awaits_quorum and now - begun_at >= session.patience.limit_s:  # A commit would be refused by now, too.
             _refuse_without_quorum()
-        if session.goals and now - checked_at >= session.patience.limit_s and any(one.unclean for one in status.nodes):
+        if (
+            session.running.goals
+            and now - checked_at >= session.patience.limit_s
+            and any(one.unclean for one in status.nodes)
+        ):
             _refuse_unfenceable(session)
             checked_at = clock.now()
         timed = _with_times(session)
@@ -82,8 +86,8 @@ def settle(
             idle = look()  # The quiet time ended during the last look, together with the limit.
     if isinstance(idle, NotYet):
         raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {_unfinished(session, seen_ms)}.")
-    session.committed = None  # The command has waited for it.
-    session.has_waited = True
+    session.running.committed = None  # The command has waited for it.
+    session.running.has_waited = True
     return idle
 
 
@@ -99,9 +103,9 @@ def _refuse_unfenceable(session: Session) -> None:
     from hashell.planning.obstacles.suspects import LOST
     from hashell.planning.obstacles.words import obstacles_of, problems_of, told
 
-    missed = missed_goals(session, [goal for goal in session.goals if not goal.is_optional])
+    missed = missed_goals(session, [goal for goal in session.running.goals if not goal.is_optional])
     if any(one.kind == LOST for one in obstacles_of(missed)):
-        heading = "" if session.committed is None else "The change was made, but:\n"
+        heading = "" if session.running.committed is None else "The change was made, but:\n"
         raise Failed(f"{heading}{told(missed)}", problems=problems_of(missed))
 
 
@@ -175,13 +179,13 @@ def _awaited(session: Session) -> tuple[str, ...]:
 
 def _scores_awaited(session: Session) -> tuple[str, ...]:
     """The cluster is idle until an agent sets a promotion score. That is waited for if the command names its clone."""
-    if not session.touched:
+    if not session.running.touched:
         return ()
     cib = session.applied().cib
     if properties(cib).is_in_maintenance:
         return ()  # No monitor runs that could set one.
-    located = (found.resource for name in session.touched if isinstance(found := cib.find(name), Location))
-    clones = {clone_with_roles(cib, name) for name in (*session.touched, *located) if name}
+    located = (found.resource for name in session.running.touched if isinstance(found := cib.find(name), Location))
+    clones = {clone_with_roles(cib, name) for name in (*session.running.touched, *located) if name}
     awaited = (name for name in sorted(filter(None, clones)) if is_score_awaited(session.status(), cib, name))
     return tuple(f"the agent of {name} has not set a promotion score yet" for name in awaited)
 

@@ -19,6 +19,7 @@ from hashell.session.intent import Intent, intent_of, is_change
 from hashell.session.marking import Marking
 from hashell.session.names import refuse_new_options, refuse_option
 from hashell.session.options import Options, Window
+from hashell.session.running import Running
 from hashell.views.redaction.free_text import heard
 from hashelld.cib.document import Cib, Object, Properties
 from hashelld.cib.edit import Edit, Put, touched
@@ -35,7 +36,6 @@ from hashelld.wire.client import view_of
 if TYPE_CHECKING:
     from hashell.client.port import Client, DraftStore, Programs, Shadows
     from hashell.grammar.scope import AgentSource
-    from hashell.session.goals import Goal
     from hashell.views.progress import Progress
     from hashelld.policy.plan import Planner
 
@@ -60,30 +60,23 @@ class Session:
         "_progress",
         "_seen",
         "_status",
-        "before",
         "client",
         "command_line",
-        "committed",
         "draft_store",
         "drafts",
         "file",
-        "gate",
-        "goals",
-        "has_waited",
         "is_finished",
         "is_in_procedure",
         "lasting_options",
         "level",
         "marking",
-        "meant_to_stop",
-        "needs_file",
         "on_leave",
         "options",
         "patience",
+        "running",
         "shadow",
         "shadows",
         "shows_waits",
-        "touched",
         "window",
     )
 
@@ -114,21 +107,9 @@ class Session:
         self._planner: Planner | None = None
         self.level = self.command_line = ""
         self.marking = Marking()
-        self.committed: Version | None = None
-        """The last version that the current command committed."""
-        self.before: wire.StatusIs | None = None
-        """The status before the commit, if its effect is waited for."""
-        self.touched: frozenset[str] = frozenset()  # The objects that the current command names or has changed.
-        self.meant_to_stop: frozenset[str] = frozenset()
-        """The resources that the current command stops or demotes by name: the user is not asked about them."""
-        self.goals: tuple[Goal, ...] = ()  # What the user wants of the current command.
-        self.has_waited = False  # Has the current command waited until the cluster was idle?
+        self.running: Running[Session] = Running()
         self.file = ""
         """The CIB file that stands for the cluster, if the user named one."""
-        self.needs_file = False
-        """Is it an error if that file does not exist? It counts as empty for a command that would create it."""
-        self.gate: Callable[[Session, Intent], None] | None = None
-        """Sees each change of the current command before it is made."""
         self.is_finished = self.is_in_procedure = False
         self.window = Window()
         self.on_leave: Callable[[], bool] | None = None
@@ -149,8 +130,7 @@ class Session:
         self.command_line = command_line
         self.marking.begin()
         self._progress = self._planner = None
-        self.committed, self.before, self.touched = None, None, frozenset()
-        self.meant_to_stop, self.has_waited, self.goals = frozenset(), False, ()
+        self.running = Running()
         self.forget()
         self._status = status
 
@@ -166,7 +146,7 @@ class Session:
         return self._heard(self._answer(request, timeout_ms), lambda: self._applied or self._fresh_cib())
 
     def _answer(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
-        if self.file and self.needs_file and not os.path.exists(self.file):  # noqa: PTH110 - pathlib is slow to load
+        if self.file and self.running.needs_file and not os.path.exists(self.file):  # noqa: PTH110 - pathlib is slow to load
             raise NoSuch(f"{self.file}: No such file or directory", file=self.file)
         if isinstance(request, wire.SetAttribute) and request.value is not None:
             refuse_option(request.name)
@@ -416,8 +396,8 @@ class Session:
             from hashell.session.crossing import refuse_crossing
 
             refuse_crossing(intent, self.applied_with_records, has_force=self.options.is_force_given is None)
-        if self.gate is not None:
-            self.gate(self, intent)
+        if self.running.gate is not None:
+            self.running.gate(self, intent)
         elif self.options.dry_run:
             raise Refused("This is not possible with --dry-run. Nothing was done.")
         elif intent.question:
@@ -514,9 +494,9 @@ class Session:
         if base is None:  # Edits with a base come from a draft or a shadow, and were looked at when they were made.
             refuse_new_options((one for one in self.applied().cib.objects if one.id in ids), _put(edits))
             refuse_stars(self.applied().cib, _put(edits))
-        self.touched |= ids
+        self.running.touched |= ids
         if self.options.wait and self.client.has_cluster:
-            self.before = self.before or self.status()
+            self.running.before = self.running.before or self.status()
         request = wire.MakeCommit(
             id=f"{os.urandom(16).hex()}{self.marking.mark}",
             base=since,
@@ -535,7 +515,7 @@ class Session:
             raise Conflicted(answer, edits)
         if not isinstance(answer, wire.Committed):
             raise Refused(f"hashelld answered {type(answer).__name__} to a commit: is it another version?")
-        self.committed = answer.version
+        self.running.committed = answer.version
         self.marking.on_committed()
         return Settled(answer.version, answer.warning, edits)
 

@@ -17,8 +17,8 @@ from hashelld.model.wording import listed
 def unmet_roles(session: Session) -> Iterator[str]:
     """A sentence each, after the command has waited. Clones that do not run or are not managed are told elsewhere."""
     cib = session.applied().cib
-    moves = [one for one in moves_of(cib) if one.id in session.touched and one.resource is not None]
-    named = (*sorted(session.touched), *(str(one.resource) for one in moves))
+    moves = [one for one in moves_of(cib) if one.id in session.running.touched and one.resource is not None]
+    named = (*sorted(session.running.touched), *(str(one.resource) for one in moves))
     for clone in dict.fromkeys(filter(None, (clone_with_roles(cib, name) for name in named))):
         is_managed = all(one.is_managed for one in instances(session) if one.group == clone)
         if is_managed and active_nodes(session, clone) and not active_nodes(session, clone, Role.PROMOTED):

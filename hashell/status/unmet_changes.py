@@ -35,7 +35,7 @@ def complain(session: Session, *unmet: str) -> None:
 
     `unmet` is what the command has noticed itself. It is told if nothing more exact is known.
     """
-    is_changed = session.before is not None and session.before.version != session.status().version
+    is_changed = session.running.before is not None and session.running.before.version != session.status().version
     heading = "The change was made, but:" if is_changed else "The cluster did not reach the requested state:"
     if (error := shortfall(session, heading, *unmet)) is not None:
         raise error
@@ -47,7 +47,7 @@ def shortfall(session: Session, heading: str, *unmet: str, about: str | None = N
     `about` is a resource whose state the heading tells already.
     """
     found = _troubles(session) or dict.fromkeys(unmet, "")
-    missed = missed_goals(session, [goal for goal in session.goals if not goal.is_optional])
+    missed = missed_goals(session, [goal for goal in session.running.goals if not goal.is_optional])
     if not (found or missed):
         return None
     cib, named = session.applied().cib, {*found.values(), about}
@@ -73,7 +73,9 @@ def awaited_tickets(session: Session) -> tuple[str, ...]:
     view = session.applied_view()
     waiting = waiting_in(view)
     names = waiting.to_start | waiting.to_be_promoted
-    held = [name for name in sorted(session.touched) if not names.isdisjoint((name, *members_of(view.cib, name)))]
+    held = [
+        name for name in sorted(session.running.touched) if not names.isdisjoint((name, *members_of(view.cib, name)))
+    ]
     return tuple(
         f"{name} waits for the ticket {one.ticket}, which {one.told}."
         for name in held
@@ -93,12 +95,12 @@ def fencings_since(session: Session, before: StatusIs) -> dict[NodeId, str]:
 
 def _troubles(session: Session) -> dict[str, str]:
     """The sentences, each with the resource that it is about."""
-    if session.before is None:
+    if session.running.before is None:
         return {}
     status, cib = session.status(), session.applied().cib
-    before, by_resource = set(failures_of(session.before)), _failures_by_resource(status)
-    meant = {name for one in session.touched for name in (one, *members_of(cib, one))}
-    emptied = {line.node for line in node_lines(session, ()) if line.state == "standby"} & session.touched
+    before, by_resource = set(failures_of(session.running.before)), _failures_by_resource(status)
+    meant = {name for one in session.running.touched for name in (one, *members_of(cib, one))}
+    emptied = {line.node for line in node_lines(session, ()) if line.state == "standby"} & session.running.touched
     left = set(_to_leave(session)) if session.options.wait else set()
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: dict[str, str] = {}
@@ -121,7 +123,7 @@ def _troubles(session: Session) -> dict[str, str]:
             found |= dict.fromkeys(said, one.resource)
         if staying := tuple(node for node in one.nodes if node in emptied or (one.resource, node) in left):
             found[f"{one.resource} is still running on {listed(staying)}: {reason}"] = one.resource
-    if session.has_waited:
+    if session.running.has_waited:
         found |= {text: "" for text in unmet_roles(session) if text not in found}
     return found
 
@@ -145,7 +147,7 @@ def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:
     cib = session.applied().cib
     for location in moves_of(cib):
         node = node_of(location)
-        if location.id not in session.touched or location.resource is None or node is None:
+        if location.id not in session.running.touched or location.resource is None or node is None:
             continue
         parts = (location.resource, *members_of(cib, location.resource))
         if is_ban(location):

@@ -203,7 +203,7 @@ def _run_all(session: Session, lines: Sequence[str], agents: AgentSource | None)
         return Message(text="Nothing to change.", data={"changed": False})
     warnings = check_preview(session, original.cib, cib).settle(is_forced=session.options.force)
     session.options.yes |= any(not {"--yes", "--force"}.isdisjoint(line.split()) for line in lines)
-    session.options.tells_effects, session.gate = False, Gate().admit
+    session.options.tells_effects, session.running.gate = False, Gate().admit
     settled = session.commit(edits, base=original.version)
     warnings = tuple(dict.fromkeys(filter(None, (*of_recipes, *warnings, settled.warning))))
     said = Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
@@ -233,9 +233,9 @@ def _collected(
 
 def _foretold(session: Session, command: str, change: wire.Request, warnings: tuple[str, ...]) -> Question:
     """The question about the first change of a command."""
-    goals = session.goals
+    goals = session.running.goals
     session.begin(command)
-    session.goals = goals
+    session.running.goals = goals
     applied = session.applied()
     if isinstance(change, wire.MakeCommit):
         session.options.force = change.force
@@ -257,7 +257,7 @@ def _of_commit(
 ) -> Question:
     found = check_preview(session, session.applied().cib, after).settle(is_forced=session.options.force)
     edits = difference(session.applied().cib, after)
-    session.goals = session.goals or implied_goals(session.applied().cib, edits)
+    session.running.goals = session.running.goals or implied_goals(session.applied().cib, edits)
     planned = dry_run.preview(session, Intent(edits=edits))
     if (fencing := fencing_warning(session, Intent(edits=edits))) and not any(fencing in one for one in warnings):
         warnings = (fencing, *warnings)

@@ -7,7 +7,8 @@ import re
 from contextlib import redirect_stderr, redirect_stdout
 from importlib.util import find_spec
 
-from hashell import main
+from hashell.api.cli.options import VALUES
+from hashell.api.cli.options import parse as parse_options
 from hashell.cluster.recipes.catalog import find_recipe, origins
 from hashell.cluster.recipes.recipe import Recipe
 from hashell.compat.crmsh import lines as crmsh
@@ -78,9 +79,9 @@ class Commands:
         return self._is_mention and PLACEHOLDER.search(text) is not None
 
     def _hashell(self, words: list[str], document: str) -> None:
-        if self._is_mention and words and words[-1] in main._VALUES and words[0].startswith("-"):
+        if self._is_mention and words and words[-1] in VALUES and words[0].startswith("-"):
             words = [*words, "VALUE"]
-        words, statements = main.parse(words).words, []
+        words, statements = parse_options(words).words, []
         level = self._command(join(words), "", statements)
         if level or not words:
             self.at_prompt(document, level)

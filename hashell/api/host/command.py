@@ -45,7 +45,7 @@ class Hosts(msgspec.Struct, frozen=True):
 
 
 def hosts_for(values: Mapping[str, str], environment: Mapping[str, str]) -> Hosts | None:
-    """The hosts that options (by their names in `main`) or variables choose; None: this machine. Raises `Usage`.
+    """The hosts that options (by their names in `VALUES`) or variables choose; None: this machine. Raises `Usage`.
 
     An option wins over a variable. If both variables are set, the socket is one on the host: a command that was meant
     for a test daemon here must not reach the cluster there.

@@ -67,8 +67,8 @@ class NewCluster:
             f"it has the configuration: {counted(len(self._backup.configuration.objects), 'object')}"
         )
         self._set_modes()
-        session.touched = frozenset()  # Nothing is promoted in maintenance, so no score is waited for.
-        settle(session, session.committed)
+        session.running.touched = frozenset()  # Nothing is promoted in maintenance, so no score is waited for.
+        settle(session, session.running.committed)
         self._await_all()
 
     def is_as_saved(self) -> bool:
@@ -138,7 +138,7 @@ class NewCluster:
             return None if quorum.two_node and not quorum.changing else NotYet()
 
         with session.progress.waiting("keeping two_node off"):
-            wait_until(look, 0 if session.committed is None else MODE_S, Clock())
+            wait_until(look, 0 if session.running.committed is None else MODE_S, Clock())
             if session.status().quorum.two_node:
                 session.expect(ChangeQuorum(two_node=False), Done, CHANGE_MS)
 
@@ -172,11 +172,11 @@ class NewCluster:
         try:
             now = without_records(session.applied().cib)
             is_untouched = now == self._layout.configuration and not properties(saved).is_in_maintenance
-            session.before = session.status()
+            session.running.before = session.status()
             if properties(now).is_in_maintenance:
                 self._commit(saved if is_untouched else apply(now, unset_property(now, MAINTENANCE)))
-            session.touched = frozenset(one.id for one in saved.resources)
-            settle(session, session.committed)
+            session.running.touched = frozenset(one.id for one in saved.resources)
+            settle(session, session.running.committed)
             wrong = troubles(session)
         except HashellError as error:
             self._run.undone()
@@ -185,7 +185,7 @@ class NewCluster:
             session.progress.warn("The cluster is restored. To wait for its resources, repeat the command.")
             raise
         finally:
-            session.before = None
+            session.running.before = None
         if wrong:
             self._run.undone()
             raise Failed("\n".join(("The maintenance has ended, but:", *wrong, is_restored)))

@@ -232,9 +232,9 @@ class Recording:
     def _commit(self, edits: tuple[Edit, ...]) -> None:
         """This commit is not the change of the command: nothing is told of it, and --wait does not wait for it."""
         session = self._session
-        kept = session.options, session.committed, session.touched
+        kept = session.options, session.running.committed, session.running.touched
         session.options = replace(session.options, tells_effects=False, wait=False)
         try:
             session.commit(edits)
         finally:
-            session.options, session.committed, session.touched = kept
+            session.options, session.running.committed, session.running.touched = kept

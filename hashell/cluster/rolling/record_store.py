@@ -123,7 +123,7 @@ class RecordStore:
             self._catch_up(sent)
             raise
         finally:
-            self.session.committed = None  # The run waits for its commits itself.
+            self.session.running.committed = None  # The run waits for its commits itself.
 
     def _catch_up(self, sent: list[RollingRecord | None]) -> None:
         """A commit that was interrupted may have been made."""

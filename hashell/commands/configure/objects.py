@@ -161,5 +161,5 @@ def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
         return Message(text="There is nothing to erase.", data={"changed": False})
     stopping = counted(len(cib.resources), "of them is a resource, which is", "of them are resources, which are")
     session.confirm(f"Delete {counted(gone, 'object')}? {stopping} then stopped.")
-    session.meant_to_stop = frozenset(found.id for found in cib.resources)
+    session.running.meant_to_stop = frozenset(found.id for found in cib.resources)
     return replace_draft(session, kept, f"Deleted {counted(gone, 'object')}.")

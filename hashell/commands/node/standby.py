@@ -178,9 +178,9 @@ def _read_request(session: Session, words: tuple[str, ...], *, is_all: bool) -> 
 def _switch(session: Session, asked: LifetimeRequest, name: str, value: str, told: str, *, wait: bool) -> Outcome:
     text = stated(_concerned(session, asked, name), f"is {told}{asked.told}.")
     if want := _WANTS.get((name, asked.is_on is not False)):
-        session.goals = _goals(session, asked, name, want)
+        session.running.goals = _goals(session, asked, name, want)
     passing = _passing(session, asked, name)
-    session.touched |= set(asked.nodes)
+    session.running.touched |= set(asked.nodes)
     if asked.until_reboot:
         return _set_passing(session, asked.nodes, name, value, text)
     cib = session.applied().cib

@@ -127,9 +127,9 @@ def resource_cleanup(
     """
     meant, node = _meant(session, resource, node)
     names = (meant,) if meant else _failed(session, node)
-    session.goals = tuple(Goal(Want.RUNNING, name, is_implied=True, is_cleaned=True) for name in names)
+    session.running.goals = tuple(Goal(Want.RUNNING, name, is_implied=True, is_cleaned=True) for name in names)
     if session.options.wait and session.client.has_cluster:
-        session.before = session.status()
+        session.running.before = session.status()
     done = session.expect(Cleanup(meant, node), Done)
     if wait or session.options.wait:
         settle(session)
@@ -159,7 +159,7 @@ def resource_refresh(
         settle(session)
     if released:
         return Message(text=f"Released the shutdown lock of {listed(released)} on {node}.")
-    verb = "Probed" if session.has_waited else "Probing"
+    verb = "Probed" if session.running.has_waited else "Probing"
     return Message(text=f"{verb} {meant or 'all resources'} on {node or 'all nodes'} again.")
 
 

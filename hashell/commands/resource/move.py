@@ -89,17 +89,17 @@ def resource_move(
     destination = _read_destination(session, node)
     moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, destination) else None)
     if not destination.nodes:
-        session.goals = (Goal(Want.RUNNING, resource, is_implied=True, before=cib),)
+        session.running.goals = (Goal(Want.RUNNING, resource, is_implied=True, before=cib),)
         return _ban(session, moved, destination, wait=wait)
     target = destination.nodes[0]
     if moved.is_on(session, target):
         raise Refused(f"{moved} already runs on {target}.")
     edits = _edits(session, preference(resource, target, moved.role_name), destination)
-    session.goals = (Goal(Want.ON_NODE, resource, target, is_of_role=bool(moved.role)),)
+    session.running.goals = (Goal(Want.ON_NODE, resource, target, is_of_role=bool(moved.role)),)
     if keep or destination.for_ms or not session.client.has_cluster:
         told = f"{moved} moves to {target} and stays there {_told_end(resource, destination)}"
         said = carry_out(session, edits, told, wait=wait or session.options.wait)
-        if session.has_waited and moved.is_on(session, target):
+        if session.running.has_waited and moved.is_on(session, target):
             return replace(said, text=f"{moved} runs on {target} and stays there {_told_end(resource, destination)}")
         return said
     session.intend(edits=edits)
@@ -139,7 +139,7 @@ def resource_clear(
     A clone and the resources in it share their constraints, so any of their names clears all.
     """
     gone = tuple(Delete(old.id) for old in moves_of(session.applied().cib, resource, node))
-    session.goals = (Goal(Want.RUNNING, resource, is_implied=True),)
+    session.running.goals = (Goal(Want.RUNNING, resource, is_implied=True),)
     if not gone:
         return Message(text=f"{resource} has no constraints of move or ban.", data={"changed": False})
     return carry_out(session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait)
@@ -170,7 +170,7 @@ def _ban(session: Session, moved: _Moved, destination: LifetimeRequest, *, wait:
     if len(nodes) != 1:
         raise Refused(f"{moved} runs {moved.whereabouts(session)}: name the node.")
     edits = _edits(session, ban(moved.resource, nodes[0], moved.role_name), destination)
-    session.goals += (Goal(Want.OFF_NODE, moved.resource, nodes[0], is_of_role=bool(moved.role)),)
+    session.running.goals += (Goal(Want.OFF_NODE, moved.resource, nodes[0], is_of_role=bool(moved.role)),)
     told = f"{moved} is banned from {nodes[0]} {_told_end(moved.resource, destination)}"
     return carry_out(session, edits, told, wait=wait)
 
@@ -212,7 +212,7 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
     if foresee(replace(session.view(), cib=apply(session.applied().cib, gone)), "").changes:
         text = f"{moved} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
-    session.goals = (Goal(Want.RUNNING, moved.resource, is_implied=True),)  # A member may not have come along.
+    session.running.goals = (Goal(Want.RUNNING, moved.resource, is_implied=True),)  # A member may not have come along.
     settled = session.commit(gone)
     settle(session, settled.version)
     told = f"{moved} runs on {target}. The temporary constraint was deleted."

@@ -130,9 +130,9 @@ def _tuned(
         raise Refused(f"{resource} has no {kind.called} '{name}'.")
     edits: tuple[Edit, ...] = () if before == value else (Put(kind.with_sets(found, name, value)),)
     if kind is META:
-        session.goals = goals_of_meta(session.applied().cib, resource, name, value)
+        session.running.goals = goals_of_meta(session.applied().cib, resource, name, value)
     elif kind is PARAM and edits:
-        session.goals = (Goal(Want.NEW_PARAMETERS, resource, is_implied=True),)
+        session.running.goals = (Goal(Want.NEW_PARAMETERS, resource, is_implied=True),)
     return set_at_once(session, edits, _told(resource, name, value))
 
 

@@ -91,7 +91,7 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
 def _intend(session: Session, resource: ResourceId, stop: tuple[Edit, ...], node: NodeId | None = None) -> None:
     _check_stoppable(session, resource, stop, node)
     cib, where = session.applied().cib, f" on {node}" if node else ""
-    session.goals = (Goal(Want.RUNNING, resource, is_implied=bool(active_nodes(session, resource))),)
+    session.running.goals = (Goal(Want.RUNNING, resource, is_implied=bool(active_nodes(session, resource))),)
     session.intend(
         f"stop {resource}{where}, wait until it is stopped, and start it again",
         edits=(Put(resource_of(cib, resource)),),
@@ -137,7 +137,7 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
         session.forget()
         if session.applied().cib.find(name) is not None:
             session.commit((Delete(name),))
-    settle(session, session.committed)
+    settle(session, session.running.committed)
     _tell_fencing(session, resource, (node,), status)
     if node not in active_nodes(session, resource):
         complain(session, f"{resource} has not started on {node} again; it runs {whereabouts(session, resource)}.")

@@ -31,8 +31,8 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
     This sets their target-role. Members that were stopped individually also start.
     """
     cib = session.applied().cib
-    session.touched |= {resource, *more}
-    session.goals = tuple(Goal(Want.RUNNING, name) for name in (resource, *more))
+    session.running.touched |= {resource, *more}
+    session.running.goals = tuple(Goal(Want.RUNNING, name) for name in (resource, *more))
     edits: dict[str, Edit] = {}
     for name in (resource, *more):
         check_runnable(session, cib, name)
@@ -58,7 +58,7 @@ def resource_stop(session: Session, resource: ResourceRef, *more: ResourceRef, w
 
     `resource start` starts them again.
     """
-    session.meant_to_stop = frozenset((resource, *more))
+    session.running.meant_to_stop = frozenset((resource, *more))
     return _set_role(session, (resource, *more), "Stopped", "Stopping", wait=wait)
 
 
@@ -77,7 +77,7 @@ def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = Fa
 def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = False) -> Outcome:
     """Demote all instances of a promotable clone."""
     _check_promotable(session, resource)
-    session.meant_to_stop = frozenset((resource,))
+    session.running.meant_to_stop = frozenset((resource,))
     return _set_role(session, (resource,), "Unpromoted", "Demoting", wait=wait)
 
 
@@ -120,16 +120,16 @@ def _meta(cib: Cib, name: str, option: str) -> str | None:
 
 
 def _set_role(session: Session, names: tuple[ResourceId, ...], role: str, doing: str, *, wait: bool) -> Outcome:
-    session.touched |= set(names)
+    session.running.touched |= set(names)
     said = _commit_meta(session, names, TARGET_ROLE, role, f"{doing} {listed(names)}.", wait=wait)
     return _as_it_is(session, said, names, role)
 
 
 def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str, advice: str = "") -> Message:
     """After a wait, the message says what the status shows instead of what was asked for."""
-    if session.options.wait and session.committed is not None:
-        settle(session, session.committed)
-    if not session.has_waited:
+    if session.options.wait and session.running.committed is not None:
+        settle(session, session.running.committed)
+    if not session.running.has_waited:
         return said
     from hashell.status.overview import active_nodes
 
@@ -170,5 +170,5 @@ def _commit_meta(
 ) -> Message:
     cib = session.applied().cib
     edits = tuple(edit for name in names for edit in with_meta(cib, name, option, value))
-    session.goals = tuple(goal for name in names for goal in goals_of_meta(cib, name, option, value))
+    session.running.goals = tuple(goal for name in names for goal in goals_of_meta(cib, name, option, value))
     return carry_out(session, edits, text, wait=wait)

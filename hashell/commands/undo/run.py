@@ -180,7 +180,7 @@ def _carry_out(session: Session, plan: UndoPlan) -> Message:
         warning = _finish(session, plan, plan.edits)
     data: dict[str, object] = {
         "changed": True,
-        "version": str(session.committed or session.applied().version),
+        "version": str(session.running.committed or session.applied().version),
         "command": plan.step.command,
     }
     return Message(
@@ -199,7 +199,7 @@ def _move(session: Session, plan: UndoPlan) -> str:
         try:
             settle(session, session.commit(plan.first_commit).version)
         except BaseException as error:
-            if session.committed is None and isinstance(error, Refused):
+            if session.running.committed is None and isinstance(error, Refused):
                 raise
             with suppress(HashellError):  # The constraints end by themselves, and the next undo deletes them.
                 session.forget()
@@ -210,7 +210,7 @@ def _move(session: Session, plan: UndoPlan) -> str:
             raise
         session.forget()
         warning = _finish(session, plan, _releasing(session.applied().cib, names))
-    settle(session, session.committed)
+    settle(session, session.running.committed)
     session.forget()
     return warning
 

@@ -69,9 +69,9 @@ def _run(arguments: Arguments) -> int:
 
 def _tell_commit(session: Session, arguments: Arguments) -> None:
     """With -d, say that a line has committed something: programs tell by this whether anything has changed."""
-    if session.committed is not None and "debug" in arguments.flags:
-        say(f"DEBUG: CIB commit successful at version {session.committed}\n")
-    session.committed = None
+    if session.running.committed is not None and "debug" in arguments.flags:
+        say(f"DEBUG: CIB commit successful at version {session.running.committed}\n")
+    session.running.committed = None
 
 
 def _session(arguments: Arguments) -> Session:

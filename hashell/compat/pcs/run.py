@@ -93,7 +93,7 @@ def _on_file(session: Session, path: str, notes: list[str]) -> Session:
 
     ask_user = ask if session.is_interactive else None
     made = Session(client, session.options, ask_user=ask_user, agents=session.agents, programs=session.probes)
-    made.gate = session.gate
+    made.running.gate = session.running.gate
     return made
 
 
@@ -268,11 +268,13 @@ def _await(session: Session, job: Job, changed: Changed) -> None:
     from hashell.status.overview import active_nodes, whereabouts
     from hashell.status.unmet_changes import complain
 
-    session.before = session.before or session.status()
-    session.touched |= changed.expected.keys()
-    settle(session, session.committed)
+    session.running.before = session.running.before or session.status()
+    session.running.touched |= changed.expected.keys()
+    settle(session, session.running.committed)
     unmet = [name for name, is_wanted in changed.expected.items() if bool(active_nodes(session, name)) != is_wanted]
-    session.goals += tuple(Goal(Want.RUNNING if changed.expected[name] else Want.STOPPED, name) for name in unmet)
+    session.running.goals += tuple(
+        Goal(Want.RUNNING if changed.expected[name] else Want.STOPPED, name) for name in unmet
+    )
     complain(session, *(f"resource '{name}' is running {whereabouts(session, name)}" for name in unmet))
 
 

@@ -40,7 +40,7 @@ def _held_by_fencing(session: Session, found: Forecast) -> Iterator[str]:
     """A fencing that was open before the change may take long, or fail."""
     view = found.before
     may_be_open = view.is_of_hashelld and view.has_quorum and any(map(_may_be_fenced, view.nodes))
-    if not may_be_open or session.has_waited or session.meant_to_stop:
+    if not may_be_open or session.running.has_waited or session.running.meant_to_stop:
         return
     from hashell.planning.engine import plan
     from hashelld.takeover.unfenced import fenced_by
@@ -61,7 +61,7 @@ def _may_be_fenced(node: NodeView) -> bool:
 
 def _exposed(session: Session, found: Forecast) -> tuple[str, ...]:
     """The services that would not survive the loss of a node any more."""
-    if session.meant_to_stop:
+    if session.running.meant_to_stop:
         return ()  # What needs a stopped resource stops with it, and is told; all others only get more room.
     if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:
         return ()

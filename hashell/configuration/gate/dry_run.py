@@ -78,12 +78,14 @@ def preview(session: Session, intent: Intent) -> Planned:
     warnings += (_PART,) if status.is_restricted else ()
     warnings += (fencing,) if (fencing := fencing_warning(session, intent)) else ()
     try:
-        found = forecast_of_dc(session, view, intent) or forecast(view, intent, session.meant_to_stop, status=status)
+        found = forecast_of_dc(session, view, intent) or forecast(
+            view, intent, session.running.meant_to_stop, status=status
+        )
     except Unplannable as failure:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=warnings, has_plan=False)
     planned = replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
-    return in_preview(planned, missed_goals(session, session.goals, found))
+    return in_preview(planned, missed_goals(session, session.running.goals, found))
 
 
 def preview_draft(session: Session, before: Cib | None = None) -> Planned:

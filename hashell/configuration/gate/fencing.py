@@ -42,6 +42,6 @@ def to_confirm(session: Session, intent: Intent) -> str:
     is_confirmed = options.yes and options.is_force_given is None and not session.is_in_procedure
     warning = "" if is_confirmed or options.is_forced_by_user else fencing_warning(session, intent)
     if warning and (options.yes or session.is_in_procedure or not session.is_interactive):
-        how = "use hashell's own command with --force" if session.gate is None else "add --force"
+        how = "use hashell's own command with --force" if session.running.gate is None else "add --force"
         raise Refused(f"{warning}\nThe change was not made. To make it anyway, {how}.", code="not-confirmed")
     return warning

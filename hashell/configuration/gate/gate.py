@@ -52,7 +52,7 @@ class Gate:
         if self._implies_goals and intent.edits and is_answered:
             from hashell.planning.obstacles.implied import implied_goals
 
-            session.goals = implied_goals(session.applied().cib, intent.edits)
+            session.running.goals = implied_goals(session.applied().cib, intent.edits)
         if session.options.dry_run:
             from hashell.configuration.gate.dry_run import preview
 
@@ -76,13 +76,13 @@ class Gate:
         self._agreed = fencing
         self.settings += (request for request in intent.requests if isinstance(request, SetAttribute | SetTicket))
         if self.settings and session.options.wait and session.client.has_cluster:
-            session.before = session.before or session.status()
+            session.running.before = session.running.before or session.status()
 
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
         """Note a change, and return the question about it. If nobody is asked, the shell does not plan before it."""
         from hashell.planning.forecasts import forecast_of_dc
 
-        seen, found = (view, session.status(), intent, session.meant_to_stop), None
+        seen, found = (view, session.status(), intent, session.running.meant_to_stop), None
         is_asked = session.is_interactive and not (session.options.yes or session.options.is_script)
         if session.status().unplanned is not None:
             self._unforeseen = WITHOUT_PLAN
@@ -145,7 +145,7 @@ class Gate:
 
 def _with_obstacles(session: Session, said: Message, found: Forecast | None) -> Message:
     """After a wait, only optional goals are left to tell of: for any other, the command has failed."""
-    goals = [goal for goal in session.goals if goal.is_optional or not session.has_waited]
+    goals = [goal for goal in session.running.goals if goal.is_optional or not session.running.has_waited]
     if not (goals and session.client.has_cluster and (session.options.tells_effects or session.is_interactive)):
         return said
     from hashell.planning.obstacles.find import missed_goals

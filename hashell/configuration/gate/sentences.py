@@ -60,12 +60,12 @@ def _effect(session: Session, intent: Intent, found: Forecast) -> str:
     if not changes:
         is_news = session.is_interactive and not session.options.is_script and _concerns_placement(intent)
         return NO_EFFECT if is_news else ""
-    if session.has_waited and (surprise := _surprise(session, found)):
+    if session.running.has_waited and (surprise := _surprise(session, found)):
         return surprise
     groups = groups_of(found)
-    told = f"The cluster {'did' if session.has_waited else 'will now'}: {actions(changes, groups)}."
+    told = f"The cluster {'did' if session.running.has_waited else 'will now'}: {actions(changes, groups)}."
     lost = losses(found.planned, groups=groups)
-    return f"{told} {'Now' if session.has_waited else 'Then'} {lost}" if lost else told
+    return f"{told} {'Now' if session.running.has_waited else 'Then'} {lost}" if lost else told
 
 
 def would(planned: Planned) -> str:

@@ -34,7 +34,7 @@ def missed_goals(session: Session, goals: Sequence[Goal], found: Forecast | None
         view = session.applied_view() if found is None else found.after
         return briefly(view, lambda: _missed(session, goals, view, found))
     except (HashellError, Unplannable):
-        if session.has_waited:
+        if session.running.has_waited:
             raise  # To return would say that the goals are reached.
         return ()
 
@@ -58,7 +58,7 @@ def _missed(session: Session, goals: Sequence[Goal], view: ClusterView, found: F
     )
     state = State(situation, _blocked(session, view, found))
     is_cut_off = view.is_of_hashelld and not view.has_quorum  # It cannot know what the other nodes run.
-    is_changing = found is None and not session.has_waited and _is_busy(view)
+    is_changing = found is None and not session.running.has_waited and _is_busy(view)
     lacking = [goal for goal in goals if is_cut_off or is_changing or state.lack(goal)]
     if not lacking or (status := session.status()).quorum == HIDDEN_QUORUM:
         return ()
@@ -68,7 +68,7 @@ def _missed(session: Session, goals: Sequence[Goal], view: ClusterView, found: F
     if is_cut_off:
         return tuple(Missed(goal, "The cluster cannot act", (NO_QUORUM,)) for goal in goals if not goal.is_implied)
     has_started = found is not None and any(one.operation == "start" for one in found.planned.transition.actions)
-    is_certain = not status.is_restricted and (session.has_waited or _is_calm(view, status))
+    is_certain = not status.is_restricted and (session.running.has_waited or _is_calm(view, status))
     missed = Search(view, status, has_started=has_started).missed(lacking)
     return tuple(one for one in missed if one.is_explained or is_certain)
 

@@ -13,12 +13,12 @@ from pathlib import Path
 
 import pytest
 
+from hashell.api.cli.options import FLAGS, VALUES
 from hashell.grammar.complete import choice_at
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import all_commands
 from hashell.grammar.shells import DAEMON_COMMANDS, GLOBAL_OPTIONS, answer, program_choice
 from hashell.grammar.words import split
-from hashell.main import _FLAGS, _VALUES
 from hashelld.cli import _parser
 from tests.shell.grammar.places import EVERYTHING, full_session
 from tests.shell.terminal.screen import Terminal
@@ -63,7 +63,7 @@ def texts(choice) -> list[str]:
 
 
 def test_the_options_before_a_command_are_offered_with_their_values():
-    known = {name for name in (*_FLAGS, *_VALUES, "--wait") if name.startswith("--")} - {"--complete", "--names"}
+    known = {name for name in (*FLAGS, *VALUES, "--wait") if name.startswith("--")} - {"--complete", "--names"}
     assert set(offered("hashell --")) == set(GLOBAL_OPTIONS) == known
     assert offered("hashell --cluster ") == ["hashelld", "pacemaker"]
     assert offered("hashell -c ") == ["trial"]

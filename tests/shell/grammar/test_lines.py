@@ -79,7 +79,7 @@ def test_a_line_from_elsewhere_is_one_command(line, tmp_path):
 def test_only_the_prompt_and_scripts_divide_lines():
     users = {one.name for one in modules() if "first_step(" in one.text}
     users.remove("hashell.api.host.needs")  # It only looks for the files of a script.
-    assert users == {"hashell.grammar.lines", "hashell.main", "hashell.terminal.prompt.prompt"}
+    assert users == {"hashell.grammar.lines", "hashell.api.cli.scripts", "hashell.terminal.prompt.prompt"}
     web = [one for one in modules() if one.name.startswith("hashell.web")]
     assert not [one for module in web for one in imports_of(module) if one.name == "hashell.terminal.pager"]
 

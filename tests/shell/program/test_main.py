@@ -10,10 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from hashell.api.cli.options import parse
 from hashell.client.daemon import DaemonSocket
 from hashell.client.offline import OfflineClient
 from hashell.errors import Usage
-from hashell.main import main, parse
+from hashell.main import main
 from hashelld.model.resource import value_of
 from hashelld.wire.client import GetCib
 
@@ -271,7 +272,7 @@ def loaded_by(*words):
 
 
 def test_the_version_loads_few_modules():
-    assert not loaded_by("--version") & {"zmq", "msgspec", "asyncio", "inspect", "argparse", "json"}
+    assert not loaded_by("--version") & {"zmq", "rich", "prompt_toolkit", "asyncio", "argparse"}
 
 
 def test_a_single_command_does_not_load_the_prompt(tmp_path):

@@ -71,7 +71,7 @@ def some_change(dice: random.Random, cib: Cib) -> tuple[Edit, ...]:
 def compared(session: Session, edits: tuple[Edit, ...]) -> Forecast | None:
     view, intent = session.applied_view(), Intent(edits=edits)
     if (told := forecast_of_dc(session, view, intent)) is not None:
-        own = forecast(view, intent, session.meant_to_stop, status=session.status())
+        own = forecast(view, intent, session.running.meant_to_stop, status=session.status())
         assert (told.planned, told.placement, told.cib, told.after) == (own.planned, own.placement, own.cib, own.after)
     return told
 
@@ -82,7 +82,7 @@ def test_both_ways_say_the_same(seed: int) -> None:
     for _state in range(8):
         for node in NODES:
             session = Session(SimClient(site.world, NodeId(node)))
-            session.meant_to_stop = frozenset(dice.sample(RESOURCES, 1))
+            session.running.meant_to_stop = frozenset(dice.sample(RESOURCES, 1))
             edits = some_change(dice, session.applied().cib)
             assert compared(session, edits) is not None
         site.world.committed("n1", *edits)

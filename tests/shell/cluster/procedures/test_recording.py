@@ -44,7 +44,7 @@ def test_the_record_lasts_from_the_first_change_to_the_end() -> None:
         assert texts(shell) == [
             "cluster sbd setup is under way from node1, or was interrupted; it is the turn of node2"
         ]
-    assert (shell.client.cib, shell.session.committed) == (before, None)
+    assert (shell.client.cib, shell.session.running.committed) == (before, None)
 
 
 def test_after_a_failure_only_the_same_procedure_goes_on() -> None:

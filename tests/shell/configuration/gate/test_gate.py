@@ -11,11 +11,11 @@ import pytest
 from msgspec.structs import replace
 
 from hashell import files
+from hashell.api.cli.scripts import run_script
 from hashell.client.draft_files import draft_store_of
 from hashell.configuration.gate.dry_run import rehearse
 from hashell.configuration.gate.gate import Gate
 from hashell.errors import Refused
-from hashell.main import _script
 from hashell.outcomes import Listing, Planned
 from hashell.session.options import Options
 from hashell.session.session import Session
@@ -59,7 +59,7 @@ def test_a_command_that_knows_nothing_of_dry_runs_changes_nothing(
     act: Callable[[Session, Path], object], told: str, tmp_path: Path
 ) -> None:
     shell = Shell(options=Options(dry_run=True))
-    shell.session.gate = Gate().admit
+    shell.session.running.gate = Gate().admit
     before = state(shell, tmp_path)
 
     def command() -> None:
@@ -324,7 +324,7 @@ def test_programs_of_other_clusters_neither_ask_nor_tell() -> None:
 def test_a_file_of_commands_and_the_http_api_are_scripts(tmp_path: Path) -> None:
     (tmp_path / "script").write_text("node standby --all\n")
     shell = Shell(answers=False)
-    assert _script(shell.session, str(tmp_path / "script")) == 0
+    assert run_script(shell.session, str(tmp_path / "script")) == 0
     assert shell.questions == []
     ran = actions.run(MemoryClient(), ("node standby --all",))
     assert ran.result.is_done

@@ -1,0 +1,1 @@
+"""The parts of the program `hashell`, which `hashell/main.py` puts together."""

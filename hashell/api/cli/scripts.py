@@ -1,0 +1,63 @@
+"""Run the commands of a file, or of standard input."""
+
+from __future__ import annotations
+
+import sys
+
+from hashell.errors import HashellError, Refused, Usage
+from hashell.files import name_of, read_file
+from hashell.grammar.lines import first_step
+from hashell.grammar.pasted import script
+from hashell.outcomes import Message
+from hashell.run import Ran, run_line
+from hashell.session.session import Session
+from hashell.terminal.pager import show_in_file
+from hashell.views.render import show
+from hashelld.model.text import COMMANDS
+
+
+def run_script(session: Session, path: str, *, commits: bool = False) -> int:
+    """Run a script. It stops at the first command that fails.
+
+    Uncommitted changes at its end are an error; with `commits` (`hashell configure <FILE`) they are committed.
+    """
+    name = name_of(path)
+    session.options.is_script = True
+    for number, statement in script(name, read_file(path, COMMANDS)):
+        session.drafts.script_line = name, number
+        try:
+            _script_line(session, statement)
+        except HashellError as error:
+            error.place(lambda _object: session.drafts.script_line)
+            kind = Refused if isinstance(error, Refused | Usage) else type(error)
+            raise kind(f"{name}:{number}: {error}", problems=error.problems) from error
+        if session.is_finished:
+            return 0
+    if session.is_dirty and commits and session.level == "configure":
+        show_result(run_line(session, "commit"))
+    elif session.is_dirty:
+        text = f"{name}: the script ends with uncommitted changes, and they were not applied. Add: commit"
+        raise Refused(text, code="uncommitted", file=name)
+    return 0
+
+
+def _script_line(session: Session, line: str) -> None:
+    """Run the commands of a line of a script. It starts no programs: scripts are also taken from other people."""
+    while line and not session.is_finished:
+        if line.lstrip().startswith("!"):
+            raise Usage("! runs a program only at the prompt. To mix commands and programs, call hashell from sh.")
+        step = first_step(line, session.level, takes_programs=False)
+        ran = run_line(session, step.command)
+        if step.file:
+            show_in_file(ran.outcome, step.file, as_json=ran.as_json, appends=step.appends)
+        else:
+            show_result(ran)
+        if isinstance(ran.outcome, Message) and ran.exit_code:
+            raise Refused("the script stops here")
+        line = step.rest
+
+
+def show_result(ran: Ran) -> None:
+    """Print the outcome of a line, if it has one."""
+    if ran.outcome is not None:
+        show(ran.outcome, sys.stdout, as_json=ran.as_json, is_tty=sys.stdout.isatty())
