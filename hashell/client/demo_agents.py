@@ -25,7 +25,7 @@ def stand_in_for(agent: Agent) -> str:
     """What the demo runs in place of an agent, as a sentence; empty if the agent itself runs."""
     if agent.standard == "stonith":
         return "" if agent.type == SWITCH else f"the demo does not call {agent}, but its own toy power switch"
-    is_own = agent.provider == "hashell" and agent != ADDRESS
+    is_own = agent.provider == "hashell" and agent.type not in (ADDRESS.type, "Url")
     if agent.standard == "ocf" and (is_own or f"{agent.provider}:{agent.type}" in HARMLESS):
         return ""
     return f"the demo leaves this machine alone: it runs a stand-in for {agent}, which does nothing"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Annotated
 
@@ -12,13 +12,14 @@ from msgspec.structs import replace
 from hashell.cluster.machines import machines_of
 from hashell.cluster.recipes.catalog import find_recipe, origins, summary_of
 from hashell.cluster.recipes.cluster_checks import Cluster
-from hashell.cluster.recipes.recipe import FROM_CLUSTER, Wanted, filled
+from hashell.cluster.recipes.defaults import postgresql_versions
+from hashell.cluster.recipes.recipe import FROM_CLUSTER, UNKNOWN_VERSION, Recipe, Wanted, filled
 from hashell.cluster.recipes.survey import Point, survey
 from hashell.cluster.recipes.without_login import check_without_login
 from hashell.configuration.checks import TYPED, Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.configuration.older_agents import address_agent, has_unit_timeouts
-from hashell.errors import Incomplete
+from hashell.errors import Incomplete, Usage
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
@@ -27,13 +28,16 @@ from hashell.grammar.words import join
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.session.intent import Foreseen
 from hashell.session.session import Session
+from hashelld.cib.document import RSC_DEFAULTS
 from hashelld.cib.edit import Edit, apply
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import masked_command, secrets_of_command
 from hashelld.model.secrecy.values import secrets_in
-from hashelld.model.wording import stated
+from hashelld.model.wording import listed, stated
+from hashelld.policy.attributes import Attributes
 from hashelld.takeover.coverage import Coverage
 
 
@@ -55,6 +59,20 @@ def offered_values(scope: Scope, wanted: Wanted) -> Iterator[Candidate]:
     yield from resource_candidates(scope) if wanted.name in ("first", "second", "resource") else ()
     yield from by_name(scope, wanted.name, wanted.default or "")
     yield Hint("VALUE", wanted.help)
+
+
+def values_in(session: Session, recipe: Recipe, given: Mapping[str, str]) -> dict[str, str]:
+    """The values of a recipe in this cluster, for the shell and the web forms."""
+    cib = session.applied().cib
+    return recipe.values(
+        given,
+        Coverage(cib, session.status()).nodes,
+        address_agent(session),
+        session.client.software,
+        has_unit_timeouts=has_unit_timeouts(session),
+        preset=Attributes(cib).defaults(RSC_DEFAULTS),
+        postgresql=postgresql_versions() if any(one.name == "version" for one in recipe.parameters) else (),
+    )
 
 
 def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -159,17 +177,20 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     is_in_web = session.options.is_in_web
     recipe, cib, status = find_recipe(name, is_in_web=is_in_web), session.applied().cib, session.status()
     nodes = Coverage(cib, status).nodes
-    given = dict(word.partition("=")[::2] for word in words)
-    values = recipe.values(
-        given, nodes, address_agent(session), session.client.software, has_unit_timeouts=has_unit_timeouts(session)
-    )
+    values = values_in(session, recipe, dict(word.partition("=")[::2] for word in words))
     text = recipe.statements(values)
+    if UNKNOWN_VERSION in text:
+        installed = f"PostgreSQL {listed(versions)}" if (versions := postgresql_versions()) else "no PostgreSQL"
+        raise Usage(f"{name} needs version=…, because this machine has {installed} in /usr/lib/postgresql.")
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))
     origin = TYPED if is_in_web else Origin(text, tuple(statements), name)
     refuse((*found, *more), origin)
     cluster = Cluster(before=cib, after=apply(cib, edits), status=status, nodes=nodes)
     checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
+    if " ocf:hashell:Url " in text and session.client.has_cluster and not has_unit_timeouts(session):
+        why = "a URL can only be monitored if all nodes run a hashelld that is newer than 0.2.0"
+        checked.objections.append(Diagnostic(Severity.OBJECTION, "older-agent", why, hint="leave out url="))
     if recipe.preconditions and not checked.errors:
         if is_in_web:
             arguments = Known(secrets_in(edits)).masked_free(masked_command(join([name, *words])))

@@ -323,6 +323,12 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "So many times in a row, a monitor may fail or time out before that counts. A resource that is not running is "
         "recovered at once. Not with Pacemaker.",
     ),
+    _boolean(
+        "fence-hung-primary",
+        "false",
+        "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
+        "instance. Not with Pacemaker.",
+    ),
     _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _text(
         COMPARE_FILES,

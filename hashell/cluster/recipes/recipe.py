@@ -7,11 +7,12 @@ the advice for the precondition before it, or a next step. hashell-recipes(5) de
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 import msgspec
 
+from hashell.cluster.recipes.defaults import META
 from hashell.cluster.recipes.setting_tests import Or
 from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.errors import Refused, Usage
@@ -26,6 +27,9 @@ MARK: Final = "#:"
 THIS_NODE: Final = "this.node"
 """In a precondition: the node on which it is checked."""
 _TIMEOUTS: Final = "cluster.unit-timeouts"
+_DEFAULTS: Final = "cluster.defaults"
+_POSTGRESQL: Final = "cluster.postgresql"
+UNKNOWN_VERSION: Final = "UNKNOWN-VERSION"
 FROM_CLUSTER: Final = {
     "cluster.nodes": "the names of the nodes",
     "cluster.nodes-with-commas": "the names of the nodes, with commas between them",
@@ -33,9 +37,12 @@ FROM_CLUSTER: Final = {
     "cluster.address-agent": f"{ADDRESS}, or {IPADDR2} where the cluster lacks that agent, as on Pacemaker",
     "cluster.software": "what runs the cluster: hashelld or Pacemaker",
     _TIMEOUTS: "nothing, or timeouts for a unit where the cluster's defaults are too short, as on Pacemaker",
+    _DEFAULTS: " ".join(map("=".join, META.items())) + ", except what its line or rsc_defaults sets",
+    _POSTGRESQL: "the major version of PostgreSQL that is installed on this machine",
 }
 """The places that are no parameters, with their meanings."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
+_CONDITION: Final = re.compile(r" *\{if ([a-z][a-z0-9_-]*)\} (.*?)(?= \\$|$)")
 _PLACE: Final = re.compile(r"\{([a-z][a-z0-9_-]*|" + "|".join(map(re.escape, (*FROM_CLUSTER, THIS_NODE))) + r")\}")
 
 
@@ -89,8 +96,13 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         software: str = "",
         *,
         has_unit_timeouts: bool = False,
+        preset: Collection[str] = (),
+        postgresql: Sequence[str] = (),
     ) -> dict[str, str]:
-        """The value of each parameter in a cluster of these nodes; raises `Usage` for missing or unknown ones."""
+        """The value of each parameter in a cluster of these nodes; raises `Usage` for missing or unknown ones.
+
+        `preset` has the names in rsc_defaults, and `postgresql` the installed versions.
+        """
         names = [one.name for one in self.parameters]
         for name in given:
             if name not in names:
@@ -104,6 +116,8 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
             "cluster.size": str(len(nodes)),
             "cluster.address-agent": str(address_agent),
             "cluster.software": software,
+            _DEFAULTS: " ".join(f"{name}={value}" for name, value in META.items() if name not in preset),
+            _POSTGRESQL: postgresql[0] if len(postgresql) == 1 else UNKNOWN_VERSION,
         }
         for one in self.parameters:
             values[one.name] = given[one.name] if one.name in given else filled(one.default or "", values)
@@ -111,8 +125,17 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         return values | {_TIMEOUTS: "" if has_unit_timeouts and values.get("class") != "lsb" else timeouts}
 
     def statements(self, values: Mapping[str, str]) -> str:
-        """The statements with all values filled in, each but the timeouts as one word."""
-        return filled(self.text, {name: value if name == _TIMEOUTS else quote(value) for name, value in values.items()})
+        """The statements with all values filled in, each but the timeouts and defaults as one word."""
+        words = {name: value if name == _TIMEOUTS else quote(value) for name, value in values.items()}
+        lines = []
+        for written in self.text.splitlines():
+            line = _CONDITION.sub(lambda it: it[0].replace(f"{{if {it[1]}}} ", "") if values[it[1]] else "", written)
+            defaults = " ".join(one for one in values[_DEFAULTS].split() if f" {one.partition('=')[0]}=" not in line)
+            if not defaults:
+                line = line.removesuffix(f" meta {{{_DEFAULTS}}}")
+            if line not in ("", " \\") or not written:
+                lines.append(filled(line, words | {_DEFAULTS: defaults}))
+        return "".join(f"{line}\n" for line in lines)
 
 
 def filled(text: str, values: Mapping[str, str]) -> str:
@@ -149,6 +172,7 @@ def read_recipe(name: str, text: str) -> Recipe:
                     "else or next: see man hashell-recipes."
                 )
     places = {place[1] for part in used for place in _PLACE.finditer(part) if "." not in place[1]}
+    places |= {found[1] for line in body.splitlines() if (found := _CONDITION.search(line))}
     if unknown := places - {one.name for one in parameters}:
         raise Refused(f"{name} uses {' '.join(sorted(unknown))} without a line '{MARK} NAME: DESCRIPTION' for it.")
     return Recipe(

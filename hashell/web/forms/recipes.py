@@ -7,8 +7,7 @@ from collections.abc import Mapping
 from hashell.cluster.recipes.catalog import find_recipe
 from hashell.cluster.recipes.recipe import Recipe, Wanted, filled
 from hashell.cluster.recipes.without_login import needs_shell
-from hashell.commands.script import offered_values
-from hashell.configuration.older_agents import address_agent, has_unit_timeouts
+from hashell.commands.script import offered_values, values_in
 from hashell.grammar.words import quote
 from hashell.session.session import Session
 from hashell.web.forms.fields import ask_force, choices_of, sentence
@@ -17,7 +16,6 @@ from hashelld.cib.lang.parse import parse_text
 from hashelld.model.resource import Resource
 from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.secrecy.values import secrets_in
-from hashelld.takeover.coverage import Coverage
 
 
 _MARK = "marked-value"
@@ -32,16 +30,15 @@ def recipe_form(form: Form, session: Session, name: str) -> Change:
             "This recipe protects data by checking each node first, which only the shell can do. Fill in the form, "
             "and run its command on a node. If script verify has passed there, you can also override the checks here."
         )
-    cluster = Coverage(session.cib(), session.status()).nodes, address_agent(session), session.client.software
     # A missing value is written as its name in capitals, so that the other fields can be checked.
     missing = {one.name: one.name.upper() for one in recipe.parameters if one.default is None}
-    defaults = recipe.values(missing, *cluster)
+    defaults = values_in(session, recipe, missing)
     secret = secret_parameters(recipe, defaults)
     form.section("Parameters")
     answers = {one.name: form.ask(_field(session, one, defaults, secret)) for one in recipe.parameters}
     given = {key: value for key, value in answers.items() if value}
     masked = {key: masked_value("password", value) if key in secret else value for key, value in given.items()}
-    text = recipe.statements(recipe.values(missing | given, *cluster, has_unit_timeouts=has_unit_timeouts(session)))
+    text = recipe.statements(values_in(session, recipe, missing | given))
     resources = [one.item.id for one in parse_text(text)[0] if isinstance(one.item, Resource)]
     main = given["id"] if given.get("id") in resources else next(reversed(resources), "")
     ending = ask_force(form)

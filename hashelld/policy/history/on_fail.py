@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
+from hashelld.model.history import OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import without_number
+from hashelld.policy.settings import truth
 from hashelld.policy.state.failures import SEVERITY
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -38,6 +40,19 @@ def on_fail_of(situation: Situation, item: Item, operation: str, interval_ms: in
     if operation == "stop":
         return "fence" if situation.settings.has_fencing else "block"
     return "restart"
+
+
+def is_hung_primary(situation: Situation, item: Item, node: Node, result: ActionResult) -> bool:
+    """Does `fence-hung-primary` apply? Notification, demote and stop would each time out, and end in fencing, too."""
+    if result.status is not OpStatus.TIMED_OUT or not result.interval_ms or result.expected_rc != OCF_RUNNING_PROMOTED:
+        return False
+    if situation.view.feature_set or not truth(item.meta.get("fence-hung-primary"), default=False):
+        return False
+    # An operation that has succeeded since then, perhaps under an older DC, shows that it no longer hangs.
+    later = (one for one in item.results.get(node.index, ()) if one.call > result.call and not one.is_failed)
+    if any(one.operation != "notify" and one.status is OpStatus.COMPLETE for one in later):
+        return False
+    return item.is_managed and not item.obstacle and not node.is_maintenance and can_fence(situation, node)
 
 
 def is_fenced_in_vain(situation: Situation, item: Item, node: Node) -> bool:

@@ -20,7 +20,7 @@ from hashelld.model.history import (
 from hashelld.policy.history.fail_counts import heed_parameters, is_expired
 from hashelld.policy.history.migrations import Migrating
 from hashelld.policy.history.observation import Observation, ban, block, call_order
-from hashelld.policy.history.on_fail import can_fence, is_fenced_in_vain, is_graver, on_fail_of
+from hashelld.policy.history.on_fail import can_fence, is_fenced_in_vain, is_graver, is_hung_primary, on_fail_of
 from hashelld.policy.state.failures import Failure, failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -238,6 +238,8 @@ class Reading:
     def _on_fail_of(self, result: ActionResult) -> str:
         situation = self.notes.situation
         on_fail = on_fail_of(situation, self.item, result.operation, result.interval_ms)
+        if on_fail in ("restart", "demote") and is_hung_primary(situation, self.item, self.node, result):
+            on_fail = "fence"
         return "block" if on_fail == "fence" and is_fenced_in_vain(situation, self.item, self.node) else on_fail
 
     def _fail_connection(self) -> None:

@@ -77,6 +77,7 @@ def test_installed_agents_are_listed(places):
         "Stateful",
         "Tick",
         "Track",
+        "Url",
         "Vrrp",
         "WebServer",
     )

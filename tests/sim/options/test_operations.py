@@ -218,3 +218,14 @@ def test_so_many_monitors_fail_before_a_recovery(setting: str, expected: int) ->
     trial.agents("n2").broken.add(("web", "monitor"))
     trial.world.until(lambda: bool(trial.called("stop")), 5_000, "web is recovered")
     assert sum(call.rc == 1 for call in trial.called("monitor")) == expected
+
+
+@outcomes("meta", {"fence-hung-primary=false": False, "fence-hung-primary=true": True})
+def test_a_hung_primary(setting: str, *, expected: bool) -> None:
+    trial = Trial(f"{DATABASE} timeout=2s meta {setting}\nclone dbs db meta promotable=true")
+    (node,) = trial.promoted()
+    trial.watch()
+    trial.world.checkers.excused.update(name for name in trial.world.names if name == node)
+    trial.agents(node).slow_ms["db", "monitor"] = 60_000
+    trial.world.until(lambda: bool(trial.called("promote")), FENCED_MS, "db has a primary again")
+    assert (trial.fenced(), not trial.called("demote")) == ([f"reboot {node}"] * expected, expected)

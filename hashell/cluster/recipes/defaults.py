@@ -1,0 +1,25 @@
+"""The defaults that all recipes share."""
+
+from __future__ import annotations
+
+import glob
+from typing import Final
+
+
+META: Final = {
+    "resource-stickiness": "100",
+    "migration-threshold": "3",
+    "failure-timeout": "10min",
+    "keep-trying": "true",
+}
+"""`keep-trying` is safe for databases, too: it sets aside only fail counts, never a promotion score or a ban."""
+
+
+def postgresql_versions(root: str = "") -> list[str]:
+    """The installed major versions. If some have a configured server, as after an upgrade, only those."""
+
+    def having(pattern: str) -> set[str]:
+        return {path.split("/")[-3] for path in glob.glob(root + pattern)}  # noqa: PTH207 - pathlib is slow to load
+
+    installed = having("/usr/lib/postgresql/*/bin/pg_ctl")
+    return sorted(installed & having("/etc/postgresql/*/*/postgresql.conf") or installed)
