@@ -20,7 +20,7 @@ from hashelld.cib.holds import (
 )
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_RUNNING_PROMOTED, ActionResult, NodeStatus, OpStatus
+from hashelld.model.history import OCF_FAILED_PROMOTED, OCF_RUNNING_PROMOTED, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, without_number
 
 
@@ -131,7 +131,7 @@ def _after(state: _State, result: ActionResult) -> _State:
             state = _State.PROMOTED
         case "monitor" if result.rc == OCF_RUNNING_PROMOTED:
             state = _State.PROMOTED
-        case "monitor" | "start" | "stop" if result.is_failed:
+        case "monitor" | "start" | "stop" if result.is_failed or result.rc == OCF_FAILED_PROMOTED:
             state = _State.CRASHED
         case "monitor" if not result.finds_stopped and state in (_State.UNKNOWN, _State.PROMOTED):
             state = _State.STANDBY

@@ -26,7 +26,7 @@ from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
 from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import ActionResult, OpStatus
+from hashelld.model.history import OCF_FAILED_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, without_number
 from hashelld.model.unasked import is_not_run
 from hashelld.wire.work import UnderWay
@@ -60,7 +60,7 @@ class Ordered:
         """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""
         if is_not_run(result):
             return False
-        if is_probe_answer(result):
+        if is_probe_answer(result) or (is_probe(self.action) and result.rc == OCF_FAILED_PROMOTED):
             return result.rc == self.action.expected_rc
         return not result.is_failed or (self.action.on_fail == "ignore" and not is_probe(self.action))
 
