@@ -98,6 +98,8 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     """The same for `KeepLeases`."""
     started: tuple[StartRecord, ...] = ()
     """What `KeepStarted` has kept since this machine booted."""
+    is_first_since_boot: bool = False
+    """No earlier daemon can have left anything running."""
 
 
 class KeepAttributes(msgspec.Struct, frozen=True):

@@ -74,7 +74,7 @@ class NodeState:
         """The promised epoch: the number, and the DC that was accepted in it (none, as long as none was heard)."""
         self.highest = stored.promised
         """The highest election number seen anywhere: a new candidacy needs a higher one."""
-        self.was_set_aside = stored.was_set_aside
+        self.was_set_aside, self.is_first_since_boot = stored.was_set_aside, stored.is_first_since_boot
         self.damaged_file = stored.damaged_file
         self.in_sync = False
         """In this incarnation, the node was elected with others' votes, or stored the log of an acknowledged DC."""

@@ -56,7 +56,7 @@ from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.sbd import SbdWatch
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.signs import Signs
-from hashelld.io.agents.start_records import inherit_started, keep_started
+from hashelld.io.agents.start_records import inherit_started, is_first_since_boot, keep_started
 from hashelld.io.agents.state_folder import (
     SYSTEM,
     inherit_attributes,
@@ -159,7 +159,9 @@ class World:
         started = inherit_started(
             folder, stored.previous_counter, stored.incarnation.counter, self._life, has_log=has_log
         )
-        devices = started_devices(folder)
+        counters = stored.previous_counter, stored.incarnation.counter
+        is_first = is_first_since_boot(Path(self.config.state), *counters, self._life)
+        stored, devices = msgspec.structs.replace(stored, is_first_since_boot=is_first), started_devices(folder)
         return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases, started=started)
 
     def _open_agents(self, opened: ExitStack) -> None:

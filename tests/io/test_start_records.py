@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.io.agents.start_records import inherit_started, keep_started
+from hashelld.io.agents.start_records import inherit_started, is_first_since_boot, keep_started
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent
 from hashelld.wire.started import StartRecord
@@ -32,3 +32,8 @@ def test_records_are_void_without_a_log(tmp_path: Path) -> None:
     inherit_started(tmp_path, 4, 5, "same")
     keep_started(tmp_path, RECORD.resource, RECORD)
     assert inherit_started(tmp_path, 0, 1, "same", has_log=False) == ()
+
+
+def test_a_daemon_is_the_first_since_the_boot_only_if_the_very_last_one_ran_before_it(tmp_path: Path) -> None:
+    starts = ((1, "first"), (2, "first"), (3, "second"), (4, "second"), (6, "third"))
+    assert [at for at, life in starts if is_first_since_boot(tmp_path, at - 1, at, life)] == [3]

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hashelld.cib.holds import holding, primitives_with
 from hashelld.cib.properties import properties
+from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Bundle, Clone, Primitive
 from hashelld.policy.no_quorum import all_probes
 
@@ -15,7 +17,6 @@ if TYPE_CHECKING:
     from hashelld.core.lrm.own_plans import OwnPlans
     from hashelld.core.state import NodeState
     from hashelld.model.action import Action
-    from hashelld.model.ids import ResourceId
 
 
 class OwnProbes:
@@ -29,7 +30,9 @@ class OwnProbes:
     def missing(self, wall_ms: int, *, at_once: bool = False) -> list[Action] | None:
         """The probes that have not begun; None while they are being planned.
 
-        In maintenance there are none, because nothing would be stopped.
+        In maintenance there are none, because nothing would be stopped. After a boot, a clone with
+        `hold-lost-primary` is left to the DC: this node may be held without knowing it, and the stop of a crashed
+        database fails, which would get the node fenced.
         """
         state, lrm = self._state, self._lrm
         cib = state.log.cib
@@ -37,6 +40,8 @@ class OwnProbes:
         if not (cib.resources or remembered) or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
             return []
         known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
+        if state.is_first_since_boot:
+            known |= {ResourceId(name) for first in holding(cib) for name in primitives_with(cib, first)}
         names = cib.derived(_probed_names)
         if names is not None and names <= known:  # The usual case needs no plan, for which the stops would wait.
             return [probe for probe in remembered if probe.resource not in known]

@@ -20,6 +20,7 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 
 _FOLDER: Final = "hashelld.started"
+_LAST_BOOT: Final = "last-boot"
 _OWNER: Final = "owner"
 
 
@@ -43,6 +44,19 @@ def inherit_started(
         with suppress(OSError, *UNDECODABLE):
             records.append(msgspec.json.decode(content_of(file), type=StartRecord))
     return tuple(records)
+
+
+def is_first_since_boot(state: Path, previous: int, counter: int, life: str) -> bool:
+    """Is it certain that the daemon before ran in an earlier `life_of_machine`? Notes this one for the next."""
+    file, is_first = state / _LAST_BOOT, False
+    with suppress(OSError, *UNDECODABLE):
+        noted, noted_life = msgspec.json.decode(content_of(file), type=tuple[int, str])
+        is_first = noted == previous and noted_life != life
+    try:
+        _write(file, (counter, life))
+    except OSError:
+        return False  # The store may not count this daemon either, so the next one would read the same.
+    return is_first
 
 
 def keep_started(folder: Path, resource: ResourceId, record: StartRecord | None) -> None:

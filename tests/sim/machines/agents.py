@@ -139,7 +139,7 @@ class Agents:
         """Instances whose program is not installed: while they are stopped, every operation answers so."""
         self.words: dict[tuple[str, str], str] = {}
         """What an (instance, operation) writes to its standard error."""
-        self.has_failed_stop = False
+        self.has_failed_stop = self.has_had_daemon = False
         self.cut_ms: Millis = -1
         """When the machine last lost its power."""
         self.notified: list[dict[str, str]] = []
@@ -216,7 +216,7 @@ class Agents:
         self.died.clear()
         self.devices = frozenset()
         self.records.clear()
-        self.has_failed_stop = False
+        self.has_failed_stop = self.has_had_daemon = False
 
     # -- resource agents
 

@@ -97,6 +97,8 @@ class Daemon:
         stored = msgspec.structs.replace(
             stored, leases=host.leases, started=tuple(filter(None, host.agents.records.values()))
         )
+        stored = msgspec.structs.replace(stored, is_first_since_boot=not host.agents.has_had_daemon)
+        host.agents.has_had_daemon = True
         self.incarnation: Incarnation = stored.incarnation
         self.heartbeats = Heartbeats(settings.node, self.incarnation)
         self.content: BeatContent | None = None
