@@ -34,7 +34,7 @@ def _value(one: Object) -> str | None:
 
 def _ignored_by(session: Session) -> str:
     if session.client.software != HASHELLD or not session.client.has_cluster:
-        return "Pacemaker" if session.client.software == PACEMAKER else ""
+        return "Pacemaker" if session.client.software.lower() == PACEMAKER else ""
     try:
         status = session.status()
     except HashellError:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashell.configuration import monitor_retries
+from hashell.session.session import Session
 from hashelld.cib.verify.ignored import ignored_settings
 from tests.build import configuration
 from tests.shell.conftest import Run
-from tests.shell.memory import Shell
+from tests.shell.memory import MemoryClient, Shell
 
 
 TOLD = "hashelld does not carry out startup-fencing=false"
@@ -70,3 +72,11 @@ def test_daemons_that_ignore_monitor_retries_are_named(older: tuple[str, ...] | 
     shell.client.status = replace(shell.client.status, without_retries=older)
     warnings = shell.run("configure rsc_defaults monitor-retries=2").warnings
     assert [f"hashelld on {named} ignores monitor-retries" in one for one in warnings] == [True] * bool(named)
+
+
+def test_pacemaker_is_said_to_ignore_monitor_retries() -> None:
+    class Pacemaker(MemoryClient):
+        software = "Pacemaker"
+
+    (found,) = monitor_retries.diagnostics(Session(Pacemaker()), configuration("rsc_defaults monitor-retries=2"))
+    assert "Pacemaker ignores monitor-retries" in found.message
