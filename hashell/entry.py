@@ -7,9 +7,12 @@ import time
 
 
 _NICENESS = 15
-_WAIT_S = 5
-"""The longest wait of a check for others. A failover is usually over by then, and monitoring systems allow 10 s."""
-_LOOK_S = 0.1
+_TURN_S = 5
+"""A check that takes longer is waiting for something, and the others go on without it."""
+_TURNS = 50
+"""After so many others, a check begins in any case."""
+_LISTEN_S = 0.02
+"""The time in which the check that won a turn begins to listen. It only sets a pace."""
 
 
 def entry() -> None:
@@ -33,23 +36,28 @@ def _give_way(daemon: str) -> None:
     """Let checks take turns: a monitoring system starts many just when a node has failed.
 
     A low priority alone does not help where they share a processor quota with the daemon. The check whose turn it is
-    holds an abstract socket name until it ends. Nothing listens there.
+    listens on an abstract socket. The others connect, and their connections break when it ends.
     """
-    from _socket import AF_UNIX, socket
+    from _socket import AF_UNIX, SO_PEERCRED, SOL_SOCKET, socket  # `socket` would double the cost of a waiting check.
 
-    try:
-        held, until_s = socket(AF_UNIX), time.monotonic() + _WAIT_S
-    except OSError:
-        return
-    niceness = _NICENESS
-    while time.monotonic() < until_s:
+    name, niceness = b"\0hashell-check-" + os.fsencode(daemon)[-80:], _NICENESS
+    for _ in range(_TURNS):
         try:
-            held.bind(b"\0hashell-check-" + os.fsencode(daemon)[-80:])
-            break
+            own = socket(AF_UNIX)
+            own.settimeout(_TURN_S)
+            if own.connect_ex(name):
+                own.bind(name)
+                own.listen()
+                own.detach()
+                return
+            if memoryview(own.getsockopt(SOL_SOCKET, SO_PEERCRED, 12)).cast("I")[1] not in (0, os.geteuid()):
+                return  # Another user must not be able to hold up the monitoring.
+            os.nice(niceness)
+            niceness = 0
+            own.recv(1)
+        except ConnectionResetError:
+            own.close()
         except OSError as failure:
             if failure.errno != errno.EADDRINUSE:
-                break
-        os.nice(niceness)
-        niceness = 0
-        time.sleep(_LOOK_S)
-    held.detach()
+                return
+            time.sleep(_LISTEN_S)

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import fcntl
 import select
+import signal
 import socket
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import msgspec
+import pytest
 
 from hashelld.config.file import parse
 from hashelld.config.values import DaemonConfig
@@ -112,3 +116,23 @@ def encode_ask(ask: Ask) -> bytes:
 def decode_tell(frame: bytes) -> Tell:
     """An answer as a shell reads it."""
     return msgspec.msgpack.decode(frame, type=Tell)
+
+
+@contextmanager
+def leased(path: str) -> Iterator[int]:
+    """Whoever opens the file waits, as for a stalled disk."""
+    with Path(path).open() as opened:
+        fcntl.fcntl(opened, fcntl.F_SETSIG, signal.SIGURG)  # It is ignored, and SIGIO would end this process.
+        until(lambda: _takes_lease(opened.fileno()))
+        yield opened.fileno()
+        fcntl.fcntl(opened, fcntl.F_SETLEASE, fcntl.F_UNLCK)  # A new process may share the handle.
+
+
+def _takes_lease(handle: int) -> bool:
+    try:
+        fcntl.fcntl(handle, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+    except BlockingIOError:  # Another process has the file open.
+        return False
+    except OSError:
+        pytest.skip("this file system has no leases")
+    return True

@@ -5,9 +5,8 @@ from __future__ import annotations
 import fcntl
 import os
 import shutil
-import signal
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -19,7 +18,7 @@ from hashelld.io.agents.files import AgentFiles
 from hashelld.io.clock import Clock
 from hashelld.io.journal import Journal
 from hashelld.io.process import Processes
-from tests.io.build import script, until
+from tests.io.build import leased, script, until
 
 
 TIMEOUT_MS, GRACE_MS = 1_000, 30_000
@@ -47,19 +46,6 @@ def journal(tmp_path: Path, clock: SetClock) -> Iterator[Journal]:
 def processes(journal: Journal) -> Iterator[Processes]:
     with closing(Processes(journal, share_ms=10, grace_ms=GRACE_MS)) as made:
         yield made
-
-
-@contextmanager
-def leased(path: str) -> Iterator[int]:
-    """Whoever opens the file waits, as for a stalled disk."""
-    with Path(path).open() as opened:
-        fcntl.fcntl(opened, fcntl.F_SETSIG, signal.SIGURG)  # It is ignored, and SIGIO would end this process.
-        try:
-            fcntl.fcntl(opened, fcntl.F_SETLEASE, fcntl.F_WRLCK)
-        except OSError:
-            pytest.skip("this file system has no leases")
-        yield opened.fileno()
-        fcntl.fcntl(opened, fcntl.F_SETLEASE, fcntl.F_UNLCK)  # A new process may share the handle.
 
 
 def next_ended(processes: Processes, now: int = 0) -> AgentEnded:

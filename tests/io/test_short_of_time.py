@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -30,7 +31,7 @@ def starved_job(work: Callable[[], object], cpu_ms: int = 60_000) -> Any:
 
     def slow(loop: int) -> object:
         if threading.get_ident() == loop:
-            let_pass(0.1)
+            let_pass(0.2)
             endless()
         return work()
 
@@ -75,10 +76,17 @@ def agent(run: int, urgency: Urgency = Urgency.USUAL) -> RunAgent:
 def test_late_beats_lengthen_the_pause_between_agents_for_a_while() -> None:
     pacing, pauses = Pacing(600), []
     for now in range(0, 7_000, 1_000):
-        pacing.on_beat(now, now - 100)
+        pacing.on_beat(now, now - 200)
         pauses.append(pacing.pause_ms)
     pacing.on_beat(16_000, 16_000)
     assert (pauses, pacing.pause_ms) == ([0, 50, 100, 200, 400, 500, 500], 0)
+
+
+def test_single_pauses_of_a_quota_slow_down_no_agent() -> None:
+    pacing = Pacing(600)
+    for now in range(0, 7_000, 100):
+        pacing.on_beat(now, now - 100)
+    assert pacing.pause_ms == 0
 
 
 def test_pauses_hold_no_stop_and_no_fencing_and_use_up_no_timeout() -> None:
@@ -112,3 +120,11 @@ def test_a_check_waits_for_another_with_a_low_priority_but_not_for_ever() -> Non
         assert int(run_to_end(line, env=environment()).out) == min(19, os.nice(0) + 15)
         assert time.monotonic() - began_s >= 5
     assert int(run_to_end(line, env=environment()).out) == os.nice(0)
+
+
+@pytest.mark.release
+def test_checks_run_one_by_one_for_as_long_as_their_queue_moves(tmp_path: Path) -> None:
+    work = f"os.mkdir('{tmp_path}/turn'); time.sleep(1); os.rmdir('{tmp_path}/turn')"
+    line = [sys.executable, "-c", f"import os, time, hashell.entry as e; e._give_way('{tmp_path}'); {work}"]
+    checks = [subprocess.Popen(line, env=environment()) for _ in range(8)]
+    assert [check.wait(120) for check in checks] == [0] * 8

@@ -13,8 +13,8 @@ from hashelld.model.ids import Millis
 
 
 _LATE_SHARE: Final = 8
-_LATE_MIN_MS: Final = 75
-"""A beat is late after that part of `deadtime`, and at least this time. It only sets a pace."""
+_LATE_MIN_MS: Final = 125
+"""A beat is late after that part of `deadtime`, and later than one pause of a quota makes it. It only sets a pace."""
 _RECENT_MS: Final = 10_000
 """Each late beat within this time doubles the pause. It only sets a pace."""
 _FIRST_PAUSE_MS: Final = 50

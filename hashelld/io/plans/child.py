@@ -34,8 +34,10 @@ PATIENCE_MS: Final = 20
 """The processor time for which work may hold up the loop. A child costs about as much."""
 _PATIENCES_IN_DEADTIME: Final = 12
 _CLOCK_SHARE: Final = 7
-_CLOCK_MIN_MS: Final = 80
-"""Processor time is short if `PATIENCE_MS` take that part of `deadtime` by the clock, and at least this long."""
+_CLOCK_MIN_MS: Final = 150
+"""Processor time is short if `PATIENCE_MS` take that part of `deadtime` by the clock, and at least this long.
+
+One pause of a quota lasts up to 100 ms. That is no shortage: other programs may have used the quota up."""
 _STARVED_S: Final = 30
 """For so long after a slice was that late, work is not begun in the loop. It only sets a pace."""
 _SPARE_CPU_S: Final = 10

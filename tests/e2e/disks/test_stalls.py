@@ -27,8 +27,10 @@ from tests.e2e.disks.steps import (
     dc_of,
     deeds,
     load,
+    monitors,
     move_to,
 )
+from tests.io.build import leased
 from tests.labs.loopback import PATIENT, LoopbackCluster
 from tests.labs.waiting import wait_until
 
@@ -90,6 +92,17 @@ def test_a_node_whose_disk_stays_frozen_loses_its_resources_although_their_stops
             wait_until(lambda: len(deeds(cluster)) > 1, LIMIT_S, "another node takes over", 0.1)
         await_log(cluster[node], "the disk has not answered")
         wait_until(lambda: not cluster[node].is_running(), LIMIT_S, "the daemon ends", 0.1)
+
+
+def test_an_agent_that_is_slow_to_load_only_delays_its_monitor(tmp_path: Path) -> None:
+    with serving(tmp_path, is_dc=False, line=WRITES) as (cluster, _, _), ExitStack() as stack:
+        before, seen = harm(cluster), monitors(cluster)
+        stack.enter_context(leased(str(tmp_path / "ocf/resource.d/test/Noting")))
+        stays_unharmed(cluster, before, 8)
+        assert monitors(cluster) < seen + 4
+        stack.close()
+        await_monitors(cluster)
+        assert harm(cluster) == before
 
 
 def test_a_name_service_that_never_answers_only_delays_the_users_who_need_it(tmp_path: Path) -> None:
