@@ -87,7 +87,7 @@ def _status(session: Session) -> Iterator[str]:
     yield f"Expected votes: {1 if quorum.two_node else quorum.total}"
     yield f"Total votes: {quorum.votes}"
     yield f"Node votes: {quorum.voters.get(status.node, int(status.node not in quorum.remotes))}"
-    yield f"Quorum: {votes_needed(quorum)} {' ' if quorum.has_quorum else 'Activity blocked'}"
+    yield f"Quorum: {votes_needed(status)} {' ' if quorum.has_quorum else 'Activity blocked'}"
     yield "Active subsystems: 1"
     yield f"Flags:{' 2node' * quorum.two_node} "
     yield "Ports Bound: 0  "

@@ -64,7 +64,7 @@ def _votes(session: Session) -> Iterator[str]:
     yield f"Expected votes:   {quorum.total}"
     yield f"Highest expected: {quorum.total}"
     yield f"Total votes:      {quorum.votes}"
-    yield f"Quorum:           {votes_needed(quorum)}  {'' if quorum.has_quorum else 'Activity blocked'}"
+    yield f"Quorum:           {votes_needed(status)}  {'' if quorum.has_quorum else 'Activity blocked'}"
     yield f"Flags:            {flags}"
 
 

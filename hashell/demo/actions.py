@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import Final
 
@@ -14,6 +14,7 @@ from hashell.cluster.crash_test.snapshot import is_member
 from hashell.configuration.objects import carry_out
 from hashell.errors import NoSuch, Refused, TimedOut, Unreachable
 from hashell.outcomes import Message, Outcome, Table
+from hashell.planning.readiness.voters import electorate_of
 from hashell.planning.wait import settle
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
@@ -24,7 +25,9 @@ from hashelld.cib.properties import FENCING, properties
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
 from hashelld.policy import whatif
+from hashelld.takeover.votes import is_quorum
 from hashelld.wire.client import StatusIs
+from hashelld.wire.log import Electorate
 
 
 DEVICE: Final = "power-switch"
@@ -81,7 +84,7 @@ class RunningDemo:
         """Undo a kill, a cut or a stop."""
         if self._state(node) == "running":
             return self._said(node, f"{node} is running already.", is_changed=False)
-        has_quorum = self._is_majority(len(self._running()) + 1)
+        has_quorum = self._has_quorum({*self._running(), node})
 
         def returned(view: ClusterView) -> ClusterView:
             return whatif.quorum(whatif.node_up(view, NodeId(node)), is_there=has_quorum)
@@ -135,8 +138,13 @@ class RunningDemo:
     def _running(self) -> list[str]:
         return [node for node, state in self._states.items() if state == "running"]
 
-    def _is_majority(self, count: int) -> bool:
-        return 2 * count > len(self._states)
+    def _has_quorum(self, nodes: Iterable[str]) -> bool:
+        """If no daemon tells the votes, each node has the one that it began with."""
+        electorate = Electorate(votes=dict.fromkeys(map(NodeId, self._states), 1))
+        if node_of(self._client.socket) in self._running():
+            with suppress(TimedOut, Unreachable):
+                electorate = electorate_of(self._session.status())
+        return is_quorum(electorate, set(map(NodeId, nodes)))
 
     def _intend_loss(self, deed: str, node: str) -> None:
         self._session.options.stages_failure = True
@@ -146,7 +154,7 @@ class RunningDemo:
         """What the others see. Nothing new, if they do not see the node now."""
         if self._states[node] != "running":
             return ()
-        has_quorum = self._is_majority(len(self._running()) - 1)
+        has_quorum = self._has_quorum({*self._running()} - {node})
         return (lambda view: whatif.quorum(whatif.node_failed(view, NodeId(node)), is_there=has_quorum),)
 
     def _leave(self, node: str) -> str:
@@ -160,7 +168,7 @@ class RunningDemo:
     def _lost(self, node: str, text: str, moved: str) -> Message:
         """Wait for the reaction of the others, and tell how the node comes back."""
         lines, then = [text, moved], f"Bring it back with demo revive {node}."
-        if not self._is_majority(len(self._running())):
+        if not self._has_quorum(self._running()):
             lines.append("The other nodes have no quorum now." if self._running() else "No node is left.")
             if self._running():
                 self._sees("waiting until the loss is noticed", lambda status: not status.quorum.has_quorum)

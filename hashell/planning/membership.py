@@ -6,6 +6,7 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
+from hashell.planning.readiness.voters import electorate_of
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.ids import NodeId
@@ -44,8 +45,6 @@ def _has_quorum(status: StatusIs, view: ClusterView) -> bool:
     online = {one.node for one in view.nodes if one.online and not one.is_leaving and not one.is_remote}
     if status.quorum.remotes and online <= set(status.quorum.remotes):
         return False
-    if status.setup is None:
-        return status.quorum.two_node or 2 * len(online) > sum(not one.is_remote for one in view.nodes)
-    electorate = status.setup.electorate
+    electorate = electorate_of(status)
     arbiters = {name for name in (electorate.arbiter, electorate.network_arbiter) if name is not None}
     return electorate.two_node or is_shrinking(electorate) or is_quorum(electorate, {*online, *map(NodeId, arbiters)})

@@ -24,7 +24,7 @@ def new_fencings(view: ClusterView, status: StatusIs, intent: Intent) -> dict[No
     if all(is_device(view.cib, one) for one in view.cib.resources):
         return {}  # No node serves yet.
     goes_on_alone = status.quorum.two_node and not properties(view.cib).is_in_maintenance
-    is_electing = goes_on_alone or 2 * status.quorum.votes > status.quorum.total  # The change waits for the next DC.
+    is_electing = goes_on_alone or status.quorum.decision == "quorum"  # The change waits for the next DC.
     nodes = tuple(_ended(view, one) if _has_ended(view, status, one) else one for one in view.nodes)
     before = replace(view, nodes=nodes, has_quorum=view.has_quorum or is_electing)
     leaving = intent.events[:1] if intent.stops and properties(view.cib).no_quorum is NoQuorum.SUICIDE else ()

@@ -40,11 +40,6 @@ class Votes(msgspec.Struct, frozen=True, kw_only=True):
     """After so long without the token, a node counts as lost; `consensus_ms` later the others have agreed on it."""
     consensus_ms: int = 0
 
-    @property
-    def total(self) -> int:
-        """The votes of all nodes, and of the quorum device."""
-        return sum(self.voters.values()) + self.device_votes
-
 
 def read_votes(text: str) -> Votes:
     """Read the text of a corosync.conf. What is not known is ignored."""

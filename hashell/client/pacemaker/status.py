@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.client.pacemaker import fencing_history
 from hashell.client.pacemaker.corosync import Votes, votes_here
-from hashell.client.pacemaker.setup import setup_here
+from hashell.client.pacemaker.setup import QDEVICE, setup_here
 from hashell.client.pacemaker.snapshot import Snapshot
 from hashell.client.pacemaker.spawn import Reading
 from hashelld.cib.document import Cib
@@ -21,7 +21,9 @@ from hashelld.cib.xml.status import view_of
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive
+from hashelld.takeover.votes import NOBODY, needed
 from hashelld.wire import client as wire
+from hashelld.wire.log import Electorate
 from hashelld.wire.unknown import Unknown
 from hashelld.wire.work import UnderWay
 
@@ -120,7 +122,7 @@ def _quorum(view: ClusterView, members: tuple[NodeView, ...], votes: Votes) -> w
         reason=f"{present} of {total} votes{device}{', two_node' if is_pair else ''}",
         two_node=is_pair,
         unsafe=_unsafe(view.cib),
-        needed=1 if is_pair else (votes.total or total) // 2 + 1,
+        needed=1 if is_pair else needed(Electorate(votes={**voters, QDEVICE: votes.device_votes}), NOBODY),
         rule="two_node" if is_pair else "majority",
         voters=voters,
         modes=votes.modes,

@@ -18,6 +18,7 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.planning.readiness.voters import Voters
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
@@ -271,9 +272,7 @@ def _about_turns(session: Session, nodes: tuple[str, ...]) -> str:
         status = session.status()
     except HashellError:
         return ""
-    from hashell.planning.readiness.voters import Voters
-
-    voters = Voters(status, {view.node for view in status.nodes if view.online})
+    voters = Voters(status)
     needed = [node for node in nodes if not voters.has_quorum(voters.present - {NodeId(node)})]
     if not needed or not status.quorum.has_quorum:
         return ""
@@ -292,12 +291,13 @@ def _unled(session: Session, nodes: tuple[str, ...]) -> str:
 def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> str:
     """The question before a stop after which no node is left, or the other nodes have no quorum; else empty."""
     try:
-        quorum, total = session.status().quorum, len(session.node_names())
+        status, total = session.status(), len(session.node_names())
     except HashellError:
         return ""  # A daemon that is down, or on another machine, is not counted: nothing is lost by stopping it.
     leaving = total if is_all else len(nodes)
-    voting = sum(node not in quorum.remotes for node in nodes)
-    if is_all or (voting and quorum.total and (quorum.votes - voting) * 2 <= quorum.total):
+    voters = Voters(status)
+    is_voting = status.quorum.total and not set(nodes) <= set(status.quorum.remotes)
+    if is_all or (is_voting and not voters.has_quorum(voters.present.difference(nodes))):
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"
         if properties(session.applied().cib).is_in_maintenance:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Set as AbstractSet
 
 from hashelld.model.ids import NodeId
-from hashelld.takeover.votes import Decision, Verdict, arbiter_of, holds_most, judge
-from hashelld.wire.client import QuorumStatus, StatusIs
+from hashelld.takeover.votes import NOBODY, Decision, Verdict, arbiter_of, holds_most, judge, needed
+from hashelld.wire.client import StatusIs
 from hashelld.wire.log import DISK, Electorate
 from hashelld.wire.setup import Setup
 
@@ -14,11 +14,12 @@ from hashelld.wire.setup import Setup
 class Voters:
     """The electorate of a cluster, with its arbiter and ping nodes."""
 
-    def __init__(self, status: StatusIs, members: AbstractSet[NodeId]) -> None:
-        """`members`: the nodes that are online."""
+    def __init__(self, status: StatusIs, members: AbstractSet[NodeId] | None = None) -> None:
+        """`members`: the nodes that are online; by default, as the status says."""
+        members = {view.node for view in status.nodes if view.online} if members is None else members
         self._status = status
         setup = status.setup
-        self.electorate = _electorate(status) if setup is None else setup.electorate
+        self.electorate = electorate_of(status)
         self.disk = NodeId(self.electorate.arbiter) if self.electorate.arbiter is not None else None
         self.arbiter = self.electorate.network_arbiter or self.disk
         """The voter that runs nothing."""
@@ -80,9 +81,9 @@ class Voters:
         return pings.keys() - set(check.unreached_pings)
 
 
-def votes_needed(quorum: QuorumStatus) -> int:
+def votes_needed(status: StatusIs) -> int:
     """The votes with which a side can go on. One of a `two_node` pair can; a file tells no number, so a majority."""
-    return 1 if quorum.two_node else quorum.needed or quorum.total // 2 + 1
+    return 1 if status.quorum.two_node else status.quorum.needed or needed(electorate_of(status), NOBODY)
 
 
 def _is_arbiter_heard(status: StatusIs, setup: Setup | None) -> bool:
@@ -94,8 +95,10 @@ def _is_arbiter_heard(status: StatusIs, setup: Setup | None) -> bool:
     return arbiter == status.node or any(link.node == arbiter and link.presence == "alive" for link in status.links)
 
 
-def _electorate(status: StatusIs) -> Electorate:
-    """The electorate of an older daemon, which names its modes only in words; or of a file, which has none."""
+def electorate_of(status: StatusIs) -> Electorate:
+    """The voters and modes. An older daemon names its modes only in words, and a file has none."""
+    if status.setup is not None:
+        return status.setup.electorate
     quorum = status.quorum
     if not quorum.voters:
         votes = {node.node: 1 for node in status.nodes if not node.is_remote}

@@ -81,11 +81,9 @@ def _confirmed(facts: Facts, stranded: list[Stranded]) -> list[Stranded]:
 
 
 def _indispensable(facts: Facts) -> frozenset[str]:
-    """The nodes without which the others have no majority.
+    """The nodes without which the others have no quorum. Only hashelld tells a verdict on its votes."""
+    from hashell.planning.readiness.voters import Voters
 
-    With tie breakers and the like, this depends on more than votes; `cluster readiness` takes those into account.
-    """
-    quorum = facts.status.quorum
-    if quorum.rule != "majority" or quorum.modes or not quorum.decision:
-        return frozenset()
-    return frozenset(name for name, votes in quorum.voters.items() if quorum.votes - votes < quorum.needed)
+    voters = Voters(facts.status)
+    nodes = voters.present if facts.status.quorum.decision else frozenset()
+    return frozenset(name for name in nodes if not voters.has_quorum(nodes - {name}))

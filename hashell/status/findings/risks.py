@@ -7,6 +7,7 @@ from typing import Final
 
 from hashell.configuration.secret_references import flaws
 from hashell.outcomes import NOTE, WARNING, Finding
+from hashell.planning.readiness.voters import electorate_of
 from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashell.status.findings.fencing import counts_on_watchdogs
 from hashell.views.times import local_time
@@ -17,8 +18,10 @@ from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import by_count, times
 from hashelld.policy.incident_text import span_text
-from hashelld.wire.client import QuorumStatus, StatusIs
+from hashelld.takeover.votes import NOBODY, Decision, arbiter_of, judge, needed, votes_of
+from hashelld.wire.client import StatusIs
 from hashelld.wire.drops import DROPS, ROUTINE
+from hashelld.wire.log import Electorate
 
 
 CLOCKS_APART_MS: Final = 1_000
@@ -82,31 +85,32 @@ def _votes(status: StatusIs) -> Iterator[tuple[str, str]]:
     """What the electorate itself will do when nodes are lost."""
     quorum = status.quorum
     if quorum.total == 1 and not status.links:
-        yield "the cluster has one node: nothing can take over", "see: cluster add --help"
+        yield "the cluster has one node: nothing can take over", "add a node; see: cluster add --help"
     if quorum.remotes and len(quorum.voters) == 1:
         text = f"{next(iter(quorum.voters))} is the only full node: without it, the remote nodes have no quorum"
         yield text, "add a full node; see: cluster add --help"
-    has_breaker = any(mode.startswith("auto_tie_breaker") for mode in quorum.modes)
-    if _can_tie(quorum) and not quorum.two_node and not has_breaker:
+    electorate = electorate_of(status)
+    if quorum.total and _can_tie(electorate):
         yield (
             f"{quorum.total} votes: if the cluster splits into equal halves, both stop their resources",
             "add a node or an arbiter, or: cluster quorum set auto_tie_breaker lowest",
         )
     for node, votes in quorum.voters.items():
-        if 2 * votes > quorum.total and len(quorum.voters) > 1:
+        if votes >= needed(electorate, NOBODY) and len(quorum.voters) > 1:
             yield (
                 f"{node} has {votes} of {quorum.total} votes: without this node there is no quorum",
                 "change the votes so that no node has more than half",
             )
 
 
-def _can_tie(quorum: QuorumStatus) -> bool:
-    """Could some of the voters have exactly half of the votes?"""
-    sums = {0}
-    for votes in quorum.voters.values():
-        sums |= {votes + other for other in sums}
-    is_even = quorum.total > 0 and quorum.total % 2 == 0
-    return is_even and (quorum.total // 2 in sums or not quorum.voters)
+def _can_tie(electorate: Electorate) -> bool:
+    """Could the voters split so that neither side goes on? One side is tried for each number of votes."""
+    voters = frozenset(filter(None, (*electorate.votes, arbiter_of(electorate))))
+    sides = {0: NOBODY}
+    for name in voters:
+        sides |= {votes_of(electorate, side | {name}): side | {name} for side in sides.values()}
+    splits = ((side, voters - side) for side in sides.values() if side)
+    return any(all(judge(electorate, side).decision is Decision.NONE for side in split) for split in splits)
 
 
 def _fencing(facts: Facts) -> Iterator[tuple[str, str]]:
@@ -114,7 +118,7 @@ def _fencing(facts: Facts) -> Iterator[tuple[str, str]]:
     if not properties(facts.cib).has_fencing and not status.quorum.unsafe:
         yield (
             "fencing is disabled: a disconnected node may still run resources that are started elsewhere",
-            "configure a device: ra list stonith; then property stonith-enabled=true",
+            "configure a device: ra list stonith; then: configure property stonith-enabled=true",
         )
     if watchdog is not None and watchdog.mode == _PROCESSES_ONLY and counts_on_watchdogs(status):
         yield (

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashell.planning.readiness.voters import Voters
 from hashell.views.theme import Style
 from hashell.web.pages.buttons import buttons
 from hashell.web.pages.markup import Html, joined, tag
@@ -38,12 +39,7 @@ def _margin(status: StatusIs) -> str:
 
 def spare_nodes(status: StatusIs) -> int:
     """How many of the connected voters may be lost at once, those with the most votes first."""
-    quorum = status.quorum
-    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
-    left, lost = quorum.votes, 0
-    for votes in sorted((count for name, count in quorum.voters.items() if name in heard), reverse=True):
-        left -= votes
-        if left < quorum.needed:
-            break
-        lost += 1
-    return lost
+    voters = Voters(status)
+    votes, breaker = voters.electorate.votes, voters.electorate.tie_breaker
+    order = sorted(voters.present & votes.keys(), key=lambda name: (votes[name], name == breaker, name), reverse=True)
+    return sum(voters.goes_on_without(set(order[:count])) for count in range(1, len(order)))
