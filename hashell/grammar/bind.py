@@ -406,5 +406,32 @@ def call_at(line: str, level: str, scope: Scope | None) -> Call | Target | None:
         help_ = exact_command("", "help")
         assert help_ is not None, "every level has help"
         return Call(command=help_, arguments=tuple(word.text for word in words[:-1] if word.text not in PROGRAMS))
-    target = resolve(line, words, level)
+    target = meant(line, words, level, scope)
     return target if target.command is None else bind(line, words, target, scope)
+
+
+def meant(line: str, words: list[Word], level: str, scope: Scope | None) -> Target:
+    """Like `resolve`, but a whole line that is valid only at the top is a command of the top. Hints are written so.
+
+    Some commands take any word for a name, as `node` does in `configure` and `history`. There, `node online node2` is
+    a command of the top if something is named node2, and nothing is named online.
+    """
+    own = resolve(line, words, level)
+    first, second, third, *_ = (*(word.text for word in words), "", "")
+    if not (level and second and own.level == level and own.used == 1 and (first in LEVELS or first == "status")):
+        return own
+    place, name = (first, second) if first in LEVELS else ("", first)
+    top = Target(level=place, command=exact_command(place, name), used=2 if place else 1)
+    if scope is None or top.command is None or not _fits(line, words, top, scope):
+        return own
+    names = {*scope.node_names(), *(one.id for one in scope.cib().objects)}
+    is_named = place and second not in names and (third in names or third == "--all")
+    return top if is_named or not _fits(line, words, own, scope) else own
+
+
+def _fits(line: str, words: list[Word], target: Target, scope: Scope) -> bool:
+    try:
+        bind(line, words, target, scope)
+    except BadLine:
+        return False
+    return True

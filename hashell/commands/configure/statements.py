@@ -34,7 +34,7 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
     is_new = session.level == CONFIGURE and session.draft.cib.node(NodeId(name)) is None
     if not is_new or not any(name in (one.name, *one.aliases) for one in commands_of("node").values()):
         return _add(session, "node", statement)
-    meant = f"in configure, this describes a node named {name}; for the command node {name}, type up first"
+    meant = f"in configure, this describes a node named {name}; the command is: hashell node {statement}"
     try:
         said = _add(session, "node", statement)
     except Refused as refusal:

@@ -24,6 +24,8 @@ from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
+from hashelld.cib.maintenance import is_in_maintenance
+from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean
@@ -146,8 +148,19 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
     connected to. End the maintenance with `node ready` or `off`, or limit it with `for 30min`.
     """
     asked = _read_request(session, nodes, is_all=all_)
+    if nodes == ("off",) and not all_ and _means_cluster(session, asked):
+        from hashell.commands.maintenance import maintenance_off
+
+        return maintenance_off(session, wait=wait)
     told = "managed again" if asked.is_on is False else "in maintenance"
     return _switch(session, asked, "maintenance", "true", told, wait=wait)
+
+
+def _means_cluster(session: Session, asked: LifetimeRequest) -> bool:
+    """Was `maintenance off` typed in the level `node` as `status` advises: only the cluster is in maintenance?"""
+    cib = session.applied().cib
+    is_own = is_in_maintenance(cib, asked.nodes[0]) or _passing(session, asked, "maintenance")
+    return session.command_line.startswith("maintenance ") and properties(cib).is_in_maintenance and not is_own
 
 
 @command("node", "ready", examples=("node ready node1", "node ready --all"), in_web=True)
@@ -185,6 +198,8 @@ def _switch(session: Session, asked: LifetimeRequest, name: str, value: str, tol
         return _set_passing(session, asked.nodes, name, value, text)
     cib = session.applied().cib
     edits = tuple(edit for node in asked.nodes for edit in _edits(session, cib, node, asked, name, value))
+    if want is Want.NODE_MANAGED and not (passing or edits):  # The user may have meant to end a standby.
+        session.running.goals += tuple(Goal(Want.NODE_USABLE, node=node, is_optional=True) for node in asked.nodes)
     if passing and not edits:
         return _set_passing(session, passing, name, None, text)
     if passing:

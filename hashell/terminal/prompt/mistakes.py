@@ -11,7 +11,7 @@ import msgspec
 
 from hashell.configuration.redefinition import redefined
 from hashell.errors import HashellError
-from hashell.grammar.bind import bind, resolve
+from hashell.grammar.bind import bind, meant
 from hashell.grammar.complete import choice_at, choice_on_line, word_start
 from hashell.grammar.lines import CLEAR, first_sign
 from hashell.grammar.mistake import BadLine, Mistake
@@ -78,7 +78,7 @@ def remarks(line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
     if not words:
         return ()
     try:
-        target = resolve(line, words, scope.level)
+        target = meant(line, words, scope.level, scope)
         if target.command is None or words[target.used - 1].end == len(line):
             return ()
         call = bind(line, words, target, scope)
