@@ -345,6 +345,14 @@ class Planned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     """Printed to standard error."""
 
 
+class RuleTested(msgspec.Struct, frozen=True):
+    """The rules of a location, and on each node the attributes that they read; None if one is not set."""
+
+    location: str
+    text: str
+    values: dict[str, dict[str, str | None]]
+
+
 class Why(msgspec.Struct, frozen=True, tag="why"):
     """Why a resource runs where it does."""
 
@@ -353,6 +361,9 @@ class Why(msgspec.Struct, frozen=True, tag="why"):
     """What its agents said last on each node."""
     tickets: tuple[TicketLine, ...] = ()
     """The tickets that it needs, or that hold it back."""
+    rules: tuple[RuleTested, ...] = ()
+    obstacles: tuple[Obstacle, ...] = ()
+    """What keeps it from running, or from being promoted."""
 
 
 class Branch(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

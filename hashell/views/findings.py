@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import Final
 
-from hashell.outcomes import NOTE, Finding
+from hashell.outcomes import CRITICAL, NOTE, Finding
 from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.theme import Style, Theme
 
@@ -28,10 +28,17 @@ def render_findings(findings: Sequence[Finding], theme: Theme, *, is_full: bool 
         alike = list(grouped)
         shown = alike if is_full or len(alike) <= ALIKE_MAX else alike[: ALIKE_MAX - 1]
         for one in shown:
-            lines += _lines(label, style_of(one), one.text, one.command, theme)
+            lines += _lines(label, style_of(one), _with_advice(one), one.command, theme)
         if len(shown) < len(alike):
             lines += _lines(label, style_of(alike[-1]), f"and {len(alike) - len(shown)} more", "status full", theme)
     return lines
+
+
+def _with_advice(one: Finding) -> str:
+    """A warning that has a command leaves its advice to `cluster health`."""
+    if one.advice in one.text or (one.command and one.state is not CRITICAL):
+        return one.text
+    return f"{one.text.removesuffix('.')}; {one.advice}"
 
 
 def _lines(word: str, style: Style, text: str, command: str, theme: Theme) -> list[str]:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hashell.outcomes import TicketLine, Why
+from hashell.outcomes import RuleTested, TicketLine, Why
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
 from hashell.views.times import local_time
 from hashelld.model.score import INFINITY, format_score
+from hashelld.model.wording import listed
 from hashelld.policy.explanation import Explanation, NodeScore, PartExplained
 from hashelld.wire.said import Said
 
@@ -17,8 +18,9 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     """The reason in one sentence, then for each part its scores, and the scores for the promoted role."""
     found = why.explanation
     lines = paragraph(theme, one_line(f"{found.resource} {found.summary}"))
-    for one in why.tickets:
-        lines += paragraph(theme, one_line(ticket_sentence(one)))
+    obstacles = (str(one) for one in why.obstacles if one.kind != "ticket")
+    for text in (*map(ticket_sentence, why.tickets), *map(_rule_sentence, why.rules), *obstacles):
+        lines += paragraph(theme, one_line(text))
     if found.parts:
         lines += ["", theme.paint("Parts", Style.HEADING), *columns(theme, (_part(p, theme) for p in found.parts))]
     if found.scores:
@@ -33,6 +35,15 @@ def render_why(why: Why, theme: Theme) -> list[str]:
         lines.append(f"  {theme.paint(one_line(heading_of(said)), Style.DIM)}")
         lines += [row for line in said.lines for row in paragraph(theme, one_line(line), indent="    ")]
     return lines
+
+
+def _rule_sentence(rule: RuleTested) -> str:
+    alike: dict[str, list[str]] = {}
+    for node, values in rule.values.items():
+        seen = listed(f"{name} is {'not set' if value is None else value}" for name, value in values.items())
+        alike.setdefault(seen, []).append(node)
+    each = "".join(f" On {listed(nodes)}, {seen}." for seen, nodes in alike.items())
+    return f"The location {rule.location} has the {rule.text}.{each}"
 
 
 def ticket_sentence(one: TicketLine) -> str:

@@ -89,6 +89,6 @@ class Unplanned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 UNPLANNED: Final = "cluster: "
 """`Unplanned.text` also stands in `blocked` after this, because older daemons and shells know only that."""
 PLANNING_FAILED: Final = "planning has failed"
-MEND_PLANNING: Final = "undo the last change with configure rollback, or commit a correction"
+MEND_PLANNING: Final = "undo the last change with configure rollback -2, or commit a correction"
 LEFT_OUT: Final = "is up again, but has not joined, so the cluster goes on without it"
 """In a notice, after the name of the node."""

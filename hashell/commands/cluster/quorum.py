@@ -17,6 +17,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
+from hashell.status.missing_votes import missing_voters, way_to_quorum
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
@@ -53,6 +54,7 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
         ("votes", f"{quorum.votes} of {quorum.total} expected{needed}"),
         ("rule", quorum.rule),
         ("voters", ", ".join(_voter(quorum, name) for name in sorted(quorum.voters))),
+        ("missing", ", ".join(missing_voters(status))),
         ("remote", f"{', '.join(sorted(quorum.remotes))} (no vote)" if quorum.remotes else ""),
         ("modes", ", ".join(quorum.modes)),
         ("ping", ", ".join(f"{name} {'answers' if is_heard else 'SILENT'}" for name, is_heard in quorum.pings.items())),
@@ -61,6 +63,7 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
         *(("UNSAFE", text) for text in quorum.unsafe),
         ("watchdog", _watchdog_text(status.watchdog)),
         *(("except", why) for _, why in sorted(status.unpromised.items())),
+        ("to do", way_to_quorum(status)),
     ]
     return tuple((name, text) for name, text in rows if text)
 
@@ -94,6 +97,8 @@ def quorum_data(status: StatusIs) -> dict[str, object]:
         "verdict": quorum.decision,
         "reason": quorum.verdict or quorum.reason,
         "voters": dict(quorum.voters),
+        "missing": missing_voters(status),
+        "advice": way_to_quorum(status),
         "arbiter": quorum.arbiter,
         "remote_nodes": sorted(quorum.remotes),
         "modes": list(quorum.modes),

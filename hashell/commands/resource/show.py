@@ -85,13 +85,15 @@ def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None =
 
     It also shows what the agents logged in their latest operations on each node, and the reasons that they gave.
     """
+    from hashell.planning.hindrances import with_hindrances
     from hashell.planning.preview import explain_placement
     from hashell.planning.tickets import tickets_of
     from hashell.status.agent_words import agent_words
 
     resource_of(session.cib(), resource)
     found = explain_placement(session, resource, node).explanation
-    return Why(found, agent_words(session, resource, node), tickets_of(session.view(), resource))
+    why = Why(found, agent_words(session, resource, node), tickets_of(session.view(), resource))
+    return with_hindrances(session, why)
 
 
 @command("resource", "constraints", examples=("resource constraints web",))

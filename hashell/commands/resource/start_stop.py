@@ -130,7 +130,7 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
     if session.options.wait and session.running.committed is not None:
         settle(session, session.running.committed)
     if not session.running.has_waited:
-        return said
+        return said if said.data["changed"] else replace(said, text=_awaited_fencing(session, names) or said.text)
     from hashell.status.overview import active_nodes
 
     by_state: dict[str, list[str]] = {}
@@ -143,6 +143,20 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
 
         complain(session, f"{text} See: resource why {names[0]}")
     return replace(said, text=text)
+
+
+def _awaited_fencing(session: Session, names: tuple[str, ...]) -> str:
+    """A forecast expects a fencing to succeed, so it is no obstacle until it has failed. But it may take minutes."""
+    lost = [view.node for view in session.status().nodes if view.unclean]
+    if not lost or not session.client.has_cluster:
+        return ""
+    from hashell.status.overview import instances
+
+    parts = {part for name in names for part in (name, *members_of(session.applied().cib, name))}
+    waits = any(
+        one.may_run_on or not (one.nodes or one.is_to_stop) for one in instances(session) if one.resource in parts
+    )
+    return stated(names, f"is waiting for the fencing of {listed(lost)}. See: status") if waits else ""
 
 
 def _state(session: Session, name: str, role: str) -> str:

@@ -202,7 +202,7 @@ def _constraints(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Sus
             text = f"The colocation {one.id} keeps {subject} away from {one.with_resource or 'each other'}"
         elif one.rules:
             kind, is_against = RULE, any((parse_score(rule.score or "") or 0) < 0 for rule in one.rules)
-            text = f"A rule of the location {one.id} forbids it"
+            text = f"A rule of the location {one.id} forbids it. Repair what it tests, or correct it; see"
         else:
             kind, is_against = "location", score < 0 or (score >= INFINITY and goal.node not in ("", one.node))
             text = f"The location {one.id} keeps {subject} {'off' if score < 0 else 'on'} {one.node}"

@@ -7,8 +7,10 @@ from collections.abc import Iterator
 from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding
 from hashell.status.findings.facts import Facts
 from hashell.status.findings.self_checks import names_silent_pings
+from hashell.status.missing_votes import way_to_quorum
 from hashell.views.times import since
 from hashelld import __version__
+from hashelld.cib.properties import NoQuorum, properties
 from hashelld.model.wording import listed, times
 from hashelld.wire.self_check import UNREPORTED_VERSION
 from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
@@ -22,9 +24,9 @@ def quorum(facts: Facts) -> Iterator[Finding]:
     if hidden and status.dc is None:
         blind = f". There has been no DC {since(min(hidden))}: {status.node} only knows what it runs itself"
     if not votes.has_quorum:
-        text = f"{status.node or 'the cluster'} has no quorum ({votes.reason}){blind}"
-        advice = "start the other nodes; if they are off for good, see: help cluster quorum force-start"
-        yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum", advice=advice)
+        stopped = ", so its services are stopped" * _has_stopped(facts)
+        text = f"{status.node or 'the cluster'} has no quorum ({votes.reason}){stopped}{blind}"
+        yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum", advice=way_to_quorum(status))
     elif status.dc is None and not facts.is_file:
         text = f"there is no DC: nothing is started or moved{blind}"
         yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum")
@@ -34,6 +36,14 @@ def quorum(facts: Facts) -> Iterator[Finding]:
     if status.watchdog is not None and status.watchdog.ended:
         text = f"{status.node} is being ended by its watchdog: {status.watchdog.ended}"
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=status.node, advice="see the log of hashelld")
+
+
+def _has_stopped(facts: Facts) -> bool:
+    """Does no-quorum-policy stop the services of the answering node, and is that done?"""
+    here, values = facts.status.node, properties(facts.cib)
+    places = [(*one.nodes, *one.may_run_on) for one in facts.instances if not one.agent.startswith("stonith:")]
+    is_due = values.no_quorum in (NoQuorum.STOP, NoQuorum.DEMOTE) and not values.is_in_maintenance
+    return is_due and facts.states.get(here) == "online" and bool(places) and not any(here in one for one in places)
 
 
 def unplanned(facts: Facts) -> Iterator[Finding]:
@@ -72,7 +82,7 @@ def settings(facts: Facts) -> Iterator[Finding]:
         everything = facts.within(facts.services)
         yield Finding(WARNING, "maintenance", "PAUSED", text, resources=everything, command="maintenance off")
     for text in _by_cause(facts.status.quorum.unsafe):
-        advice = "configure fencing, or accept that data may be lost"
+        advice = "to configure fencing, see: help fencing"
         if any(why and why in text for why in facts.status.pills.values()):
             advice = "until then, the resources of that node do not start elsewhere if it is lost"
         yield Finding(WARNING, "unsafe", "UNSAFE", text, advice=advice)

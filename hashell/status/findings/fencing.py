@@ -61,7 +61,7 @@ def devices(facts: Facts) -> Iterator[Finding]:
             text = "fencing is enabled, but there is no device: resources of a lost node are not started elsewhere"
             if facts.status.is_restricted:
                 text = "no fencing device is visible with your access rights: a lost node may not be fenced"
-            advice = "configure a device (ra list stonith), or property stonith-enabled=false"
+            advice = "to configure one, see: help fencing"
             yield Finding(WARNING, "device", "NO FENCE", text, resources=facts.within(facts.services), advice=advice)
         yield from _too_old(facts)
         return

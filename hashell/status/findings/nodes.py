@@ -8,6 +8,7 @@ from typing import Final
 
 from hashell.outcomes import CRITICAL, WARNING, Finding, NodeLine
 from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.fencing import failed_fencings
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
 from hashelld.model.wording import by_count, stated
@@ -76,7 +77,7 @@ def _unclean(facts: Facts, node: NodeLine, takeover: Takeover | None) -> Finding
         text += f". {_wait(takeover, facts.status.wall_ms)}"
     is_automatic = facts.status.fencing or (takeover is not None and takeover.due_ms)
     would_help = facts.status.dc is not None or facts.status.quorum.two_node
-    if would_help and not is_automatic:
+    if would_help and (name in failed_fencings(facts.status) or not is_automatic):
         text += f". Once you have made sure that it is powered off: node fence {name} --confirm"
     return Finding(CRITICAL, "unclean", "UNCLEAN", text, node=name, advice="see: help node fence")
 
@@ -86,7 +87,9 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     is_pacemaker = bool(facts.view.feature_set)
     start = "" if node.state == "arbiter lost" or is_pacemaker else f"cluster start {name}"
 
-    unheard = _UNHEARD + " If it is gone for good: cluster quorum set arbiter NODE|off" * (node.state == "arbiter lost")
+    unheard = _UNHEARD + ". If it is gone for good: cluster quorum set arbiter NODE|off" * (
+        node.state == "arbiter lost"
+    )
 
     def found(label: str, text: str, command: str = start, advice: str = unheard) -> Finding:
         advice = f"on {name}, run: systemctl start pacemaker" if is_pacemaker and not advice else advice

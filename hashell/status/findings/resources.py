@@ -25,6 +25,7 @@ from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
 _AWAY: Final = frozenset({"offline", "UNCLEAN", "pending"})
 _LIMIT: Final = "reached its failure limit on "
 """Begins the reason of a blocked resource that other findings tell."""
+_END_DOUBLE: Final = "if this lasts, stop the wrong copy by hand, then: resource cleanup "
 _WORKING: Final = ("planning", "executing")
 
 
@@ -50,7 +51,8 @@ def doubles(facts: Facts) -> Iterator[Finding]:
         if len(found.nodes) > 1 and found.resource not in told and len(found.nodes) > _most(facts, found):
             state = "promoted" if found.role == "Promoted" else "running"
             text = f"{found.resource} is {state} on {listed(found.nodes)} at the same time: compare its data there"
-            yield Finding(CRITICAL, "double", "DOUBLE", text, found.resource, command=f"resource why {found.resource}")
+            command, advice = f"resource why {found.resource}", _END_DOUBLE + found.resource
+            yield Finding(CRITICAL, "double", "DOUBLE", text, found.resource, command=command, advice=advice)
 
 
 def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Sequence[Incident]) -> Finding:
@@ -58,7 +60,7 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
     where = f"running on {listed(sorted({node for one in incidents for node in one.nodes}))} at the same time"
     if not first.is_over:
         text = f"{service} is {where} {since(first.at_ms)}: compare its data there"
-        return Finding(CRITICAL, "double", "DOUBLE", text, names[0], resources=names, command="history splits")
+        return Finding(CRITICAL, "double", "DOUBLE", text, names[0], "", names, "history splits", _END_DOUBLE + service)
     often = counts_of(incidents, facts.status, facts.cib).total()
     span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
@@ -108,6 +110,7 @@ def crash_loops(facts: Facts) -> Iterator[Finding]:
     if not loops:
         return
     limits = {(one.resource, one.node) for one in facts.prospects.limits()}
+    last = {(without_number(one.resource), one.node): one for one in facts.status.incidents if one.kind == FAILURE}
     for node, count in loops:
         name = without_number(count.resource)
         parts = [one for one in facts.instances if one.resource == name and not (one.is_to_stop or one.is_removed)]
@@ -116,6 +119,7 @@ def crash_loops(facts: Facts) -> Iterator[Finding]:
             text = f"{name} has failed {times(count.in_a_row)} in a row on {node}, each time soon after its start"
             if count.pause_ms:
                 text += f"; the next attempt is delayed by {format_duration(count.pause_ms)}"
+            text += f". Last time, {cause_of(last[name, node]).removesuffix('.')}" if (name, node) in last else ""
             text += f". Fix the cause and run resource cleanup {name}, or set migration-threshold to let it move"
             yield Finding(WARNING, "looping", "LOOPING", text, name, node, command=f"resource why {name}")
 
@@ -169,7 +173,9 @@ def not_running(facts: Facts) -> Iterator[Finding]:
         names = tuple(one.resource for _, missing in services for one in missing)
         whether = f"{some(name for name, _ in services)} {by_count(len(services), 'runs', 'run')}"
         text = f"it is not known whether {whether} on {listed(nodes, 'or')}"
-        yield Finding(CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, advice="see: resource why")
+        yield Finding(
+            CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, command=f"resource why {names[0]}"
+        )
 
 
 def _is_displaced_device(facts: Facts, missing: Sequence[Instance]) -> bool:
@@ -260,9 +266,15 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
     why = facts.obstacles.get(first.resource) or why or facts.prospects.why_stopped(first.resource)
     why = why or _awaited_fencing(facts)
     busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
-    if not busy and first.fail_counts and "next attempt" not in why and facts.prospects.is_retried(first.resource):
+    if not busy and first.fail_counts and not _is_paused(facts, first) and facts.prospects.is_retried(first.resource):
         busy = "; the cluster keeps trying"
     return f"{subject} {state}{f': {why}' if why else ''}{busy}"
+
+
+def _is_paused(facts: Facts, one: Instance) -> bool:
+    """Does the DC tell that it waits for its next attempt?"""
+    paused = (count.resource for view in facts.status.nodes for count in view.status.failures if count.pause_ms)
+    return one.resource in facts.blocked and one.resource in map(without_number, paused)
 
 
 def _awaited_fencing(facts: Facts) -> str:

@@ -126,15 +126,19 @@ def test_quorum_as_text_and_as_data() -> None:
         ),
     )
     found = said(shell, "cluster quorum")
+    advice = "check the power and network of node4, then: cluster start node4. "
+    advice += "If it is gone for good, make sure that it is powered off, then: cluster quorum force-start"
     assert found.text.splitlines() == [
         "quorum   NO",
         "verdict  without quorum: 2 <= 4/2",
         "votes    2 of 4 expected, 3 needed",
         "rule     majority",
         "voters   node1 1, node2 1, node3 1, node4 1 (arbiter)",
+        "missing  node4",
         "modes    wait_for_all, last_man_standing 10s",
         "ping     10.0.0.9 answers, routers SILENT",
         "UNSAFE   no fencing",
+        f"to do    {advice}",
     ]
     assert found.data == {
         "has_quorum": False,
@@ -148,6 +152,8 @@ def test_quorum_as_text_and_as_data() -> None:
         "voters": voters,
         "modes": ["wait_for_all", "last_man_standing 10s"],
         "arbiter": "node4",
+        "missing": ["node4"],
+        "advice": advice,
         "ping": {"10.0.0.9": True, "routers": False},
         "disk": "",
         "changing": False,

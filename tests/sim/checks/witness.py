@@ -15,6 +15,8 @@ from hashelld.wire.client import (
     Answer,
     Changed,
     Cleanup,
+    FenceNode,
+    ForceStart,
     GetForecast,
     GetLog,
     MakeCommit,
@@ -79,7 +81,7 @@ class SimClient:
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """A change or a forecast takes time; the daemon answers everything else at once."""
         changes = MakeCommit | SetAttribute | Cleanup | Acknowledge | SetTicket | RecordCommand
-        if isinstance(request, changes | GetLog | GetForecast):
+        if isinstance(request, changes | FenceNode | ForceStart | GetLog | GetForecast):
             return self._world.answer(self._node, request, timeout_ms)
         answer = self._world.ask(self._node, request).answer
         if answer is None:

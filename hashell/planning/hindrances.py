@@ -1,0 +1,50 @@
+"""What `resource why` adds to the scores: the commands that let a resource run, and what rules have seen."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from hashell.outcomes import RuleTested, Why
+from hashell.planning.obstacles.find import missed_goals
+from hashell.planning.obstacles.words import obstacles_of
+from hashell.session.goals import Goal, Want
+from hashell.session.session import Session
+from hashelld.cib.lang.format_sets import Ids, format_rule
+from hashelld.cib.resources import is_promotable
+from hashelld.cib.view import ClusterView
+from hashelld.model.constraint import Location
+from hashelld.model.rule import AttributeTest, Condition, Rule
+from hashelld.policy.active import observed
+
+
+def with_hindrances(session: Session, why: Why) -> Why:
+    """Obstacles are those of the cluster as it is, so a draft has none."""
+    view, name = session.view(), why.explanation.resource
+    wants = (Want.RUNNING, Want.PROMOTED) if is_promotable(view.cib, name) else (Want.RUNNING,)
+    missed = () if session.is_dirty else missed_goals(session, [Goal(want, name) for want in wants])
+    why = replace(why, obstacles=obstacles_of([one for one in missed if one.is_explained]))
+    return replace(why, rules=tuple(_rules(view, why)))
+
+
+def _rules(view: ClusterView, why: Why) -> Iterator[RuleTested]:
+    """The locations whose rules lower a score of the resource, or hold back what it needs."""
+    scores = (*why.explanation.scores, *why.explanation.promotion)
+    sources = {part.source for score in scores for part in score.contributions if part.score < 0}
+    sources |= {f"location {one.object}" for one in why.obstacles}
+    ruled = (one for one in view.cib.constraints if isinstance(one, Location) and one.rules)
+    found = [one for one in ruled if sources & {f"location {one.id}", f"location {one.id} for the role"}]
+    nodes = observed(view).nodes if found else ()
+    for one in found:
+        names = sorted(set(_attributes(one.rules)) - {"#uname"})
+        values = {str(node.id): {name: node.attributes.get(name) for name in names} for node in nodes if names}
+        yield RuleTested(one.id, " ".join(format_rule(rule, Ids(frozenset())) for rule in one.rules), values)
+
+
+def _attributes(conditions: Iterable[Condition]) -> Iterator[str]:
+    for one in conditions:
+        if isinstance(one, AttributeTest):
+            yield one.attribute
+        elif isinstance(one, Rule):
+            yield from filter(None, (one.score_attribute, *_attributes(one.conditions)))

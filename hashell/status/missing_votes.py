@@ -1,0 +1,30 @@
+"""Who is missing from the quorum, and how to get it back."""
+
+from __future__ import annotations
+
+from hashelld.model.wording import by_count, listed
+from hashelld.wire.client import StatusIs
+
+
+def missing_voters(status: StatusIs) -> list[str]:
+    """The voters that the answering node does not hear."""
+    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+    return sorted(status.quorum.voters.keys() - heard)
+
+
+def way_to_quorum(status: StatusIs) -> str:
+    """What to do without quorum. The way that needs no other node comes last, with what to make sure of."""
+    quorum, missing = status.quorum, missing_voters(status)
+    if quorum.has_quorum or not status.node:
+        return ""
+    if not missing or quorum.decision == "quorum":
+        return "if this lasts, check the network and see the log of the cluster's daemon"
+    back = f"check the power and network of {listed(missing)}, then"
+    if status.view is not None and not status.view.is_of_hashelld:
+        return f"{back} run there: systemctl start pacemaker"
+    back += f": cluster start {' '.join(missing)}"
+    if status.node in (quorum.arbiter, *quorum.remotes):
+        return back
+    alone = f"node fence {missing[0]} --confirm" if quorum.decision == "claim" else "cluster quorum force-start"
+    they_are = by_count(len(missing), "it is", "they are")
+    return f"{back}. If {they_are} gone for good, make sure that {they_are} powered off, then: {alone}"

@@ -1,0 +1,1 @@
+"""Broken clusters, and an administrator who does only what the shell prints."""
