@@ -59,7 +59,7 @@ class NotWritten(Refused):
 
 def read_file(path: str, form: Form | None = None) -> str:
     """The text of a file, by default of a configuration. `Refused` if it cannot be read, with the place."""
-    return text_from(read_bytes(path), path, form)
+    return text_from(read_unpacked(path), path, form)
 
 
 def text_from(data: bytes, path: str, form: Form | None = None) -> str:
@@ -80,6 +80,19 @@ def read_bytes(path: str) -> bytes:
         return content_of(path, takes_pipe=True) if path != "-" else all_of(_standard_input().read)
     except OSError as error:
         raise Refused(f"{name_of(path)}: {error.strerror}", code="not-read", file=name_of(path)) from None
+
+
+def read_unpacked(path: str) -> bytes:
+    """The same, decompressed if it is bzip2: Pacemaker keeps the inputs of its scheduler in that form."""
+    data = read_bytes(path)
+    if not data.startswith(b"BZh"):
+        return data
+    import bz2
+
+    try:
+        return all_of(bz2.BZ2File(BytesIO(data)).read)
+    except (OSError, EOFError) as error:
+        raise Refused(f"{name_of(path)} cannot be decompressed: {error}", code="not-read", file=name_of(path)) from None
 
 
 def names_in_folder(path: str) -> tuple[str, ...] | None:
@@ -145,6 +158,7 @@ def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644,
 
     With `is_versioned`, its time of change serves as its version, and is always later than that of the old file.
     """
+    content = _packed(path, content)
     if _by_caller("replace", path, content, new_mode) is not None:
         return
     with _reported(path):
@@ -163,6 +177,7 @@ def write_file(path: FilePath, content: str | bytes) -> None:
     It is replaced as a whole where that is possible. It is overwritten in place if it belongs to another user, has
     several names, or cannot be renamed.
     """
+    content = _packed(path, content)
     if _by_caller("write", path, content) is not None:
         return
     with _reported(path):
@@ -355,6 +370,15 @@ def _reported(path: FilePath) -> Iterator[None]:
         raise NotWritten(path, error.strerror or str(error)) from None
     except UnicodeEncodeError:
         raise NotWritten(path, "the text is not valid UTF-8") from None
+
+
+def _packed(path: FilePath, content: str | bytes) -> str | bytes:
+    """Pacemaker decompresses a file by its name, so a text in FILE.bz2 has to be compressed."""
+    if not (isinstance(content, str) and os.fspath(path).endswith(".bz2")):
+        return content
+    import bz2
+
+    return bz2.compress(content.encode())
 
 
 def _encoded(content: str | bytes) -> bytes:

@@ -14,7 +14,7 @@ from hashell.api.cli.lines import run_lines
 from hashell.api.cli.options import TAB, parse
 from hashell.api.cli.sessions import back_end_of, follow_variables, open_session
 from hashell.grammar.helptext import usage_help
-from hashell.settings import CHECK_NODE, HOST, SERVE, prefer
+from hashell.settings import AS_CRM, CHECK_NODE, HOST, SERVE, prefer
 from hashell.start import run_program
 from hashell.views.redaction.streams import say
 from hashell.views.render import show
@@ -38,7 +38,8 @@ def _run(argv: list[str]) -> int:
         return answer_tab(argv[1], argv[2], argv[3:])
     if argv in ([SERVE], [CHECK_NODE]):
         return answer_other_host(argv[0], main)
-    arguments = parse(argv)
+    is_crm = argv[:1] == [AS_CRM]
+    arguments = parse(argv[1:] if is_crm else argv)
     hosts = hosts_of(arguments)
     prefer(os.environ)
     if "version" in arguments.flags:
@@ -53,6 +54,7 @@ def _run(argv: list[str]) -> int:
     follow_variables(arguments)
     back_end = back_end_of(arguments)
     session = open_session(arguments, back_end)
+    session.options.is_crm = is_crm
     try:
         if "complete" in arguments.values:
             return print_completions(session, arguments.values["complete"])

@@ -161,7 +161,7 @@ class InstalledAgents:
 
         None if it is not installed here. A full name is returned without looking it up.
         """
-        parts = text.split(":", 2)
+        parts = text.replace("::", ":", 1).split(":", 2)
         if len(parts) == 3 and parts[0] == "ocf":
             return Agent(*parts) if all(parts) else None
         if parts[0] in STANDARDS and len(parts) > 1:

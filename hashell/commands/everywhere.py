@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from hashell.errors import Usage
+from hashell.grammar.bind import level_named
 from hashell.grammar.kinds import Kind
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of
@@ -40,7 +41,8 @@ def cd(session: Session, level: LevelPath = "..") -> Outcome:
     """Go to another level; without a level, one up."""
     words = [part for part in level.split("/") if part not in ("", ".")]
     place = "" if level.startswith("/") else session.level
-    for part in words:
+    for word in words:
+        part = level_named([word]) or word
         if part == "..":
             place = ""
         elif place or part not in LEVELS or part == EVERYWHERE:

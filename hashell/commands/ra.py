@@ -30,7 +30,7 @@ _HELP = {
 
 
 def _providers(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    if before[:1] != ("ocf",):
+    if before[-1:] != ("ocf",):
         return [Hint("", "only the class ocf has providers")]
     counts = Counter(name.split(":")[1] for name, _title in scope.agents.offered() if name.startswith("ocf:"))
     return [Candidate(name, counted(count, "agent")) for name, count in counts.most_common()]
@@ -86,13 +86,19 @@ def ra_providers(session: Session, type_: AgentType) -> Outcome:
 
 
 @command("ra", "info", aliases=("meta",), examples=("ra info ocf:heartbeat:IPaddr2", "ra info IPaddr2"))
-def ra_info(session: Session, agent: AgentName) -> Outcome:
+def ra_info(
+    session: Session, agent: AgentName, class_: AgentClass | None = None, provider: Provider | None = None
+) -> Outcome:
     """Describe an agent and its parameters.
 
     * marks the required parameters. It also shows the timeouts that the agent recommends.
     """
+    agent = ":".join(filter(None, (class_, provider, agent)))
     found = session.agents.resolve(agent)
     metadata = None if found is None else session.agents.metadata(found)
+    if metadata is None and found is not None and found.standard in ("lsb", "systemd", "service"):
+        title = agents_of(session, found.standard).get(found)
+        metadata = None if title is None else Metadata(agent=found.type, shortdesc=title)
     if metadata is None:
         if found is not None and found.standard in ("ocf", "stonith") and found in agents_of(session, found.standard):
             how = how_to_ask(found.standard, found.type)

@@ -16,13 +16,17 @@ from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
+from hashelld.model.pattern import pattern
 from hashelld.model.resource import AttributeSet, NvPair
-from hashelld.model.rule import DateTest, Rule
+from hashelld.model.rule import DateSpan, DateTest, Rule
 
 
 FOR: Final = "for"
 REBOOT: Final = "reboot"
 _STRONGEST: Final = "INFINITY"
+_ISO: Final = pattern(r"P[\dT]")
+_CALENDAR: Final = pattern(r"P(?=\d+[YM])(?:(\d{1,4})Y)?(?:(\d{1,4})M)?((?:[\dT].*)?)\Z")
+"""A duration of ISO 8601 that begins with years or months."""
 _DURATIONS: Final = ("10min", "30min", "1h", "2h", "8h")
 
 
@@ -71,14 +75,18 @@ NodeFor = Annotated[str, Kind(name="node", help="a node, optionally followed by:
 
 
 def read_lifetime_request(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
-    """Parse `NODE … [on|off] [for DURATION|reboot]`; raises `Usage`."""
+    """Parse `NODE … [on|off] [for DURATION|reboot]`; raises `Usage`. As in crmsh, `PT5M` and `reboot` need no `for`."""
     for_ms, until_reboot = None, False
     known = session.node_names()
+    tail = None
     if FOR in words and FOR not in known:
         at = words.index(FOR)
         words, tail = words[:at], words[at + 1 :]
+    elif words and words[-1] not in known and (words[-1] == REBOOT or _ISO.match(words[-1])):
+        words, tail = words[:-1], words[-1:]
+    if tail is not None:
         until_reboot = tail == (REBOOT,)
-        for_ms = parse_duration(tail[0]) if len(tail) == 1 and not until_reboot else None
+        for_ms = lifetime_ms(tail[0], now_of(session)) if len(tail) == 1 and not until_reboot else None
         if not until_reboot and not for_ms:
             raise Usage(f"'for {' '.join(tail)}' is not a duration. Use for 30min, for 2h or for reboot")
     is_on = None
@@ -93,6 +101,19 @@ def read_lifetime_request(session: Session, words: tuple[str, ...]) -> LifetimeR
         for_ms=for_ms,
         until_reboot=until_reboot,
     )
+
+
+def lifetime_ms(text: str, now_ms: int) -> int | None:
+    """A duration that begins now, so it may have years and months: `P1M`. None if the text is no duration."""
+    calendar = _CALENDAR.match(text)
+    if calendar is None:
+        return parse_duration(text)
+    from hashelld.policy.dates import date_changes_ms
+
+    months = DateSpan(fields=(("months", str(12 * int(calendar[1] or 0) + int(calendar[2] or 0))),))
+    after_ms = date_changes_ms(DateTest(operation="in_range", start=moment_of(now_ms), duration=months), now_ms)
+    rest_ms = parse_duration(f"P{calendar[3]}") if calendar[3] else 0
+    return None if after_ms is None or rest_ms is None else after_ms - 1000 - now_ms // 1000 * 1000 + rest_ms
 
 
 def end_of(session: Session, for_ms: int) -> str:

@@ -16,7 +16,8 @@ from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.references import names_in, referrers
-from hashelld.model.resource import Tag
+from hashelld.cib.resources import is_promotable
+from hashelld.model.resource import Primitive, Tag
 
 
 TYPES: Final = (
@@ -86,6 +87,12 @@ def is_joining(cib: Cib, word: str) -> bool:
     return word in (AND, "or") and cib.find(word) is None
 
 
+def is_selector(cib: Cib, word: str) -> bool:
+    """Can this word be part of a selection?"""
+    is_keyword = word in ("xml", "changed", AND, "or") or word.startswith(("type:", "tag:", "related:", OBSCURE))
+    return is_keyword or any(sign in word for sign in "*?[") or any(one.id == word for one in cib.objects)
+
+
 def patterns_in(words: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Split the words of a selection: those that select objects, and the patterns of `obscure:PATTERN`."""
     chosen = tuple(word for word in words if word != "xml" and not word.startswith(OBSCURE))
@@ -104,6 +111,8 @@ def _one(session: Session, cib: Cib, word: str) -> set[str]:
         return {o.id for o in cib.objects if before.get(key_of(o)) != o}
     kind, colon, name = word.partition(":")
     if colon and kind == "type":
+        if name in ("ms", "master"):
+            return {o.id for o in cib.resources if type_of(o) == "clone" and is_promotable(cib, o.id)}
         if name not in TYPES:
             raise NoSuch(f"There is no type '{name}'. {did_you_mean(name, TYPES)}".strip())
         return {o.id for o in cib.objects if type_of(o) == name}
@@ -113,8 +122,8 @@ def _one(session: Session, cib: Cib, word: str) -> set[str]:
             known = [o.id for o in cib.objects if isinstance(o, Tag)]
             raise NoSuch(f"There is no tag '{name}'. {did_you_mean(name, known)}".strip(), about=name)
         return {name, *tag.members}
-    if colon and kind == "related" and name in ids:
-        return _related(cib, name)
+    if colon and kind == "related" and (related := _related(cib, name) if name in ids else _of_agent(cib, name)):
+        return related
     if any(sign in word for sign in "*?["):
         return {one for one in ids if fnmatch.fnmatchcase(one, word)}
     if word not in ids:
@@ -122,6 +131,12 @@ def _one(session: Session, cib: Cib, word: str) -> set[str]:
             f"There is no object '{word}' in this configuration. {did_you_mean(word, ids)}".strip(), about=word
         )
     return {word}
+
+
+def _of_agent(cib: Cib, name: str) -> set[str]:
+    """The primitives whose agent has this in its name, which may be written without the provider."""
+    agents = {o.id: o.agent for o in cib.resources if isinstance(o, Primitive) and o.agent is not None}
+    return {one for one, agent in agents.items() if name and name in f"{agent} {agent.standard}:{agent.type}"}
 
 
 def _related(cib: Cib, name: str) -> set[str]:

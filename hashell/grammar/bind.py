@@ -12,6 +12,7 @@ from hashell.grammar.kinds import BadWord
 from hashell.grammar.mistake import SHOWN_MAX, BadLine, Mistake, did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, exact_command
 from hashell.grammar.scope import Scope
+from hashell.grammar.spellings import SPELLINGS
 from hashell.grammar.words import Word, join, split
 from hashelld.model.duration import parse_duration
 
@@ -33,6 +34,8 @@ _NEWER: Final = frozenset({"apply", "failback", "discard", "tree", "undo"})
 """These commands do not take away the abbreviations of older ones: `resource fail` stays `resource failcount`."""
 _NEWER_AT_TOP: Final = frozenset({"describe", "undo"})
 """The same for commands of the top whose names a level had before: `describe` in `script` stays `script show`."""
+_IN_CONFIGURE: Final = ("cib", "ra", "history")
+"""crmsh has these levels inside `configure`, too."""
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
 
 
@@ -65,9 +68,14 @@ def resolve(line: str, words: list[Word], level: str) -> Target:
     if words[0].text in PROGRAMS and len(words) > 1:
         inner = resolve(line, words[1:], "")
         return msgspec.structs.replace(inner, used=inner.used + 1)
+    if [word.text for word in words[:2]] == ["site", "ticket"]:
+        return Target(level="cluster", command=exact_command("cluster", "ticket"), used=2)
     target = _step(line, words[0], level)
     if target.command is not None or len(words) == 1:
         return target
+    if target.level == "configure" and words[1].text in _IN_CONFIGURE:
+        inner = resolve(line, words[1:], "")
+        return msgspec.structs.replace(inner, used=inner.used + 1)
     inner = _step(line, words[1], target.level, is_below=True)
     return msgspec.structs.replace(inner, used=2)
 
@@ -100,8 +108,8 @@ def _step(line: str, word: Word, level: str, *, is_below: bool = False) -> Targe
         if found is not None and (place == level or word.text not in _NEWER_AT_TOP):
             return Target(level=place, command=found, used=1)
     names = _names(level, is_below=is_below)
-    # As in crmsh, the case of commands does not matter.
-    for name in (word.text, word.text.lower()):
+    # As in crmsh, the case of commands does not matter, and - stands for _.
+    for name in (word.text, word.text.lower(), word.text.replace("-", "_")):
         if name in names:
             return names[name]
     return _abbreviated(line, word, level, names)
@@ -180,8 +188,7 @@ class _Binder:
 
     def bind(self) -> Call:
         rest = self.rest
-        while self.at < len(self.words) and len(self.mistakes) < SHOWN_MAX:
-            word = self.words[self.at]
+        while len(self.mistakes) < SHOWN_MAX and (word := self._next()) is not None:
             if rest and rest[0].kind.is_raw:
                 self._raw(rest[0])
                 break
@@ -211,6 +218,26 @@ class _Binder:
             common=frozenset(self.common),
             wait_ms=self.wait_ms,
         )
+
+    def _next(self) -> Word | None:
+        """The next word that has a meaning, in hashell's spelling."""
+        while self.at < len(self.words):
+            word = self.words[self.at]
+            if (spelled := self._spelling(word.text)) != "":
+                return word if spelled is None else msgspec.structs.replace(word, text=spelled)
+            self.at += 1
+        return None
+
+    def _spelling(self, text: str) -> str | None:
+        """hashell's word for a keyword of crmsh; None if it is none, or if it can be the next argument."""
+        spelled = SPELLINGS.get(self.command.path, {}).get(text)
+        if spelled is None or not self.rest or text.startswith("-"):
+            return spelled
+        kind = self.rest[0].kind
+        if not (self.rest[0].is_optional or kind.words):
+            return None
+        names = () if self.scope is None else kind.candidates(self.scope, tuple(self.texts))
+        return None if any(one.text == text for one in names) else spelled
 
     def _raw(self, parameter: Parameter) -> None:
         """All further words, also those that look like options; only --json, --yes and --dry-run are hashell's own."""

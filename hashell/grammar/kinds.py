@@ -21,7 +21,7 @@ from hashelld.model import duration, score
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.node import Node
-from hashelld.model.resource import Clone, Group, Primitive, Template
+from hashelld.model.resource import Clone, Group, Primitive, Tag, Template
 
 
 Offer = Callable[[Scope, tuple[str, ...]], Iterable[Candidate]]
@@ -86,7 +86,10 @@ class Kind(msgspec.Struct, frozen=True, kw_only=True):
         return [] if self.offer is None else list(self.offer(scope, before))
 
     def matches(self, pattern: str, scope: Scope, before: tuple[str, ...]) -> list[str] | None:
-        """The resources and constraints that a pattern stands for; None if the word is no pattern."""
+        """The resources and constraints that a pattern or a tag stands for; None if the word is neither."""
+        if self.takes_patterns and self.name == "resource" and isinstance(tag := scope.cib().find(pattern), Tag):
+            known = {one.text for one in self.candidates(scope, before)}
+            return [name for name in tag.members if name in known]
         if not self.takes_patterns or not any(sign in pattern for sign in "*?["):
             return None
         from fnmatch import fnmatchcase

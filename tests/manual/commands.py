@@ -13,8 +13,8 @@ from hashell.cluster.recipes.catalog import find_recipe, origins
 from hashell.cluster.recipes.recipe import Recipe
 from hashell.compat.crmsh import lines as crmsh
 from hashell.compat.crmsh.arguments import read_arguments
-from hashell.compat.crmsh.declared import divided, taken
-from hashell.compat.crmsh.table import INSTEAD, ROWS
+from hashell.compat.crmsh.declared import divided
+from hashell.compat.crmsh.table import ROWS
 from hashell.compat.pcs import line as pcs
 from hashell.compat.pcs.options import admitted
 from hashell.compat.pcs.table import find, next_words
@@ -156,12 +156,10 @@ class Commands:
 
     def _crm(self, words: list[str], document: str) -> None:
         words = read_arguments([*words, "FILE"] if self._is_mention and words[-1:] == ["-f"] else words).words
-        if not words or (self._is_mention and {words[0], " ".join(words[:2])} & INSTEAD.keys()):
+        if not words:
             return
-        path, arguments = crmsh._command_of(session_of(""), join(words), words)
-        if (row := ROWS.get(path)) is None:
+        path, arguments = crmsh.command_of(session_of(""), join(words))
+        if (row := ROWS.get(path)) is None or row.function is None:
             self._hashell(words, document)
-        elif row.function is None:
-            self._hashell([*path.split(), *taken(row, path, arguments)], document)
-        elif options := divided(row, path, taken(row, path, arguments))[1]:
+        if row is not None and (options := divided(row, path, arguments)[1]):
             self._bound(join([*path.split(), *options, "--help"]), "")

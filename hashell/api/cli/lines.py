@@ -54,6 +54,10 @@ def _prompt_or_script(session: Session, back_end: BackEnd, *, commits: bool = Fa
 def _run_line(session: Session, line: str) -> Ran:
     """Run a line of the prompt. An internal error ends the command, not the shell with its draft."""
     try:
+        if session.options.is_crm:
+            from hashell.compat.crmsh.lines import run_at_prompt
+
+            return run_at_prompt(session, line)
         return run_line(session, line)
     except HashellError:
         raise

@@ -62,7 +62,7 @@ def _concerns_shadows(arguments: Arguments) -> bool:
         return "shadow" in arguments.values or any(
             word in arguments.values["complete"] for word in ("cib ", "-c ", "--shadow")
         )
-    return "shadow" in arguments.values or not arguments.words or arguments.words[0] == "cib"
+    return "shadow" in arguments.values or not arguments.words or "cib" in arguments.words[:2]
 
 
 def _add_stores(session: Session, arguments: Arguments, cluster: str) -> None:

@@ -12,9 +12,9 @@ from typing import Final, cast
 import msgspec
 
 from hashell.errors import HashellError, Refused, Usage
-from hashell.grammar.bind import Call, Target, call_at
+from hashell.grammar.bind import Call, Target, call_at, level_named
 from hashell.grammar.kinds import Use
-from hashell.grammar.registry import EVERYWHERE, LEVELS, Parameter
+from hashell.grammar.registry import EVERYWHERE, Parameter
 from hashell.grammar.words import join
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import secrets_of_command
@@ -166,7 +166,7 @@ def _entered(wanted: Call | Target | None) -> list[str]:
         return [wanted.level]
     if wanted is None or wanted.command.path != "cd":
         return []
-    return [part for path in wanted.arguments for part in str(path).split("/") if part in LEVELS and part != EVERYWHERE]
+    return [level for path in wanted.arguments for part in str(path).split("/") if (level := level_named([part]))]
 
 
 def _paths(call: Call) -> Iterator[tuple[Parameter, tuple[str, ...]]]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.errors import Incomplete
+from hashell.errors import Incomplete, NoSuch
 from hashell.grammar.kinds import Kind, choice, ticket_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
@@ -25,6 +25,7 @@ Action = Annotated[
         "revoke:withdraw the ticket, and apply the loss-policy of its resources",
         "standby:stop these resources before the ticket is revoked",
         "activate:end the standby",
+        "show:show the ticket, or all",
     ),
 ]
 Ticket = Annotated[str, Kind(name="ticket", help="a ticket's name", offer=ticket_candidates)]
@@ -45,8 +46,10 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
     If booth manages the ticket, use booth's commands instead; see hashell-sites(7).
     """
     known = {one.ticket: one for one in ticket_lines(session.applied_view())}
-    if action is None:
-        return _table(tuple(known.values()))
+    if action is None or action == "show":
+        if ticket is not None and ticket not in known:
+            raise NoSuch(f"There is no ticket '{ticket}'. {did_you_mean(ticket, known)}".strip())
+        return _table(tuple(one for one in known.values() if ticket in (None, one.ticket)))
     if ticket is None:
         raise Incomplete(f"cluster ticket {action}", "the name of a ticket", "TICKET")
     refuse_option(ticket)

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.checks import Origin, check_all, check_change
 from hashell.configuration.masking import shown_pair
-from hashell.grammar.kinds import ShowSecrets
+from hashell.grammar.kinds import ShowSecrets, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.session import Session
 from hashelld.cib.diff import unified
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.wording import counted
+
+
+Scores = Annotated[str, choice("scores:show the scores of the nodes instead")]
 
 
 @command(CONFIGURE, "diff", examples=("configure diff",))
@@ -42,11 +47,15 @@ def configure_verify(session: Session) -> Outcome:
 
 
 @command(CONFIGURE, "preview", aliases=("simulate", "ptest"), examples=("configure preview",))
-def configure_preview(session: Session) -> Outcome:
+def configure_preview(session: Session, scores: Scores | None = None) -> Outcome:
     """Show what a commit of the draft would do, and why.
 
     Nothing is changed.
     """
+    if scores:
+        from hashell.commands.resource.show import resource_scores
+
+        return resource_scores(session)
     from hashell.configuration.gate.dry_run import preview_draft
 
     return preview_draft(session)

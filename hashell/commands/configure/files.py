@@ -6,6 +6,7 @@ from typing import Annotated
 
 import msgspec
 
+from hashell.caller import CALLER
 from hashell.commands.apply.command import ExitCode, IfVersion, Prune, ShowSecrets, Source
 from hashell.configuration.changes import (
     CONFIGURE,
@@ -17,7 +18,7 @@ from hashell.configuration.changes import (
 )
 from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
 from hashell.configuration.masking import shown_pair
-from hashell.configuration.selection import Selector, part, patterns_in, selected
+from hashell.configuration.selection import Selector, is_selector, part, patterns_in, selected
 from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import DryRun, OutputPath, Path, flag
 from hashell.grammar.registry import command
@@ -158,9 +159,13 @@ def configure_save(session: Session, path: OutputPath, *selection: Selector) -> 
 
     The format is CIB XML if the file name ends in .xml or you add `xml`. Passwords are saved in clear text;
     obscure:PATTERN masks the values whose names match. A new file is readable only by its owner.
+    Except with --host, the file may also follow the selection.
     """
     from hashelld.cib.xml.tree import writable
 
+    files = [word for word in (path, *selection) if not is_selector(session.cib(), word)]
+    if len(files) == 1 and CALLER.get() is None:  # With --host, only the first word names a file of the user.
+        path, selection = files[0], tuple(word for word in (path, *selection) if word != files[0])
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)
     whole = obscured(without_records(session.cib()), patterns)

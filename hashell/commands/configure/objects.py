@@ -125,9 +125,12 @@ def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade
     """Delete resources, constraints and other objects.
 
     The cluster stops running resources first. The command is refused if other objects refer to them; --cascade or
-    --force changes or deletes those objects too.
+    --force changes or deletes those objects too. A stopped primitive takes its locations along. At a terminal, that
+    holds for all that refers to a stopped primitive, a group or a clone; outside a draft, you are asked first.
     """
-    cascade = cascade or session.options.force
+    from hashell.status.deletion import agree_on_cascade
+
+    cascade = cascade or session.options.force or agree_on_cascade(session, (id_, *more))
     edits = attempt(lambda: change.delete(session.draft.cib, (id_, *more), cascade=cascade))
     gone = [edit.id for edit in edits if isinstance(edit, Delete)]
     changed = [edit.object.id for edit in edits if isinstance(edit, Put)]

@@ -8,8 +8,8 @@ from typing import Annotated
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.masking import shown
 from hashell.configuration.selection import TYPES, Selector, part, patterns_in, selected
-from hashell.errors import NoSuch
-from hashell.grammar.kinds import Kind, ShowSecrets, Use, flag
+from hashell.errors import NoSuch, Usage
+from hashell.grammar.kinds import Kind, ShowSecrets, Use, choice, flag
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import obscured
@@ -23,6 +23,7 @@ from hashelld.model.options import CLUSTER_PROPERTIES, cluster_property
 
 
 AllIds = Annotated[bool, flag("also print ids that nothing refers to")]
+Format = Annotated[str, choice("svg", "dot", "txt", help="it must agree with the suffix of the file")]
 PictureFile = Annotated[
     str, Kind(name="file", help="FILE.svg, FILE.dot or FILE.txt; - prints it", is_path=True, use=Use.WRITE)
 ]
@@ -78,7 +79,7 @@ def configure_show(
     examples=("configure graph", "configure graph cluster.svg", "configure graph cluster.dot"),
     changes=True,
 )
-def configure_graph(session: Session, file: PictureFile | None = None) -> Outcome:
+def configure_graph(session: Session, file: PictureFile | None = None, format_: Format | None = None) -> Outcome:
     """Show the constraints as a graph.
 
     The graph has colocations, orders and preferred nodes. It is text, or a picture in a file.
@@ -88,6 +89,8 @@ def configure_graph(session: Session, file: PictureFile | None = None) -> Outcom
     from hashell.client.dot import draw
     from hashell.views.graphs.configuration import configuration_graph
 
+    if format_ and not (file or "").endswith(f".{format_}"):
+        raise Usage(f"The name of the file determines the format: use {file}.{format_}")
     drawing = configuration_graph(session.cib())
     text = draw(drawing, file or "-")
     return Listing(text=text, language="text") if text else Message(text=f"Wrote {file}.", data={"file": file})

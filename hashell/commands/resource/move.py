@@ -80,13 +80,15 @@ def resource_move(
     It fails if the resource does not arrive, except for a resource that you have stopped.
 
     With --keep or without a node, the constraint remains until `resource clear`; with `for 2h`, it expires after that
-    time. In a CIB file or a shadow, it always remains.
+    time. In a CIB file or a shadow, it always remains. `force` after the node keeps it, and also bans the node that
+    the resource leaves.
     """
     cib = session.applied().cib
     resource_of(cib, resource)
     if resource in obstacles(cib):
         check_runnable(session, cib, resource)
-    destination = _read_destination(session, node)
+    is_forced = "force" in node and "force" not in session.node_names()
+    destination = _read_destination(session, tuple(word for word in node if not is_forced or word != "force"))
     moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, destination) else None)
     if not destination.nodes:
         session.running.goals = (Goal(Want.RUNNING, resource, is_implied=True, before=cib),)
@@ -94,13 +96,16 @@ def resource_move(
     target = destination.nodes[0]
     if moved.is_on(session, target):
         raise Refused(f"{moved} already runs on {target}.")
-    edits = _edits(session, preference(resource, target, moved.role_name), destination)
+    left_nodes = active_nodes(session, resource) if is_forced else ()
+    bans = [ban(resource, left_nodes[0])] if len(left_nodes) == 1 and target not in left_nodes else []
+    edits = _edits(session, destination, preference(resource, target, moved.role_name), *bans)
     session.running.goals = (Goal(Want.ON_NODE, resource, target, is_of_role=bool(moved.role)),)
-    if keep or destination.for_ms or not session.client.has_cluster:
-        told = f"{moved} moves to {target} and stays there {_told_end(resource, destination)}"
+    if keep or is_forced or destination.for_ms or not session.client.has_cluster:
+        stays = f"and stays there{f', banned from {left_nodes[0]},' if bans else ''} {_told_end(resource, destination)}"
+        told = f"{moved} moves to {target} {stays}"
         said = carry_out(session, edits, told, wait=wait or session.options.wait)
         if session.running.has_waited and moved.is_on(session, target):
-            return replace(said, text=f"{moved} runs on {target} and stays there {_told_end(resource, destination)}")
+            return replace(said, text=f"{moved} runs on {target} {stays}")
         return said
     session.intend(edits=edits)
     left = f"{preference_id(resource)} may still bind {resource} to {target}. To delete it: resource clear {resource}"
@@ -169,17 +174,16 @@ def _ban(session: Session, moved: _Moved, destination: LifetimeRequest, *, wait:
     nodes = destination.nodes or moved.nodes(session)
     if len(nodes) != 1:
         raise Refused(f"{moved} runs {moved.whereabouts(session)}: name the node.")
-    edits = _edits(session, ban(moved.resource, nodes[0], moved.role_name), destination)
+    edits = _edits(session, destination, ban(moved.resource, nodes[0], moved.role_name))
     session.running.goals += (Goal(Want.OFF_NODE, moved.resource, nodes[0], is_of_role=bool(moved.role)),)
     told = f"{moved} is banned from {nodes[0]} {_told_end(moved.resource, destination)}"
     return carry_out(session, edits, told, wait=wait)
 
 
-def _edits(session: Session, made: Location, destination: LifetimeRequest) -> tuple[Edit, ...]:
-    """The edits that add a constraint, for as long as the user has asked."""
-    return move_edits(
-        session.applied().cib, until(made, end_of(session, destination.for_ms) if destination.for_ms else None)
-    )
+def _edits(session: Session, destination: LifetimeRequest, *made: Location) -> tuple[Edit, ...]:
+    """The edits that add constraints, for as long as the user has asked."""
+    end = end_of(session, destination.for_ms) if destination.for_ms else None
+    return move_edits(session.applied().cib, *(until(one, end) for one in made))
 
 
 def _is_disabled(session: Session, resource: ResourceId) -> bool:

@@ -121,6 +121,8 @@ def _tuned(
         sets = kind.sets_of(resource_of(session.cib(), resource))
         given = {p.name: p.value or "" for p in pairs_of(sets)}
         return _pairs(resource, tuple(given.items()), name)
+    if verb == "set" and value is None and name is not None and "=" in name[1:]:
+        name, _, value = name.partition("=")
     if name is None or (verb == "set") != (value is not None):
         needed = "a name and a value to set" if verb == "set" else "a name to delete, and no value"
         raise Incomplete(f"resource {kind.word}", needed, "RESOURCE set NAME VALUE | delete NAME | show [NAME]")

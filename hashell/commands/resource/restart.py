@@ -3,31 +3,44 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import Final
+from typing import Annotated, Final
 
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import end_of
 from hashell.configuration.objects import carry_out, obstacles_to, resource_of, settle, with_meta
 from hashell.errors import Failed, Refused
-from hashell.grammar.kinds import NodeRef, ResourceRef
+from hashell.grammar.kinds import Kind, ResourceRef, node_candidates, resource_candidates
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome
+from hashell.grammar.scope import Scope
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
+from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.moves import ban, until
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
 
 
 _ROLE: Final = "target-role"
 _BAN_MARGIN_MS: Final = 60_000
 """The ban that stops an instance outlasts the wait for the stop by this much, in case the clocks differ."""
+
+
+def _more(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    nodes = node_candidates(scope) if len(before) == 1 else []
+    return [] if set(before[1:2]) & set(scope.node_names()) else [*nodes, *resource_candidates(scope, before)]
+
+
+More = Annotated[
+    str, Kind(name="node or resource", help="one node, or more resources", offer=_more, is_known_only=True)
+]
 
 
 @command(
@@ -37,11 +50,12 @@ _BAN_MARGIN_MS: Final = 60_000
     examples=("resource restart web", "resource restart proxies node2"),
     in_web=True,
 )
-def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
+def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Outcome:
     """Stop a resource, and start it again.
 
     The target-role is restored afterwards, even after a failure. An unmanaged resource cannot be restarted. The exit
-    code is 1 if the node is fenced during the restart, for example after a failed stop.
+    code is 1 if the node is fenced during the restart, for example after a failed stop. Several resources all stop
+    before any starts again, and those among them that were stopped start, too.
 
     With a node, only the clone instance on that node restarts. It is stopped by a temporary ban, so its promoted role
     may move to another node. If the shell is killed, the ban expires after the time limit of the wait; `resource clear`
@@ -50,16 +64,18 @@ def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | No
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
     cib = session.applied().cib
-    if blocked := obstacles_to(session, cib, resource):
+    node = NodeId(more[0]) if more and more[0] in session.node_names() else None
+    names = (resource,) if node else (resource, *map(ResourceId, more))
+    if blocked := [text for name in names for text in obstacles_to(session, cib, name)]:
         raise Refused("\n".join(blocked))
-    if value_of(resource_of(cib, resource).meta, _ROLE) == "Stopped":
+    if len(names) == 1 and value_of(resource_of(cib, resource).meta, _ROLE) == "Stopped":
         raise Refused(f"{resource} is stopped: resource start {resource}")
     if node is not None:
         if node not in active_nodes(session, resource):
             raise Refused(f"{resource} does not run on {node}; it runs {whereabouts(session, resource)}.")
         if any(isinstance(cib.find(name), Clone | Bundle) for name in (resource, *containers_of(cib, resource))):
             return _restart_instance(session, resource, node)
-    return _restart(session, resource)
+    return _restart(session, names)
 
 
 def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, ...], node: NodeId | None) -> None:
@@ -88,36 +104,49 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
     raise Refused(f"{text}\n{why}", problems=problems_of(missed))
 
 
-def _intend(session: Session, resource: ResourceId, stop: tuple[Edit, ...], node: NodeId | None = None) -> None:
-    _check_stoppable(session, resource, stop, node)
+def _intend(
+    session: Session, names: tuple[ResourceId, ...], stop: tuple[Edit, ...], node: NodeId | None = None
+) -> None:
+    for name in names:
+        _check_stoppable(session, name, stop, node)
     cib, where = session.applied().cib, f" on {node}" if node else ""
-    session.running.goals = (Goal(Want.RUNNING, resource, is_implied=bool(active_nodes(session, resource))),)
+    session.running.goals = tuple(Goal(Want.RUNNING, one, is_implied=bool(active_nodes(session, one))) for one in names)
     session.intend(
-        f"stop {resource}{where}, wait until it is stopped, and start it again",
-        edits=(Put(resource_of(cib, resource)),),
-        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
+        *(f"stop {name}{where}, wait until it is stopped, and start it again" for name in names),
+        edits=tuple(Put(resource_of(cib, name)) for name in names),
+        events=(
+            lambda view: replace(view, cib=apply(cib, stop)),
+            lambda view: replace(view, cib=apply(cib, _starts(cib, cib, names))),
+        ),
     )
 
 
-def _restart(session: Session, resource: ResourceId) -> Message:
+def _starts(before: Cib, now: Cib, names: tuple[ResourceId, ...]) -> tuple[Edit, ...]:
+    """The edits that restore the target-roles, except for Stopped."""
+    roles = ((name, value_of(resource_of(before, name).meta, _ROLE)) for name in names)
+    return tuple(
+        edit for one, role in roles for edit in with_meta(now, one, _ROLE, "Started" if role == "Stopped" else role)
+    )
+
+
+def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
     from hashell.status.unmet_changes import troubles
 
     cib = session.applied().cib
-    before = value_of(resource_of(cib, resource).meta, _ROLE)
-    stop = with_meta(cib, resource, _ROLE, "Stopped")
-    _intend(session, resource, stop)
-    status, nodes = session.status(), active_nodes(session, resource)
+    stop = tuple(edit for name in names for edit in with_meta(cib, name, _ROLE, "Stopped"))
+    _intend(session, names, stop)
+    status, nodes = session.status(), {name: active_nodes(session, name) for name in names}
     try:
         carry_out(session, stop, "", wait=True)
         if found := troubles(session):
-            raise Failed("\n".join((f"{resource} was not restarted:", *found)))
+            raise Failed("\n".join((f"{listed(names)} {'were' if names[1:] else 'was'} not restarted:", *found)))
     finally:
-        session.commit(with_meta(session.applied().cib, resource, _ROLE, before))
+        session.commit(_starts(cib, session.applied().cib, names))
     settle(session)
-    _tell_fencing(session, resource, nodes, status)
-    return Message(
-        text=f"{resource} was restarted; it runs {whereabouts(session, resource)}.", data={"resource": resource}
-    )
+    for name in names:
+        _tell_fencing(session, name, nodes[name], status)
+    text = "\n".join(f"{name} was restarted; it runs {whereabouts(session, name)}." for name in names)
+    return Message(text=text, data={"resource": names[0], "resources": list(names)})
 
 
 def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> Message:
@@ -127,7 +156,7 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     usual = ban(resource, node)
     name = ConstraintId(f"{usual.id}-restart")
     stop = (Put(until(replace(usual, id=name), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
-    _intend(session, resource, stop, node)
+    _intend(session, (resource,), stop, node)
     status = session.status()
     try:
         carry_out(session, stop, "", wait=True)

@@ -123,9 +123,10 @@ def resource_constraints(session: Session, resource: ResourceRef) -> Outcome:
 
 
 @command("resource", "operations", examples=("resource operations web", "resource operations web node1"))
-def resource_operations(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
+def resource_operations(session: Session, resource: ResourceRef | None = None, node: NodeRef | None = None) -> Outcome:
     """Show the newest result of each operation of a resource."""
-    wanted = {resource, *members_of(session.cib(), resource)}
+    cib = session.cib()
+    wanted = {resource, *members_of(cib, resource)} if resource else {one.id for one in cib.resources}
     rows, words = [], []
     for view in session.status().nodes:
         for result in sorted(view.status.operations, key=lambda r: r.call):

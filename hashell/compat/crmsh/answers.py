@@ -133,7 +133,7 @@ def ticket(session: Session, call: Call) -> Reply:
     action, name = [*call.names, "", ""][:2]
     asked = {"show": ("-G", "granted"), "time": ("-G", "last-granted"), "delete": ("-D", "granted")}.get(action)
     if asked is None or not name:
-        return [["cluster", "ticket", *([] if call.names == ["show"] else call.names)]]
+        return None
     found = _short(tool(session, "crm_ticket", "-t", name, *asked, *(["--force"] if session.options.force else [])))
     if action != "show" or found.code:
         return found

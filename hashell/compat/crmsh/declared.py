@@ -1,7 +1,7 @@
 """What a command of crmsh declares, and the check of a line against that.
 
-A line reaches its command only with what the command carries out. Harmless words are taken out. All else is refused,
-here or by hashell's own command, which takes nothing that its signature does not name.
+A line reaches its command only with what the command carries out. All else is refused, here or by hashell's own
+command, which takes nothing that its signature does not name.
 """
 
 from __future__ import annotations
@@ -31,44 +31,34 @@ class Call(msgspec.Struct, frozen=True):
     """Those words of the row's `reads` that were given."""
 
 
-Reply = Answer | list[Words] | None
-"""The answer; or commands of hashell that do the work; or None: hashell's command of this name takes the line."""
+Reply = Answer | Words | None
+"""The answer; or hashell's command that does the work; or None: hashell's command of this name takes the line."""
 
 
 class Row(msgspec.Struct, frozen=True):
-    """A command of crmsh that differs from hashell's. Keys of `harmless` and `refused` may name several words."""
+    """A command of crmsh that differs from hashell's. A key of `refused` may name several words."""
 
     function: Callable[[Session, Call], Reply] | None = None
     most: int = ANY
     """So many arguments the function reads."""
     reads: str = ""
     """The keywords that the function carries out."""
-    harmless: dict[str, str] = {}
-    """Words that are ignored, with the reason why that does no harm."""
     refused: dict[str, str] = {}
     """Words that hashell's command would take for something else, with what to do instead."""
-    spelled: dict[str, str] = {}
-    """Words that hashell spells in another way."""
     takes_options: bool = False
-    """The function is also given words such as `--json`. Otherwise they go to the commands that it returns."""
+    """The function is also given words such as `--json`. Otherwise they go to the command that it returns."""
     answers: bool = False
     """The function prints by itself. A line with options of hashell goes to hashell's command instead."""
-
-    def is_harmless(self, word: str) -> bool:
-        """Is this word ignored?"""
-        return _found(self.harmless, word) is not None
-
-
-def taken(row: Row, path: str, words: Words) -> Words:
-    """The words without the harmless ones, in hashell's spelling. Raises `Refused`."""
-    for word in words:
-        if advice := _found(row.refused, word.partition("=")[0] if word.startswith("--") else word):
-            raise Refused(f"{path}: {word} is not offered: {advice}.")
-    return [row.spelled.get(word, word) for word in words if not row.is_harmless(word)]
+    is_for_scripts: bool = False
+    """At the prompt, hashell's command takes the line: it asks, and a shadow keeps what others commit meanwhile."""
 
 
 def divided(row: Row, path: str, words: Words) -> tuple[Call, Words]:
     """What the row's function is given, and the options that are hashell's own. Raises `Refused`."""
+    for refused, advice in row.refused.items():
+        for word in words:
+            if (word.partition("=")[0] if word.startswith("--") else word) in refused.split():
+                raise Refused(f"{path}: {word} is not offered: {advice}.")
     keywords = frozenset(row.reads.split()).intersection(words)
     names: Words = []
     options: Words = []
@@ -79,7 +69,3 @@ def divided(row: Row, path: str, words: Words) -> tuple[Call, Words]:
     if len(names) > row.most:
         raise Refused(f"{path}: too many arguments: '{names[row.most]}'")
     return Call(names, keywords), options
-
-
-def _found(reasons: dict[str, str], word: str) -> str | None:
-    return next((reason for words, reason in reasons.items() if word in words.split()), None)

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Final
 
-from hashell.compat.crmsh.declared import Call, Reply, Row, Words, divided, taken
-from hashell.compat.crmsh.table import INSTEAD, ROWS
+from hashell.compat.crmsh.declared import Call, Reply, Row, Words, divided
+from hashell.compat.crmsh.table import ROWS
 from hashell.compat.run import Answer
-from hashell.errors import HashellError, Refused
-from hashell.grammar.bind import resolve
-from hashell.grammar.registry import EVERYWHERE, LEVELS
+from hashell.errors import HashellError, Refused, Usage
+from hashell.grammar.bind import HELP, meant
 from hashell.grammar.words import join, split
-from hashell.outcomes import Message
+from hashell.outcomes import Listing, Message
 from hashell.run import Ran, mask_error, run_line
 from hashell.session.session import Session
 from hashell.views.redaction.streams import complain, say
@@ -22,16 +22,12 @@ from hashell.views.render import show
 
 
 CONFIGURE: Final = "configure"
-_OTHER_LEVELS: Final = frozenset({"site", "corosync", "cibstatus", "template", "assist"})
-_IN_CONFIGURE: Final = ("cib", "ra", "history")
-"""crmsh has these levels inside `configure`, too."""
 _TO_SHADOW: Final = ("cib new", "cib use", "cib import")
 """If one of these fails, the script ends: its next lines are meant for a shadow, and would change the cluster."""
-_LEAVE: Final = frozenset({"quit", "exit", "bye", "up", "end", "back", "..", "cd"})
-_LEVELS: Final = {name: name for name in LEVELS if name not in ("", EVERYWHERE)} | {
-    alias: name for name, level in LEVELS.items() for alias in level.aliases
+_NOT_IN_SCRIPTS: Final = {
+    "undo": "use hashell undo",  # crmsh has no such command, and with -F a stray line would change the cluster unasked.
+    "options user": "use hashell as that user",
 }
-_ABBREVIATED_MIN: Final = 3
 
 
 def run(session: Session, line: str, place: str = "", rows: Mapping[str, Row] = ROWS) -> bool:
@@ -54,67 +50,70 @@ def finish(session: Session) -> bool:
     return not session.is_dirty or run(session, "commit")
 
 
-def level_of(word: str) -> str:
-    """The level that a word means; crmsh also takes the beginning of a name. Empty if it is no level."""
-    if word in _OTHER_LEVELS:
-        return word
-    found = {name for name in _LEVELS.values() if len(word) >= _ABBREVIATED_MIN and name.startswith(word)}
-    return _LEVELS.get(word) or (found.pop() if len(found) == 1 else "")
+def run_at_prompt(session: Session, line: str) -> Ran:
+    """Run a line of the prompt. After `hashell`, as in `hashell status`, it is not translated."""
+    path, words = command_of(session, line)
+    row = ROWS.get(path)
+    if row is None or row.is_for_scripts or line.split()[0] == "hashell":
+        return run_line(session, line)
+    session.begin(line.strip())
+    if not (row.answers or path == "status") or path == "cluster ticket":
+        return _as_ran(_carried_out(session, row, path, words))
+    # hashell's own answer says that it is of a shadow, takes patterns and options, and explains a mistake.
+    if session.client.has_cluster and not any(word.startswith("--") for word in words):
+        with suppress(Refused, Usage):
+            if row.function and isinstance(
+                answer := _answer_of(session, row.function, path, divided(row, path, words)[0]), Answer
+            ):
+                return _as_ran(answer)
+    return run_line(session, line)
+
+
+def command_of(session: Session, line: str) -> tuple[str, Words]:
+    """The full name of a line's command, however it is abbreviated, and the words behind it."""
+    words = split(line)
+    target = meant(line, words, session.level, session) if words and words[-1].text not in HELP else None
+    if target is None or target.command is None:
+        return "", []
+    return target.command.path, [word.text for word in words[target.used :]]
 
 
 def _answered(session: Session, line: str, rows: Mapping[str, Row]) -> Answer:
-    words = [word.text for word in split(line)]
-    if words[0] in _LEAVE and session.level == CONFIGURE and not finish(session):
+    path, words = command_of(session, line)
+    if path in ("up", "cd", "quit") and session.level == CONFIGURE and not finish(session):
         session.discard()  # As crmsh does: the script goes on without these changes.
         run_line(session, line)
         return Answer(code=1)
-    if level_of(words[0]) == CONFIGURE and words[1:2] and words[1] in _IN_CONFIGURE:
-        return _answered(session, join(words[1:]), rows)
-    if len(words) == 1 and not session.level and (level := level_of(words[0])) in LEVELS and level:
-        session.enter(level)
-        return Answer()
-    path, arguments = _command_of(session, line, words)
-    if path == "undo":  # crmsh has no such command, and with -F a stray line would change the cluster unasked.
-        raise Refused("undo is not offered: use hashell undo.")
-    row = rows.get(path)
-    if row is None:
-        return _shown(run_line(session, line))  # As typed: quotes and rules stay as they are.
-    session.begin(line.strip())
+    if path in _NOT_IN_SCRIPTS:
+        raise Refused(f"{path} is not offered: {_NOT_IN_SCRIPTS[path]}.")
     try:
-        with session.marking.command():
-            return _carried_out(session, row, path, taken(row, path, arguments))
+        if path not in rows:
+            return _shown(run_line(session, line))  # As typed: quotes and rules stay as they are.
+        session.begin(line.strip())
+        done = _carried_out(session, rows[path], path, words)
     except HashellError:
         session.is_finished = path in _TO_SHADOW
         raise
+    return done if isinstance(done, Answer) else _shown(done)
 
 
-def _command_of(session: Session, line: str, words: Words) -> tuple[str, Words]:
-    """The full name of a line's command, however it is abbreviated, and the words behind it."""
-    named = "" if session.level else level_of(words[0])
-    level, rest = (named, words[1:]) if named else (session.level, words)
-    path = f"{level} {''.join(rest[:1]).replace('-', '_')}".strip()
-    for key in (level, path):
-        if key in INSTEAD:
-            raise Refused(f"{key} is not offered: use hashell {INSTEAD[key]}.")
-    if path == "site ticket":
-        return path, rest[1:]
-    target = resolve(line, split(line), session.level)
-    return "" if target.command is None else target.command.path, words[target.used :]
-
-
-def _carried_out(session: Session, row: Row, path: str, words: Words) -> Answer:
-    own = [[*path.split(), *words]]
+def _carried_out(session: Session, row: Row, path: str, words: Words) -> Answer | Ran:
     call, options = divided(row, path, words)
-    reply = None if row.function is None or (row.answers and options) else _answer_of(session, row.function, path, call)
-    if isinstance(reply, Answer):
-        return reply
-    answer = Answer()
-    for command in own if reply is None else [[*one, *options] for one in reply]:
-        complain(answer.err)
-        answer = _shown(run_line(session, join(["hashell", *command] if session.level else command)))
-        if answer.code:
-            break
-    return answer
+    with session.marking.command():
+        is_own = row.answers and bool(options)
+        reply = None if row.function is None or is_own else _answer_of(session, row.function, path, call)
+        if isinstance(reply, Answer):
+            return reply
+        command = [*path.split(), *words] if reply is None else [*reply, *options]
+        return run_line(session, join(["hashell", *command] if session.level else command))
+
+
+def _as_ran(done: Answer | Ran) -> Ran:
+    if isinstance(done, Ran):
+        return done
+    if done.code:
+        raise Refused((done.out + done.err).strip())
+    return Ran(Listing(text=done.out + done.err, language="text"))
 
 
 def _answer_of(session: Session, function: Callable[[Session, Call], Reply], path: str, call: Call) -> Reply:

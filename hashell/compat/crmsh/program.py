@@ -11,15 +11,16 @@ import hashell
 from hashell.client.variables import shadow_named
 from hashell.compat.connection import session_here, with_shadows
 from hashell.compat.crmsh.arguments import USAGE, Arguments, read_arguments
-from hashell.compat.crmsh.lines import finish, level_of, run
+from hashell.compat.crmsh.lines import finish, run
 from hashell.compat.crmsh.shadows import LIVE
 from hashell.errors import HashellError, Usage
 from hashell.files import name_of, read_file, typed_line
+from hashell.grammar.bind import level_named
 from hashell.grammar.pasted import script
 from hashell.grammar.words import join
 from hashell.session.options import Options
 from hashell.session.session import Session
-from hashell.settings import HOST
+from hashell.settings import AS_CRM, HOST
 from hashell.views.redaction.streams import complain, say
 from hashelld.model.text import COMMANDS
 
@@ -48,7 +49,7 @@ def _run(arguments: Arguments) -> int:
     if "help" in arguments.flags:
         say(USAGE)
         return 0
-    is_level = len(arguments.words) == 1 and bool(level_of(arguments.words[0]))
+    is_level = len(arguments.words) == 1 and level_named(arguments.words) is not None
     file = arguments.values.get("file")
     if file is None and (is_level or not arguments.words) and sys.stdin.isatty() and sys.stdout.isatty():
         _start_prompt(arguments)
@@ -102,10 +103,10 @@ def _script(session: Session, arguments: Arguments, path: str) -> bool:
 
 
 def _start_prompt(arguments: Arguments) -> NoReturn:
-    """Become hashell, with the same options."""
+    """Become hashell, with the same options. Its prompt runs the lines with `run_at_prompt`."""
     options = [f"--{name}" for name in ("force", "wait") if name in arguments.flags]
     if shadow := arguments.values.get("shadow"):
         options += ["--shadow", "" if shadow == LIVE else shadow]
-    command = [sys.executable, "-P", "-m", "hashell", *options, *map(level_of, arguments.words)]
+    command = [sys.executable, "-P", "-m", "hashell", AS_CRM, *options, *arguments.words]
     packages = str(Path(hashell.__file__).parents[1])
     os.execve(command[0], command, {**os.environ, "PYTHONPATH": packages, HOST: ""})  # noqa: S606 - our own program

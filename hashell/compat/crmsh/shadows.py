@@ -53,14 +53,6 @@ def _created(session: Session, name: str) -> Answer:
     return Answer(err=f"INFO: {name} shadow CIB created\n")
 
 
-def use(session: Session, call: Call) -> Reply:
-    """Work on a shadow, or on the cluster."""
-    names = [name for name in call.names if name != LIVE]
-    for name in names:
-        shadows.demand(session, name)
-    return [["cib", "use", *names]]
-
-
 def listed(session: Session, _call: Call) -> Reply:
     """The names, one on each line."""
     return Answer("".join(f"{name}\n" for name in session.shadow_names()))
@@ -69,12 +61,12 @@ def listed(session: Session, _call: Call) -> Reply:
 def commit(session: Session, call: Call) -> Reply:
     """As in crmsh, only errors stand against the commit, and a procedure that it would cross."""
     session.options.is_force_given = session.options.force
-    return [["cib", "commit", *call.names, "--force", "--yes"]]
+    return ["cib", "commit", *call.names, "--force", "--yes"]
 
 
 def reset(_session: Session, call: Call) -> Reply:
     """crmsh does not ask."""
-    return [["cib", "reset", *call.names, "--yes"]]
+    return ["cib", "reset", *call.names, "--yes"]
 
 
 def delete(session: Session, call: Call) -> Reply:

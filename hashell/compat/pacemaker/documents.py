@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, INVALID, ToolFailed
 from hashell.errors import Refused
-from hashell.files import read_bytes
+from hashell.files import read_unpacked
 from hashell.session.draft import edited
 from hashell.session.session import Session
 from hashelld.answers.own_properties import without_own
@@ -82,7 +82,7 @@ def parsed(tree: Element) -> Cib:
 def xml_in(path: str) -> str:
     """The text; `-` is standard input. Raises `ToolFailed` if it cannot be read, and `XmlRefused` if it is no text."""
     try:
-        return text_of(read_bytes(path), XML)
+        return text_of(read_unpacked(path), XML)
     except Refused as refusal:
         raise ToolFailed(ERROR, str(refusal)) from None
     except TextRefused as refusal:

@@ -7,7 +7,7 @@ import time
 from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, EXISTS, USAGE, ToolFailed
-from hashell.configuration.lifetimes import moment_of
+from hashell.configuration.lifetimes import lifetime_ms, moment_of
 from hashell.planning.expiry import has_expired
 from hashelld.agents.shims.options import Options
 from hashelld.answers.crm_resource import named
@@ -66,7 +66,7 @@ class _Move:
         whole = placed_as(self._cib, self._name)
         if "move" in options and not situation.view.feature_set and obstacles(self._cib).keys() & {self._name, whole}:
             raise ToolFailed(ERROR, f"hashelld does not run {self._name}: see hashell resource why {self._name}")
-        for_ms = time_ms(options, "lifetime")
+        for_ms = lifetime_ms(options.value("lifetime") or "", now_ms) or time_ms(options, "lifetime")
         self._end = None if for_ms is None else moment_of(now_ms + for_ms)
         stages = [(situation.node_id(at), one.stages[at]) for one in named(situation, whole) for at in one.active]
         active = {name for name, _ in stages}

@@ -413,6 +413,8 @@ def _by_path() -> dict[tuple[str, ...], Row]:
         paths: list[tuple[str, ...]] = [()]
         for word in row.words.split():
             paths = [(*path, one) for path in paths for one in word.split("|")]
+        if row.path.startswith(("resource defaults", "resource op defaults")):
+            paths += [("stonith", *path[1:]) for path in paths]  # In pcs 0.12, these are the same commands.
         found.update(dict.fromkeys(paths, row))
     return found
 

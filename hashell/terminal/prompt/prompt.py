@@ -24,7 +24,7 @@ from hashell.errors import HashellError
 from hashell.files import typed_line
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
-from hashell.outcomes import Message, Outcome, Planned
+from hashell.outcomes import Listing, Message, Outcome, Planned
 from hashell.run import Ran
 from hashell.session.draft import Stayed
 from hashell.session.session import Session
@@ -182,7 +182,8 @@ class Prompt:
                 show_piped(ran.outcome, program, as_json=ran.as_json)
             else:
                 self._show(ran)
-            self._print_remarks(found, ran.outcome)
+            if not isinstance(ran.outcome, Listing):  # `crm` answers lines that are mistakes to hashell.
+                self._print_remarks(found, ran.outcome)
             if step.rest and isinstance(ran.outcome, Message) and ran.exit_code:
                 return False  # In `verify; commit`, errors end the line, as they end a script.
         except Stayed:
@@ -293,21 +294,21 @@ class Prompt:
             redraw_soon(self._prompt.app)
 
     def _leave_draft(self) -> bool:
-        """Ask whether to commit, discard or keep the draft; True if the level may be left."""
+        """Ask whether to commit, discard or keep the draft; True if the level may be left. crmsh asks for y or n."""
         may_keep = self._session.draft_store is not None and not self._session.shadow
         choices = f"(c)ommit, (d)iscard, {'(k)eep for later, ' if may_keep else ''}(s)tay, or (diff)?"
         while True:
             sys.stdout.write("\n".join(paragraph(self._theme(), f"Not committed: {choices}")) + " ")
             sys.stdout.flush()
             match typed_line().strip().lower():
-                case "c" | "commit":
+                case "c" | "commit" | "y" | "yes":
                     self._show(self._run_line(self._session, "commit"))
                     return True
-                case "d" | "discard":
-                    self._session.discard()
-                    return True
-                case "k" | "keep" if may_keep:
+                case "k" | "keep" | "n" | "no" if may_keep:
                     self._session.drafts.set_aside()
+                    return True
+                case "d" | "discard" | "n" | "no":
+                    self._session.discard()
                     return True
                 case "s" | "stay" | "":
                     return False

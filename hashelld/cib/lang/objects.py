@@ -123,6 +123,7 @@ def read_agent(cursor: Cursor, word: Word) -> Agent:
         return Agent("", "", standard)
     if standard not in STANDARDS:
         cursor.report_unknown(word, standard, "agent class", STANDARDS)
+    rest = rest.removeprefix(":")  # Old versions of crm_mon print `ocf::heartbeat:IPaddr2`, and guides copy it.
     provider, type_ = "", rest
     if standard == "ocf":
         provider, inner, type_ = rest.partition(":")

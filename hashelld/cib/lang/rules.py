@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from hashelld.cib.lang.cursor import Cursor
+from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.pattern import pattern
@@ -118,6 +118,14 @@ def _take_role(cursor: Cursor) -> str | None:
 def read_rule_score(cursor: Cursor) -> tuple[str | None, str | None]:
     """If `SCORE:` is next, take it. Returns the score, or the name of the node attribute that contains it."""
     word = cursor.next
+    if (
+        word
+        and word.is_quoted
+        and word.text[:1] == "#"
+        and SCORE_TOKEN.match(word.text)
+        and not _is_comparison(cursor.peek(1))
+    ):
+        return None, cursor.take("score").text[:-1]  # The quotes only hide the # from a shell.
     text = cursor.take_score()
     if text is None or word is None:
         return None, None

@@ -138,7 +138,7 @@ def test_names_are_resolved_to_agents(places, text, expected):
         "nobody:Thing",
         "ocf:Absent",
         "systemd:",
-        "ocf::Thing",
+        "ocf:::Thing",
         "ocf:a:",
         "../heartbeat/Thing",
         "acme:../heartbeat/Thing",

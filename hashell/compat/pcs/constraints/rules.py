@@ -19,6 +19,7 @@ _TYPES: Final = ("string", "integer", "number", "version")
 _FIELDS: Final = {
     "hours": (0, 23), "monthdays": (1, 31), "weekdays": (1, 7), "yeardays": (1, 366), "yearsdays": (1, 366),
     "months": (1, 12), "weeks": (1, 53), "years": (0, 9999), "weekyears": (0, 9999), "moon": (0, 7),
+    "minutes": (0, 59), "seconds": (0, 59),
 }  # fmt: skip
 _OPERATORS: Final = ("and", "or")
 _PIECES: Final = re.compile(r"[()]|[^\s()]+")
@@ -125,9 +126,9 @@ class _Reader:
         found: dict[str, str] = {}
         while self.rest and self.rest[0] not in (*_OPERATORS, ")"):
             name, equals, value = self.next().partition("=")
-            if name not in _FIELDS or not equals:
+            if not equals or (name not in _FIELDS and (name, of) != ("days", "duration")):
                 raise self.wrong(f"unexpected '{name}{equals}{value}' in {of}")
-            if not _fits(value, *_FIELDS[name], is_range=of == "date-spec"):
+            if not _fits(value, *_FIELDS.get(name, (0, 0)), is_range=of == "date-spec"):
                 raise self.wrong(f"invalid {name} '{value}' in '{of}'")
             found[name] = value
         if not found:

@@ -10,23 +10,19 @@ import msgspec
 from hashell.compat.pcs.job import Changed, Job, Reply, own, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.foresight import effect_of, nodes_of, with_members
-from hashell.configuration.lifetimes import moment_of
+from hashell.configuration.lifetimes import lifetime_ms, moment_of
 from hashell.planning.expiry import has_expired
 from hashelld.cib import moves
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, apply
 from hashelld.cib.resources import clone_of, is_promotable
-from hashelld.model.duration import format_duration, parse_duration
+from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Bundle, Clone
-from hashelld.model.rule import DateSpan, DateTest
-from hashelld.policy.dates import date_changes_ms
 
 
 _LIFETIME: Final = "lifetime="
 _PROMOTED: Final = "Promoted"
-_CALENDAR: Final = re.compile(r"P?(?=\d+[YM])(?:(\d{1,4})Y)?(?:(\d{1,4})M)?((?:[\dT].*)?)\Z")
-"""A duration of ISO 8601 that begins with years or months; pcs lets its P be missing."""
 
 
 class _MoveRequest(msgspec.Struct, frozen=True):
@@ -69,14 +65,8 @@ def _read(job: Job, verb: str) -> _MoveRequest:
 
 def _span_ms(text: str, now_ms: int) -> int:
     """The milliseconds of a lifetime. As in ISO 8601, `5M` is five months, and `PT5M` five minutes."""
-    calendar = _CALENDAR.match(text)
-    if calendar is None:
-        span_ms = parse_duration(text) or parse_duration(f"P{text}")
-    else:
-        months = DateSpan(fields=(("months", str(12 * int(calendar[1] or 0) + int(calendar[2] or 0))),))
-        after_ms = date_changes_ms(DateTest(operation="in_range", start=moment_of(now_ms), duration=months), now_ms)
-        rest_ms = parse_duration(f"P{calendar[3]}") if calendar[3] else 0
-        span_ms = None if after_ms is None or rest_ms is None else after_ms - 1000 - now_ms // 1000 * 1000 + rest_ms
+    with_p = lifetime_ms(f"P{text}", now_ms)  # pcs lets the P be missing.
+    span_ms = with_p if re.match(r"\d+[YM]", text) and with_p else lifetime_ms(text, now_ms) or with_p
     if not span_ms:
         raise PcsRefused(f"'{text}' is not a valid lifetime, use a duration of ISO 8601 such as PT30M")
     return span_ms

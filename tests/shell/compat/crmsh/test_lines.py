@@ -8,14 +8,13 @@ import pytest
 
 from hashell.client.shadow import FileShadows
 from hashell.compat.crmsh.arguments import read_arguments
-from hashell.compat.crmsh.lines import finish, run
-from hashell.compat.crmsh.table import INSTEAD
+from hashell.compat.crmsh.lines import finish, run, run_at_prompt
 from hashell.errors import Usage
+from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.model.constraint import Location
-from hashelld.model.resource import value_of
-from tests.shell.memory import MemoryClient, TestAgents
+from tests.shell.memory import MemoryClient, Shell, TestAgents
 
 
 @pytest.fixture
@@ -25,7 +24,7 @@ def cluster() -> MemoryClient:
 
 def call(cluster: MemoryClient, *lines: str, force: bool = False) -> list[bool]:
     """Run the lines of a script in one session, with the end of the script."""
-    session = Session(cluster, Options(force=force, yes=force), agents=TestAgents())
+    session = Session(cluster, Options(force=force, yes=force, is_script=True), agents=TestAgents())
     return [*(run(session, line) for line in lines), finish(session)]
 
 
@@ -107,6 +106,7 @@ WRONG = {
     "configure delete nobody": "nobody",
     "status everything": "'everything' is not one of",
     "node fence node2": "use crm -F",
+    "corosync status": "see: cluster quorum",
     "nonsense": "no command 'nonsense'",
 }
 
@@ -119,18 +119,23 @@ def test_an_error_is_one_message_and_exit_code_1(cluster: MemoryClient, capsys: 
     assert WRONG[line] in err
 
 
-@pytest.mark.parametrize("name", INSTEAD)
-def test_what_is_not_offered_names_the_command_of_hashell(
-    cluster: MemoryClient, capsys: pytest.CaptureFixture[str], name: str
-):
-    assert not call(cluster, f"{name} x")[0]
-    assert f"{name} is not offered: use hashell {INSTEAD[name]}." in capsys.readouterr().err
+def test_the_prompt_translates_too():
+    shell = Shell(answers=True)
+    assert run_at_prompt(shell.session, "res status web").outcome.text == "resource web is running on: node1\n"
+    for line in ("resource", "migrate apps node3", "stop web", "configure delete web"):
+        run_at_prompt(shell.session, line)
+    assert "cli-prefer-apps" in names(shell.client)
+    assert "web-prefers-node1" not in names(shell.client)
+
+
+@pytest.mark.parametrize("line", ["hashell status", "status --json", "resource status w*", "resource move web", "# x"])
+def test_the_prompt_takes_what_only_hashell_knows(line: str):
+    assert run_at_prompt(Shell().session, line) == run_line(Shell().session, line)
 
 
 UNCHANGED = {
     "configure erase nodes": "use node delete",
-    "resource restart web node1": "no resource 'node1'",
-    "resource move web node2 reboot": "reboot",
+    "resource move web node2 reboot": "followed by a time",
     "resource operations web node1 node2": "too many arguments",
     "cluster init ocfs2": "is not offered",
     "cluster init sbd -S": "without disks",
@@ -138,7 +143,7 @@ UNCHANGED = {
     "cluster init sbd -s /dev/a -w softdog": "'softdog' is not the path of a watchdog",
     "cluster init -n sbd -s /dev/a node1=10.0.0.1 --own node1": "add --ssh",
     "options user hacluster": "is not offered",
-    "configure graph dot picture png": "use picture.png",
+    "configure graph dot picture svg": "use picture.svg",
 }
 
 
@@ -168,15 +173,6 @@ def test_any_spelling_of_a_command_is_translated(cluster: MemoryClient, lines: l
 def test_a_forced_move_bans_the_node_that_is_left_for_the_same_time(cluster: MemoryClient):
     assert all(call(cluster, "resource move web node2 PT1H force"))
     assert all(cluster.cib.find(name).rules for name in ("cli-prefer-web", "cli-ban-web-on-node1"))
-
-
-def test_several_resources_stop_before_one_starts_again(cluster: MemoryClient):
-    assert all(call(cluster, "resource restart web apps"))
-    roles = [
-        [value_of(cib.find(name).meta, "target-role") for name in ("web", "apps")]
-        for cib in (cluster.earlier[2], cluster.cib)
-    ]
-    assert roles == [["Stopped", "Stopped"], ["Started", "Started"]]
 
 
 @pytest.mark.parametrize("line", ["save web {}", "save {} web", "save xml web {}", "save xml {} web"])

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hashell.compat.crmsh.arguments import read_arguments
 from hashell.compat.crmsh.declared import Call, Row
-from hashell.compat.crmsh.table import INSTEAD, ROWS
+from hashell.compat.crmsh.table import ROWS
 from hashell.compat.crmsh.translation import move
 from hashell.errors import Usage
 from tests.shell.compat.crmsh.walk import faults, outcome
@@ -141,9 +141,17 @@ THE_SAME = {
     "history node PT1H 7 surplus": "the history may name what is gone, but has nothing of these",
     "history resource PT1H 7 surplus": "the history may name what is gone, but has nothing of these",
     "resource maintenance on true": "that is the default",
+    "resource move forever": "that is the default",
     "status inactive": "that is the default",
 }
 """Words that are carried out, and why the outcome is the same as without them."""
+NOT_OFFERED = (
+    *("corosync", "cibstatus", "template", "assist", "configure schema", "configure user", "script json"),
+    *(f"cluster {name}" for name in ("rename", "geo_init", "geo_join", "geo_init_arbitrator")),
+    *(f"history {name}" for name in ("detail", "graph", "session", "setnodes")),
+    *(f"options {name}" for name in ("colorscheme", "check_frequency", "check_mode", "skill_level")),
+    *(f"options {name}" for name in ("manage_children", "add_quotes", "user")),
+)
 ALWAYS_REFUSED = {
     "cluster crash_test": "it takes other tests",
     "cluster join": "it needs the token of a cluster",
@@ -175,7 +183,7 @@ def faults_of(path: str, words: list[str], folder: Path) -> list[str]:
 
 
 def is_offered(path: str) -> bool:
-    return not any(f" {name} " in f" {path.replace('-', '_')} " for name in INSTEAD)
+    return not any(f" {name} " in f" {path.replace('-', '_')} " for name in NOT_OFFERED)
 
 
 @pytest.mark.release
@@ -217,7 +225,7 @@ def test_every_option_of_the_program(crmsh: dict):
 
 UNREAD = {
     "a keyword": (
-        replace(ROWS["resource move"], function=lambda session, call: move(session, Call(call.names))),
+        replace(ROWS["resource move"], reads="force"),
         "resource move web node3 force: 'force' has no effect",
     ),
     "an argument": (

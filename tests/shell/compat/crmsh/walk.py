@@ -17,6 +17,7 @@ from hashell.compat.crmsh.declared import Row
 from hashell.compat.crmsh.lines import finish, run
 from hashell.compat.crmsh.table import ROWS
 from hashell.grammar.bind import resolve
+from hashell.grammar.spellings import SPELLINGS
 from hashell.grammar.words import split
 from hashell.session.intent import is_change
 from hashell.session.options import Options
@@ -84,11 +85,10 @@ def faults(
             found = outcome([*before, longer], folder, rows)
             if not found.is_good and found.state != untouched:
                 yield f"{longer}: is refused after it has changed something"
-            elif found.is_good and found == plain and not _is_harmless(line, word, rows):
+            elif found.is_good and found == plain and not _is_harmless(line, word):
                 yield f"{longer}: '{word}' has no effect"
 
 
-def _is_harmless(line: str, word: str, rows: Mapping[str, Row]) -> bool:
-    line = line.replace("configure cib", "cib").replace("configure ra ", "ra ").replace("configure history", "history")
-    command = None if line.startswith("site") else resolve(line, split(line), "").command
-    return command is not None and rows.get(command.path, Row()).is_harmless(word)
+def _is_harmless(line: str, word: str) -> bool:
+    command = resolve(line, split(line), "").command
+    return command is not None and SPELLINGS.get(command.path, {}).get(word) == ""
