@@ -2,6 +2,9 @@
 
 After each step of a day, every row that was acknowledged to the client must be on every server. Prints how long the
 client waited in each step. The folder of a day that fails is kept, with the logs of its hosts.
+
+With --random, a day consists of random events, and nobody helps but by the commands that `status` prints. Its folder is
+always kept.
 """
 
 from __future__ import annotations
@@ -15,23 +18,26 @@ import subprocess
 import sys
 import tempfile
 import traceback
+from collections.abc import Iterator
 from multiprocessing import Pool
 from pathlib import Path
 from random import Random
 
 import msgspec
 
+from tests.databases.accidents import events
 from tests.databases.database import Database
-from tests.databases.day import Result, morning
+from tests.databases.day import Day, Result, morning
 from tests.databases.galera import Galera
 from tests.databases.patroni import UnderPatroni
 from tests.databases.postgresql import Paf, Pgsql
+from tests.databases.random_run import RandomRun
 from tests.databases.redis import Redis
 from tests.databases.report import DayReport, table
 from tests.databases.steps import STEPS, pauses, steps_of
-from tests.labs.stacks.hashelld import Hashelld
-from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.loopback import ROOT, environment
 from tests.labs.stacks.patroni import TTL_MIN_S, Patroni, TunedPatroni
+from tests.labs.stacks.servers import HashelldLab, PacemakerLab
 from tests.labs.stacks.stack import Stack
 from tests.labs.waiting import let_pass
 from tests.needs import missing
@@ -42,37 +48,71 @@ DATABASES = {kind.name: kind for kind in (Paf, Pgsql, Galera, Redis)}
 
 def run_day(kind: type[Database], software: type[Stack], number: int, options: argparse.Namespace) -> DayReport:
     """Live through one day, and tell each step as it ends."""
-    title = f"{kind.name} on {software.name}, day {number}"
+    seed = options.seed + number - 1
+    title = f"{kind.name} on {software.name}, " + (f"seed {seed}" if options.random else f"day {number}")
     folder = Path(tempfile.mkdtemp(prefix=f"hashell-{kind.name}-{software.name}-"))
     results: list[Result] = []
     load = [os.getloadavg()[0]]
     try:
         with (
-            (folder / "ends-of-logs").open("w") as logs,
+            (folder / "log").open("w") as logs,
             contextlib.redirect_stdout(logs),
             morning(kind, software, folder, options.ttl if software is TunedPatroni else options.deadtime) as day,
         ):
-            _tell(f"{title}: started, {day.primary} is the primary")
-            steps = steps_of(kind, options.step, options.rounds)
-            for name, pause_s in zip(steps, pauses(steps, Random()), strict=True):
-                let_pass(pause_s)
-                results.append(done := day.live(name, STEPS[name]))
+            _tell(f"{title}: started in {folder}, {day.primary} is the primary")
+            for done, story in _random(day, seed, options.random) if options.random else _planned(day, options):
+                results.append(done)
                 load.append(os.getloadavg()[0])
-                _tell(f"{title}: {done}")
-                if options.timeline and software is Hashelld:
+                _tell(f"{title}: {len(results)}. {done}" + f" ({story})" * bool(story))
+                if options.timeline and software is HashelldLab:
                     _tell(day.timeline())
     except (AssertionError, subprocess.SubprocessError) as failure:
         _tell(f"{title}: FAILED, see {folder}\n{traceback.format_exc()}")
         return DayReport(kind.name, software.name, tuple(results), round(max(load), 1), str(failure) or "failed")
-    shutil.rmtree(folder)
+    if not options.random:
+        shutil.rmtree(folder)
     _tell(f"{title}: passed")
     return DayReport(kind.name, software.name, tuple(results), round(max(load), 1))
 
 
+def _planned(day: Day, options: argparse.Namespace) -> Iterator[tuple[Result, str]]:
+    steps = steps_of(type(day.database), options.step, options.rounds)
+    for name, pause_s in zip(steps, pauses(steps, Random()), strict=True):
+        let_pass(pause_s)
+        yield day.live(name, STEPS[name]), ""
+
+
+def _random(day: Day, seed: int, count: int) -> Iterator[tuple[Result, str]]:
+    yield from map(RandomRun(day).live, events(seed, count))
+    for node in day.stack.names:
+        print(f"the log of {node} is {day.stack.log(node)}")
+
+
+def _days_of(commit: str, options: argparse.Namespace) -> list[DayReport]:
+    """Run the same days with another commit's recipes and tests: it cannot be set up by today's manual."""
+    words = [f"--{name}={getattr(options, name)}" for name in ("rounds", "times", "jobs", "deadtime")]
+    words += [*options.databases, *(f"--step={name}" for name in options.step or ()), "--json"]
+    archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=False)
+    if archive.returncode:
+        sys.exit(f"--against: this repository has no commit '{commit}'")
+    _tell(f"First the days of {commit}.")
+    with tempfile.TemporaryDirectory(prefix="hashell-against-") as folder:
+        (root := Path(folder)).chmod(0o755)
+        subprocess.run(["tar", "-x", "-C", root], input=archive.stdout, check=True)
+        command = [sys.executable, "-m", "tests.databases", *words]
+        ran = subprocess.run(command, cwd=root, env=environment(root), stdout=subprocess.PIPE, check=False)
+    if not ran.stdout:
+        sys.exit(f"--against: the days of {commit} have not run")
+    reports = msgspec.json.decode(ran.stdout, type=list[DayReport])
+    return [msgspec.structs.replace(report, cluster=commit) for report in reports]
+
+
 def main(argv: list[str]) -> int:
     options = _parser().parse_args(argv)
+    if options.random and (options.pacemaker or options.patroni or options.against or options.step or options.timeline):
+        sys.exit("--random cannot be combined with --pacemaker, --patroni, --against, --step or --timeline")
     kinds = [DATABASES[name] for name in options.databases or DATABASES]
-    stacks = [Hashelld, Pacemaker] if options.pacemaker else [Hashelld]
+    stacks = [HashelldLab, PacemakerLab] if options.pacemaker else [HashelldLab]
     pairs: list[tuple[type[Database], type[Stack]]] = [(kind, software) for kind in kinds for software in stacks]
     if options.patroni:  # First, because these days are the longest.
         pairs = [(UnderPatroni, Patroni), (UnderPatroni, TunedPatroni), *pairs]
@@ -80,9 +120,10 @@ def main(argv: list[str]) -> int:
         _tell("\n".join(sorted(lacking)))
         return 1
     days = [(kind, software, number) for number in range(1, options.times + 1) for kind, software in pairs]
+    reports = [report for commit in options.against for report in _days_of(commit, options)]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # The pool ends its workers so, and they remove their hosts.
     with Pool(options.jobs, _leave_interrupts_to_the_pool) as pool:
-        reports = pool.starmap(run_day, [(*day, options) for day in days], chunksize=1)
+        reports += pool.starmap(run_day, [(*day, options) for day in days], chunksize=1)
     print(msgspec.json.encode(reports).decode() if options.json else table(reports))
     return int(any(report.failure for report in reports))
 
@@ -90,6 +131,9 @@ def main(argv: list[str]) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="python -m tests.databases", description=__doc__)
     parser.add_argument("databases", nargs="*", type=_known, metavar="DATABASE", help="by default all four")
+    parser.add_argument("--random", type=int, default=0, metavar="N", help="N random events in place of the steps")
+    parser.add_argument("--seed", type=int, default=1, help="of the random events of the first day (default: 1)")
+    parser.add_argument("--against", action="append", default=[], metavar="COMMIT", help="also run this commit's days")
     parser.add_argument("--pacemaker", action="store_true", help="run each day on Pacemaker, too")
     parser.add_argument("--patroni", action="store_true", help="run PostgreSQL on Patroni, too: by default, and tuned")
     parser.add_argument(
