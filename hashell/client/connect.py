@@ -72,9 +72,9 @@ def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = 
         from hashell.client.demo_client import DemoClient
 
         return DemoClient(back_end.path)
-    from hashell.client.one_shot import OneShotClient
+    from hashell.client.zmq import ZmqClient
 
-    return OneShotClient(back_end.path)
+    return ZmqClient(back_end.path)
 
 
 def programs_for(client: Client) -> Programs:

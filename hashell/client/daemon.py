@@ -1,14 +1,11 @@
-"""What all clients of a daemon share: what they say of themselves, checks of the socket, encoding, and errors."""
+"""The socket of a daemon: its checks, the encoding of messages, and what to say if nobody answers."""
 
 import errno
 import os
 import stat
 import sys
-
-# The module `socket` wraps this one, and makes enumerations that cost more time than to ask the daemon.
-from _socket import AF_UNIX, SO_PEERCRED, SOCK_STREAM, SOL_SOCKET, socket
-from abc import ABC, abstractmethod
-from contextlib import closing
+from pathlib import Path
+from socket import AF_UNIX, SO_PEERCRED, SOCK_NONBLOCK, SOCK_STREAM, SOL_SOCKET, socket
 from typing import Final, get_args
 
 import msgspec
@@ -26,6 +23,7 @@ _PID_BYTES: Final = 4
 _MISSING: Final = "does not exist"
 _NOBODY: Final = "exists, but no daemon listens"
 CONNECT_MS: Final = 2_000
+MESSAGE_BYTES_MAX: Final = 64 << 20
 NO_TICKET: Final = 0
 """The ticket of an answer to a request that the daemon did not understand."""
 CONFIG: Final = "/etc/hashell/hashelld.toml"
@@ -78,8 +76,10 @@ class DaemonSocket:
             )
         return frame
 
-    def decoded(self, frame: bytes | bytearray) -> Tell:
+    def decoded(self, frame: bytes) -> Tell:
         """Decode an answer; `Refused` if it is not valid."""
+        if len(frame) > MESSAGE_BYTES_MAX:
+            raise Refused(f"hashelld at {self.path} sent more than {MESSAGE_BYTES_MAX} bytes.")
         try:
             told = msgspec.msgpack.decode(frame, type=_Envelope)
             if told.protocol != PROTOCOL:
@@ -123,7 +123,7 @@ class DaemonSocket:
 
     def pid(self) -> int | None:
         """The id of the process that listens, from the kernel; None if no process listens, or if it is not visible."""
-        with closing(socket(AF_UNIX, SOCK_STREAM)) as probe:
+        with socket(AF_UNIX, SOCK_STREAM) as probe:
             try:
                 if os.stat(self.path).st_uid not in (0, os.getuid()):  # noqa: PTH116 - as above
                     return None
@@ -133,11 +133,17 @@ class DaemonSocket:
             credentials = probe.getsockopt(SOL_SOCKET, SO_PEERCRED, 3 * _PID_BYTES)
         return int.from_bytes(credentials[:_PID_BYTES], sys.byteorder) or None
 
-    def not_connected(self, error: OSError) -> Unreachable:
-        """The error for a failed connection."""
-        if isinstance(error, PermissionError):
-            return Unreachable(f"You have no permission for {self.path}. Become root, or join the group of the socket.")
-        return self.unreachable(_NOBODY)
+    def probe(self) -> None:
+        """Raise `Unreachable` unless a trusted daemon listens. ZeroMQ does not tell why it cannot connect."""
+        self.check_owner()
+        with socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK) as probe:
+            try:
+                probe.connect(self.path)
+            except PermissionError:
+                advice = "Become root, or join the group of the socket."
+                raise Unreachable(f"You have no permission for {self.path}. {advice}") from None
+            except OSError as error:
+                raise self.unreachable("does not answer" if error.errno == errno.EAGAIN else _NOBODY) from None
 
     def unreachable(self, problem: str) -> Unreachable:
         """The error for a missing daemon, with advice."""
@@ -167,7 +173,7 @@ class DaemonSocket:
         if os.path.exists(self._config):  # noqa: PTH110 - as above
             whose = "it" if self.path == SOCKET_DEFAULT else "this machine's daemon"
             return f". Start {whose} with hashell cluster start, or {other}"
-        if shells := "".join(f"\n  hashell --socket {path}" for path in _instances_in(folder)):
+        if shells := "".join(f"\n  hashell --socket {path}" for path in sorted(Path(folder).glob("hashelld@*.sock"))):
             return f". This machine is the arbiter of clusters. To ask one of them:{shells}"
         if has_run:
             return f". Start it again, or {other}"
@@ -181,54 +187,6 @@ class DaemonSocket:
         if isinstance(request, MakeCommit):
             return TimedOut(f"hashelld did not answer the commit {request.id} {what}.")
         return Unreachable(f"hashelld at {self.path} did not answer {what}.")
-
-
-class DaemonClient(ABC):
-    """What every client of a daemon says of itself."""
-
-    __slots__ = ()
-
-    @property
-    @abstractmethod
-    def daemon(self) -> DaemonSocket:
-        """The socket, the access token, and its owner."""
-
-    @property
-    def name(self) -> str:
-        """The name for the prompt."""
-        return "live"
-
-    @property
-    def has_cluster(self) -> bool:
-        """Does a cluster carry out what is committed?"""
-        return True
-
-    @property
-    def software(self) -> str:
-        """What answers."""
-        return "hashelld"
-
-    @property
-    def socket(self) -> str:
-        """The path of the daemon's socket."""
-        return self.daemon.path
-
-    def refusal(self, level: str, command: str) -> str:
-        """Empty: every command can work with a daemon. In a demo, one that would touch the machine refuses itself."""
-        return ""
-
-    def daemon_pid(self) -> int | None:
-        """The id of the process that listens on the socket."""
-        return self.daemon.pid()
-
-
-def _instances_in(folder: str) -> list[str]:
-    """The sockets of hashelld@NAME."""
-    try:
-        names = sorted(os.listdir(folder))  # noqa: PTH208 - pathlib would cost every command 4 ms
-    except OSError:
-        return []
-    return [f"{folder}/{name}" for name in names if name.startswith("hashelld@") and name.endswith(".sock")]
 
 
 def _missing_in_demo(demo: str, path: str, problem: str) -> str:

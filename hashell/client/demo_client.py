@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from hashell.client.daemon import DaemonClient, DaemonSocket
+from hashell.client.daemon import DaemonSocket
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.errors import Unreachable
 from hashelld.wire.client import Answer, Changed, GetCib, GetHistory, GetStatus, Request
 
@@ -16,13 +16,13 @@ LOOK_MS: Final = 200
 """How soon a client that follows events notices that its daemon has ended."""
 
 
-class DemoClient(DaemonClient):
+class DemoClient(ZmqClient):
     """Talks to one node of a demo. If it `roams`, it goes on through another one when that daemon has ended."""
 
-    __slots__ = ("_client", "_leader", "chosen", "tell")
+    name = "demo"
 
     def __init__(self, path: str, leader: DemoClient | None = None) -> None:
-        self._client = OneShotClient(path)
+        super().__init__(path)
         self._leader = leader
         """The client of which this is `another`: it goes where that one goes."""
         self.chosen = ""
@@ -35,16 +35,6 @@ class DemoClient(DaemonClient):
         """Does it go on through another node?"""
         return self.tell is not None or self._leader is not None
 
-    @property
-    def name(self) -> str:
-        """The name for the prompt."""
-        return "demo"
-
-    @property
-    def daemon(self) -> DaemonSocket:
-        """The socket of the node that it talks to."""
-        return self._client.daemon
-
     def another(self) -> DemoClient:
         """A second connection, for whatever follows the cluster."""
         return DemoClient(self.socket, leader=self._leader or self)
@@ -53,35 +43,31 @@ class DemoClient(DaemonClient):
         """Send a request and wait for its answer. A question that a dying daemon leaves open goes to the next one."""
         self.roam()
         try:
-            return self._client.ask(request, timeout_ms)
+            return super().ask(request, timeout_ms)
         except Unreachable:
             is_question = isinstance(request, GetStatus | GetCib | GetHistory)
             if not (self.roams and is_question) or _listens(self.socket):
                 raise
         self.roam()
-        return self._client.ask(request, timeout_ms)
+        return super().ask(request, timeout_ms)
 
     def events(self, timeout_ms: int) -> Iterator[Changed | None]:
         """Yield each change, also that of the node; None after each `timeout_ms` without one."""
         look_ms, silent_ms = min(timeout_ms, LOOK_MS), 0
         while True:
             self.roam()
-            followed = self._client
-            for event in followed.events(look_ms):
+            followed = self.daemon
+            for event in super().events(look_ms):
                 self.roam()
-                if self._client is not followed:
+                if self.daemon is not followed:
                     break
                 silent_ms += look_ms
                 if event is not None or silent_ms >= timeout_ms:
                     silent_ms = 0
                     yield event
-                if self._client is not followed:
+                if self.daemon is not followed:
                     break
             yield Changed("status")
-
-    def close(self) -> None:
-        """Close the connections."""
-        self._client.close()
 
     def go_to(self, socket: str) -> None:
         """Talk to the node with this socket from now on, together with all other connections of this shell."""
@@ -91,8 +77,8 @@ class DemoClient(DaemonClient):
 
     def _switch(self, socket: str) -> None:
         if socket != self.socket:
-            old, self._client = self._client, OneShotClient(socket)
-            old.close()
+            self.close()
+            self.daemon = DaemonSocket(socket)
 
     def roam(self, *, is_silent: bool = False) -> None:
         """Go on through another node if this daemon has ended, and say so."""
@@ -102,10 +88,10 @@ class DemoClient(DaemonClient):
             self._switch(wanted)
         if self.chosen == wanted:
             self.chosen = ""
-        if not self.roams or self._client.is_connected():
+        if not self.roams:
             return
         try:
-            self._client.connect()
+            self.connect()
         except Unreachable:
             others = [one for one in sockets_of(demo_of(self.socket)).values() if _listens(one)]
             if not others or _listens(self.socket):

@@ -1,7 +1,4 @@
-"""Takes the output of another program, up to a limit and for a limited time.
-
-Quick commands use it, so it imports the module subprocess only to start a program.
-"""
+"""Takes the output of another program, up to a limit and for a limited time."""
 
 from __future__ import annotations
 
@@ -9,14 +6,11 @@ import os
 import select
 import time
 from collections.abc import Mapping, Sequence
-from typing import IO, TYPE_CHECKING, Final
+from subprocess import PIPE, Popen, TimeoutExpired  # noqa: TID251 - the shell runs what its user asks for
+from typing import IO, Final
 
 from hashell.client.port import Ended
 from hashelld.config.reading import TooLong
-
-
-if TYPE_CHECKING:
-    from subprocess import Popen  # noqa: TID251 - only its type
 
 
 BYTES_MAX: Final = 64 << 20
@@ -32,8 +26,6 @@ def output_of(
     limit: int = BYTES_MAX,
 ) -> Ended:
     """Run a program with `text` as its standard input. Raises `OSError` if it cannot be started."""
-    from subprocess import PIPE, Popen  # noqa: TID251 - the shell runs what its user asks for
-
     with Popen(list(command), stdin=PIPE, stdout=PIPE, stderr=PIPE, env=environment) as process:  # noqa: S603 - no shell
         try:
             return collected(process, command[0], text=text, timeout_s=timeout_s, limit=limit)
@@ -43,8 +35,6 @@ def output_of(
 
 def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: float, limit: int = BYTES_MAX) -> Ended:
     """Wait for a program with three pipes. One that takes too long or prints too much is killed, and has no code."""
-    from subprocess import TimeoutExpired  # noqa: TID251 - the caller has loaded it
-
     source, out, err = process.stdin, process.stdout, process.stderr
     assert source is not None
     assert out is not None
@@ -52,7 +42,7 @@ def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: fl
     ends = time.monotonic() + timeout_s
     try:
         with source, out, err:
-            printed = drained(
+            printed = _drained(
                 (out.fileno(), err.fileno()), ends, limit, (source, text.encode(errors="surrogateescape"))
             )
         code = process.wait(None if ends == float("inf") else max(0.0, ends - time.monotonic()))
@@ -68,16 +58,14 @@ def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: fl
     return Ended(code=code, out=printed[0], err=printed[1])
 
 
-def drained(
-    pipes: Sequence[int], ends: float, limit: int = BYTES_MAX, feed: tuple[IO[bytes], bytes] | None = None
-) -> list[str]:
+def _drained(pipes: Sequence[int], ends: float, limit: int, feed: tuple[IO[bytes], bytes]) -> list[str]:
     """Read pipes until they end; meanwhile `feed`, a pipe, gets its content and is closed.
 
     Raises `TooLong` if one gives more than the limit, and `TimeoutError` when `time.monotonic` reaches `ends`.
     """
     contents, poll = {pipe: bytearray() for pipe in pipes}, select.poll()
-    waiting = dict.fromkeys(pipes, select.POLLIN) | ({feed[0].fileno(): select.POLLOUT} if feed else {})
-    unwritten = memoryview(feed[1] if feed else b"")
+    waiting = dict.fromkeys(pipes, select.POLLIN) | {feed[0].fileno(): select.POLLOUT}
+    unwritten = memoryview(feed[1])
     for pipe, event in waiting.items():
         poll.register(pipe, event)
     while waiting:
@@ -85,7 +73,7 @@ def drained(
         if left_s <= 0:
             raise TimeoutError
         for pipe, _event in poll.poll(min(left_s, 3600) * 1000):
-            if feed and pipe not in contents:
+            if pipe not in contents:
                 unwritten = _written(feed[0], unwritten)
                 is_open = bool(unwritten)
             else:

@@ -1,152 +1,139 @@
-"""A lasting connection to a daemon over its ZeroMQ socket: requests with deadlines, and events."""
+"""The client of a daemon: requests with deadlines, and events."""
 
 from __future__ import annotations
 
 import time
-from collections import deque
 from collections.abc import Iterator
-from socket import AF_UNIX, SOCK_STREAM, socket
-from typing import Final
+from contextlib import suppress
+from itertools import count
+from typing import TYPE_CHECKING, Final
 
-import zmq
-
-from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonClient, DaemonSocket
-from hashell.client.zmtp import MESSAGE_BYTES_MAX
-from hashell.errors import HashellError
+from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonSocket
+from hashell.errors import Unreachable
 from hashelld.wire.access_tokens import AccessToken, UseToken
-from hashelld.wire.client import Answer, Changed, Request, Subscribe, Tell
+from hashelld.wire.client import Answer, Changed, Request, Subscribe
 
 
-NEVER: Final = -1
-EVENT_QUEUE_MAX: Final = 1_000
-"""Events kept while waiting for an answer. Beyond that the oldest are dropped: each only says "ask again"."""
+if TYPE_CHECKING:
+    from hashell.client.connection import Connection
+
+
 RESUBSCRIBE_S: Final = 5.0
-"""Subscribe again after this time without events: the daemon may have been restarted."""
+"""Subscribe again after this time without events: the daemon may have refused."""
+RESTART_S: Final = 7.0
+"""How long `events` waits for a daemon that has ended: it may be restarting."""
+_RETRY_S: Final = 0.2
 
 
-class ZmqClient(DaemonClient):
-    """The client of one daemon. It connects at the first request. Do not share it between threads."""
+class ZmqClient:
+    """It connects at the first request, and again after a restart of the daemon. Do not share it between threads."""
 
-    __slots__ = ("_daemon", "_events", "_socket", "_ticket")
+    name = "live"
+    has_cluster = True
+    software = "hashelld"
 
     def __init__(self, path: str, token: str = "") -> None:
-        self._daemon = DaemonSocket(path, token=token)
-        self._socket: zmq.Socket[bytes] | None = None
-        self._ticket = 0
-        self._events: deque[Changed] = deque(maxlen=EVENT_QUEUE_MAX)
-
-    def another(self) -> ZmqClient:
-        """A second connection to the same daemon, for another thread."""
-        return ZmqClient(self._daemon.path, self._daemon.token)
+        self.daemon = DaemonSocket(path, token=token)
+        self._tickets = count(NO_TICKET + 1)
+        self._requests: Connection | None = None
+        self._events: Connection | None = None
+        """A connection of their own, so that events which nobody reads cannot crowd out an answer."""
 
     @property
-    def daemon(self) -> DaemonSocket:
-        """The socket, the access token, and its owner."""
-        return self._daemon
+    def socket(self) -> str:
+        """The path of the daemon's socket."""
+        return self.daemon.path
+
+    def refusal(self, level: str, command: str) -> str:
+        """Empty: every command can work with a daemon. In a demo, one that would touch the machine refuses itself."""
+        return ""
+
+    def daemon_pid(self) -> int | None:
+        """The id of the process that listens on the socket."""
+        return self.daemon.pid()
+
+    def another(self) -> ZmqClient:
+        """A second client of the same daemon, for another thread."""
+        return ZmqClient(self.socket, self.daemon.token)
+
+    def connect(self) -> Connection:
+        """The connection for requests. Raises `Unreachable`."""
+        self._requests = self._opened(self._requests)
+        return self._requests
 
     def sign_in(self) -> AccessToken:
         """Present the access token, unless this was done already. Raises `SignedOut` if it is not valid."""
-        self._connected()
-        assert self._daemon.owner is not None, "a client without a token cannot sign in"
-        return self._daemon.owner
+        self.connect()
+        assert self.daemon.owner is not None, "a client without a token cannot sign in"
+        return self.daemon.owner
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """Send a request and wait for its answer."""
-        ticket = self._send(request)
-        return self._answer(request, ticket, timeout_ms)
+        return self._answer(self.connect(), request, timeout_ms)
 
     def events(self, timeout_ms: int) -> Iterator[Changed | None]:
         """Subscribe, and yield each change; None after each `timeout_ms` without one."""
-        self._send(Subscribe())
-        heard = time.monotonic()
+        connection = self._subscribed()
+        heard_at = alive_at = time.monotonic()
         while True:
-            if not self._events:
-                self._receive(time.monotonic() + timeout_ms / 1000, only_events=True)
-            if self._events:
-                heard = time.monotonic()
-                yield self._events.popleft()
-                continue
-            if time.monotonic() - heard >= RESUBSCRIBE_S:
-                self._send(Subscribe())
-                heard = time.monotonic()
-            yield None
+            event, deadline = None, time.monotonic() + timeout_ms / 1000
+            while event is None and time.monotonic() < deadline:
+                try:
+                    if not connection.is_open() or time.monotonic() - heard_at >= RESUBSCRIBE_S:
+                        connection, heard_at = self._subscribed(), time.monotonic()
+                except Unreachable:
+                    if time.monotonic() - alive_at >= RESTART_S:
+                        raise
+                    time.sleep(_RETRY_S)
+                    continue
+                with suppress(OSError):
+                    if isinstance(answer := self.daemon.decoded(connection.receive(deadline)).answer, Changed):
+                        event, heard_at = answer, time.monotonic()
+                alive_at = time.monotonic()
+            yield event
 
     def close(self) -> None:
-        """Close the connection."""
-        if self._socket is not None:
-            self._socket.close(linger=0)
-            self._socket = None
+        """Close the connections."""
+        for connection in filter(None, (self._requests, self._events)):
+            connection.close()
 
-    def _answer(self, request: Request, ticket: int, timeout_ms: int) -> Answer:
-        deadline = time.monotonic() + timeout_ms / 1000
-        while True:
-            message = self._receive(deadline)
-            if message is None:
-                raise self._daemon.silence(request, f"within {timeout_ms / 1000:g} s")
-            if message.ticket in (ticket, NO_TICKET):
-                return message.answer
+    def _subscribed(self) -> Connection:
+        self._events = self._opened(self._events)
+        with suppress(OSError):  # `events` finds the connection closed.
+            self._events.send(self.daemon.encoded(next(self._tickets), Subscribe()))
+        return self._events
 
-    def _send(self, request: Request) -> int:
-        connected = self._connected()
-        if self._daemon.token and not connected.poll(0, zmq.POLLOUT):
-            self.close()  # The daemon has ended the connection, and a new one needs the token again.
-            connected = self._connected()
-        return self._send_on(connected, request)
+    def _opened(self, old: Connection | None) -> Connection:
+        """`old`, or else a new one. The token comes first: no request may be made as the user of this process."""
+        if old is not None:
+            if old.is_open():
+                return old
+            old.close()
+        self.daemon.probe()
+        from hashell.client.connection import Connection  # Commands that ask nothing do without libzmq.
 
-    def _send_on(self, connected: zmq.Socket[bytes], request: Request) -> int:
-        self._ticket += 1
-        if not connected.poll(CONNECT_MS, zmq.POLLOUT):
-            raise self._daemon.unreachable("does not answer")
-        connected.send(self._daemon.encoded(self._ticket, request))
-        return self._ticket
-
-    def _receive(self, deadline: float, *, only_events: bool = False) -> Tell | None:
-        """The next answer; None at the deadline. Events are queued; with `only_events`, the first one ends the wait."""
-        connected = self._connected()
-        while True:
-            left_ms = max(0, int((deadline - time.monotonic()) * 1000))
-            if not connected.poll(left_ms, zmq.POLLIN):
-                return None
-            message = self._daemon.decoded(b"".join(connected.recv_multipart()))
-            if not isinstance(message.answer, Changed):
-                if only_events:
-                    continue
-                return message
-            self._events.append(message.answer)
-            if only_events:
-                return None
-
-    def _connected(self) -> zmq.Socket[bytes]:
-        if self._socket is not None:
-            return self._socket
-        self._check()
-        connection: zmq.Socket[bytes] = zmq.Context.instance().socket(zmq.DEALER)
-        connection.setsockopt(zmq.LINGER, 0)
-        connection.setsockopt(zmq.IMMEDIATE, 1)
-        connection.setsockopt(zmq.MAXMSGSIZE, MESSAGE_BYTES_MAX)
-        if self._daemon.token:
-            connection.setsockopt(zmq.RECONNECT_IVL, NEVER)
-        connection.connect(f"ipc://{self._daemon.path}")
-        self._socket = connection
-        if self._daemon.token:
-            self._sign_in(connection)
+        try:
+            connection = Connection(self.socket)
+        except ConnectionError:
+            raise self.daemon.unreachable("does not answer") from None
+        try:
+            if self.daemon.token:
+                self.daemon.signed_in(self._answer(connection, UseToken(self.daemon.token), CONNECT_MS))
+        except BaseException:
+            connection.close()
+            raise
         return connection
 
-    def _sign_in(self, connection: zmq.Socket[bytes]) -> None:
-        """Present the token before anything else: no request may be made as the user of this process instead."""
-        request = UseToken(self._daemon.token)
+    def _answer(self, connection: Connection, request: Request, timeout_ms: int) -> Answer:
+        ticket, deadline = next(self._tickets), time.monotonic() + timeout_ms / 1000
         try:
-            ticket = self._send_on(connection, request)
-            self._daemon.signed_in(self._answer(request, ticket, CONNECT_MS))
-        except HashellError:
-            self.close()
-            raise
-
-    def _check(self) -> None:
-        """Raise `Unreachable` unless a daemon of root or of this user listens: ZeroMQ itself would wait forever."""
-        self._daemon.check_owner()
-        with socket(AF_UNIX, SOCK_STREAM) as probe:
-            try:
-                probe.connect(self._daemon.path)
-            except OSError as error:
-                raise self._daemon.not_connected(error) from None
+            connection.send(self.daemon.encoded(ticket, request))
+            while True:
+                message = self.daemon.decoded(connection.receive(deadline))
+                if message.ticket in (ticket, NO_TICKET) and not isinstance(message.answer, Changed):
+                    return message.answer
+        except OSError as error:
+            connection.close()
+            is_late = isinstance(error, TimeoutError)
+            how = f"within {timeout_ms / 1000:g} s" if is_late else "before it ended the connection"
+            raise self.daemon.silence(request, how) from None

@@ -13,7 +13,7 @@ import msgspec
 from hashell.client.daemon import DaemonSocket
 from hashell.client.demo_control import LINE_BUFFER_BYTES, Order, Report, State
 from hashell.client.demo_folder import BOOT, CONTROL
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
@@ -168,13 +168,13 @@ class Supervisor:
 
 
 def _has_joined(node: DemoNode) -> bool:
-    with closing(OneShotClient(node.socket)) as client:
+    with closing(ZmqClient(node.socket)) as client:
         status = client.ask(GetStatus())
     return isinstance(status, StatusIs) and is_member(status, node.name)
 
 
 def _isolate(node: DemoNode, for_ms: int) -> None:
-    with closing(OneShotClient(node.socket)) as client:
+    with closing(ZmqClient(node.socket)) as client:
         answer = client.ask(Isolate(for_ms))
     if not isinstance(answer, Done):
         raise Refused(f"{node.name} was not cut off: {getattr(answer, 'text', type(answer).__name__)}")

@@ -139,7 +139,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "The change is refused.", Unit.CHARACTERS),
     ),
     "Connections": (
-        Limit("hashell.client.zmtp.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
+        Limit("hashell.client.daemon.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
         Limit("hashelld.config.limits.CLIENTS_MAX", "Shells and agents of root, on one node", "The next is refused."),
         Limit("hashelld.config.limits.USER_CLIENTS_MAX", "Shells of any other user", "The next is refused."),
         Limit("hashelld.config.limits.USERS_CLIENTS_MAX", "Shells of all other users together", "The next is refused."),

@@ -47,6 +47,8 @@ MONITOR_S = 3600
 LIMIT_S = 300.0
 LOOK_S = 0.15
 QUIET_MS = 3.0
+RATIO_MAX = 1.3
+"""A command may cost the shell so many times what it cost in 0.2.0."""
 Figures = dict[tuple[str, str], list[tuple[float, float]]]
 """The milliseconds of the shell and of the daemons in each run, by row and version."""
 
@@ -111,7 +113,7 @@ def print_figures(size: Size, figures: Figures, commits: list[str]) -> None:
     ]
     for row in LINES:
         shell, daemons = ([median_of([run[at] for run in figures[row, name]]) for name in names] for at in (0, 1))
-        ratios = (f"{shell[0] / other:.2f}" for other in shell[1:])
+        ratios = (f"{shell[0] / other:.2f}{' NOT MET' * (shell[0] > RATIO_MAX * other)}" for other in shell[1:])
         rows.append([row, *(f"{ms:.0f}" for ms in shell), *ratios, *(f"{ms:.0f}" for ms in daemons)])
     print_table(rows)
 

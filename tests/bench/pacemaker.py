@@ -18,7 +18,7 @@ from contextlib import redirect_stdout
 from itertools import count
 from pathlib import Path
 
-from tests.bench.shell import OURS, Pairing, cpu_s, measured
+from tests.bench.shell import OURS, THIRD, Pairing, cpu_s, measured
 from tests.labs.pacemaker import LIMIT_S, PacemakerCluster
 from tests.labs.waiting import let_pass, wait_until
 from tests.shell.terminal.screen import Terminal
@@ -33,7 +33,6 @@ RESOURCES = "".join(
 SPARE = f"primitive spare {DUMMY} meta target-role=Stopped\n"
 LAST = f"web{GROUPS - 1}"
 LINE = "resource start we"
-THIRD = 1 / 3
 SCREEN_MS_MAX = 200
 REST_S = 2.5
 """Between two changes, until everything that follows from the first one is on the screen."""

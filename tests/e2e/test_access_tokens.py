@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from hashell.client.one_shot import OneShotClient
 from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused, SignedOut
 from hashelld.wire.access_tokens import MakeToken, RevokeToken, TokenIs
@@ -21,7 +20,7 @@ pytestmark = pytest.mark.slow
 
 
 def made(daemon: Daemon, request: MakeToken) -> TokenIs:
-    client = OneShotClient(str(daemon.socket))
+    client = ZmqClient(str(daemon.socket))
     answer = client.ask(request)
     client.close()
     assert isinstance(answer, TokenIs)
@@ -37,7 +36,7 @@ def test_tokens_outlive_the_daemon_and_an_older_one(tmp_path: Path, first_releas
         client = ZmqClient(str(node.socket), token.token)
         assert isinstance(client.ask(GetStatus()), StatusIs)
         restart(cluster, node, first_release)
-        for older in (client, OneShotClient(str(node.socket), token.token)):
+        for older in (client, ZmqClient(str(node.socket), token.token)):
             with pytest.raises(Refused, match="does not support access tokens"):
                 older.ask(GetStatus())
         restart(cluster, node, ROOT)
@@ -62,7 +61,7 @@ def test_a_link_is_replaced_when_it_is_used(tmp_path: Path) -> None:
         node = cluster["node1"]
         cluster.start()
         link = made(node, MakeToken(is_link=True))
-        first, again = (OneShotClient(str(node.socket), link.token) for _ in range(2))
+        first, again = (ZmqClient(str(node.socket), link.token) for _ in range(2))
         assert isinstance(first.ask(GetStatus()), StatusIs)
         with pytest.raises(SignedOut, match="signed out"):
             again.ask(GetStatus())

@@ -23,6 +23,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "group:haclient")]
 
 CODE = f"""
 import os, grp, pwd, sys
+import hashell.client.connection
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import *
 from hashelld.cib.change import set_param, set_property

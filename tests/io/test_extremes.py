@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import tomlkit
 
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.errors import HashellError
 from hashelld.cli import main
 from hashelld.config import arbiters, quorum_disk, tables
@@ -185,7 +185,7 @@ def test_what_is_valid_runs(folder: Path, name: str) -> None:
     case = VALID[name]
     path, log = write(folder, case), folder / "log"
     assert main(["check", path]) == 0
-    client = OneShotClient(str(folder / case.get("node.socket", "socket")))
+    client = ZmqClient(str(folder / case.get("node.socket", "socket")))
 
     def is_ready() -> bool:
         assert daemon.poll() is None, log.read_text()

@@ -11,7 +11,7 @@ import pytest
 
 from hashell.client.output import output_of
 from hashell.client.pacemaker import cli
-from hashell.client.pacemaker.spawn import Reading
+from hashell.client.pacemaker.cli import reading
 from hashell.client.programs import LocalPrograms
 from hashell.errors import TimedOut
 from hashell.settings import read_settings
@@ -48,7 +48,7 @@ def programs_without_end() -> tuple[object, ...]:
     with pytest.raises(TimedOut, match="yes printed more than 67108864 bytes"):
         cli.run(["yes"], timeout_s=600)
     errors = LocalPrograms().run(["sh", "-c", "exec yes >&2"], timeout_s=600)
-    return errors.code, errors.err, Reading(["yes"]).ended(600).code
+    return errors.code, errors.err, reading(["yes"])(600).code
 
 
 @pytest.mark.gate

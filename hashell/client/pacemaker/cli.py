@@ -5,18 +5,21 @@ from __future__ import annotations
 import grp
 import os
 import subprocess  # noqa: TID251 - Pacemaker is reached through its own tools
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Final, NoReturn
 
 from hashell.client.output import collected
 from hashell.client.pacemaker.find import is_installed, is_running
-from hashell.client.pacemaker.spawn import environment
 from hashell.client.port import Ended
 from hashell.errors import Refused, TimedOut, Unreachable
 
 
 GROUP: Final = "haclient"
 START: Final = "systemctl start pacemaker"
+_FOLDERS: Final = ("/usr/sbin", "/sbin", "/usr/local/sbin")
+"""Where the tools are, although not in every user's PATH."""
+_MISLEADING: Final = ("CIB_file", "CIB_shadow", "CIB_shadow_dir")
+"""Variables that would turn the tools away from the cluster."""
 TIMEOUT_S: Final = 30.0
 OK, ERROR, NO_PERMISSION, USAGE, INVALID, NOT_CONNECTED, OLD, NO_SUCH, TIMED_OUT = (
     *(0, 1, 4, 64, 78),
@@ -30,15 +33,25 @@ def run(command: Sequence[str], *, text: str = "", timeout_s: float = TIMEOUT_S)
     return finish(begin(command), command, text=text, timeout_s=timeout_s)
 
 
+def reading(command: Sequence[str]) -> Callable[[float], Ended]:
+    """Start a tool that may fail or be missing. The result waits for it, for at most so many seconds."""
+    try:
+        process = begin(command)
+    except Refused:
+        return lambda _timeout_s: Ended(code=None)
+    return lambda timeout_s: collected(process, command[0], timeout_s=timeout_s)
+
+
 def begin(command: Sequence[str]) -> subprocess.Popen[bytes]:
     """Start a tool; it continues even if the shell ends."""
+    kept = {name: value for name, value in os.environ.items() if name not in _MISLEADING}
     try:
         return subprocess.Popen(  # noqa: S603 - a tool of Pacemaker, without a shell
             list(command),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env=environment(),
+            env={**kept, "PATH": os.pathsep.join((kept.get("PATH", "/usr/bin:/bin"), *_FOLDERS)), "LC_ALL": "C"},
             start_new_session=True,
         )
     except FileNotFoundError:

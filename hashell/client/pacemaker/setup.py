@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from hashell.client.pacemaker.cli import reading
 from hashell.client.pacemaker.corosync import Votes
-from hashell.client.pacemaker.spawn import Reading
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Electorate
 from hashelld.wire.setup import Link, Setup, Timers
@@ -21,9 +21,9 @@ def setup_here(votes: Votes, here: NodeId) -> Setup | None:
     """None if corosync.conf cannot be read. Corosync is asked only if there is a second link or a quorum device."""
     if not votes.voters:
         return None
-    links = Reading(("corosync-cfgtool", "-s")) if len(votes.addresses.get(here, ())) > 1 else None
-    quorum = Reading(("corosync-quorumtool", "-s")) if votes.device else None
-    told = [("" if one is None else one.ended(ANSWER_S).out) for one in (links, quorum)]
+    links = reading(("corosync-cfgtool", "-s")) if len(votes.addresses.get(here, ())) > 1 else None
+    quorum = reading(("corosync-quorumtool", "-s")) if votes.device else None
+    told = [("" if one is None else one(ANSWER_S).out) for one in (links, quorum)]
     return setup_of(votes, here, *told)
 
 

@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashell.client.offline_commit import Known
-from hashell.client.pacemaker.spawn import Reading
+from hashell.client.pacemaker import cli
 from hashell.errors import Refused
 from hashelld.cib.document import Cib
 from hashelld.cib.xml.read import XmlRefused, read_configuration
@@ -92,15 +92,7 @@ def _number(text: str | None) -> int:
 
 
 def _text() -> str:
-    ended = Reading(QUERY).ended(LIMIT_S)
-    return ended.out if ended.code == 0 else _text_or_reason()
-
-
-def _text_or_reason() -> str:
-    """Try again, and raise an error that says why it fails."""
-    from hashell.client.pacemaker import cli
-
-    ended = cli.run(QUERY)
+    ended = cli.run(QUERY, timeout_s=LIMIT_S)
     if ended.code != cli.OK:
         raise Refused(f"Pacemaker did not return its configuration: {cli.reason(ended)}")
     return ended.out

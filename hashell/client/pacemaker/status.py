@@ -9,10 +9,10 @@ from typing import Final
 import msgspec
 
 from hashell.client.pacemaker import fencing_history
+from hashell.client.pacemaker.cli import reading
 from hashell.client.pacemaker.corosync import Votes, votes_here
 from hashell.client.pacemaker.setup import QDEVICE, setup_here
 from hashell.client.pacemaker.snapshot import Snapshot
-from hashell.client.pacemaker.spawn import Reading
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
@@ -91,7 +91,7 @@ class StatusReader:
             names = {node.node for node in view.nodes}
             host = os.uname().nodename
             likely = (NodeId(name) for name in (host, host.partition(".")[0]) if name in names)
-            self._here = next(likely, None) or NodeId(Reading(("crm_node", "--name")).ended(HISTORY_S).out.strip())
+            self._here = next(likely, None) or NodeId(reading(("crm_node", "--name"))(HISTORY_S).out.strip())
         return self._here
 
 
@@ -100,10 +100,10 @@ def _at_work(view: ClusterView) -> tuple[tuple[wire.Fenced, ...], tuple[str, ...
 
     A DC that has just died is still named in the CIB, and does not answer.
     """
-    history = Reading(fencing_history.COMMAND)
-    dc = None if view.dc is None else Reading(("crmadmin", f"--status={view.dc}"))
-    fenced, under_way = fencing_history.events_in(history.ended(HISTORY_S))
-    told = "" if dc is None else dc.ended(DC_S).out
+    history = reading(fencing_history.COMMAND)
+    dc = None if view.dc is None else reading(("crmadmin", f"--status={view.dc}"))
+    fenced, under_way = fencing_history.events_in(history(HISTORY_S))
+    told = "" if dc is None else dc(DC_S).out
     if "S_" not in told:
         return fenced, under_way, ELECTING
     return fenced, under_way, IDLE if any(state in told for state in _AT_REST) else EXECUTING

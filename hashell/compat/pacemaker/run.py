@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 import sys
 
-from hashell.client.one_shot import OneShotClient
 from hashell.client.variables import FILE, refuse_others, shadow_named
+from hashell.client.zmq import ZmqClient
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.run import (
     NOT_FOUND,
@@ -52,7 +52,7 @@ def _shadow(socket: str, name: str) -> Cluster:
 def _session(socket: str) -> Session:
     """Only the change of an agent may cross a procedure: it protects a resource."""
     options = Options(force=True, is_force_given=bool(_instance()), yes=True, tells_effects=False)
-    return Session(OneShotClient(socket), options, shows_waits=True)
+    return Session(ZmqClient(socket), options, shows_waits=True)
 
 
 def _cluster_of(socket: str, file: str = "") -> Cluster:

@@ -18,7 +18,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.errors import HashellError
 from hashell.web.access.pam import Pam
 from hashell.web.access.tries import FORGOTTEN_MS, Tries, network_of
@@ -127,7 +127,7 @@ def is_ordinary(user: str) -> bool:
 
 def token_from(path: str, user: str) -> str:
     """Have the daemon make an access token for a user."""
-    client = OneShotClient(path)
+    client = ZmqClient(path)
     try:
         answer = client.ask(MakeToken(user=user))
     finally:

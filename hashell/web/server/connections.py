@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import resource
 from typing import Any, Final
 
 from tornado.httpserver import HTTPServer
@@ -11,7 +12,8 @@ from hashell.status.monitoring.crowd import crowded_out
 
 
 CONNECTIONS_MAX: Final = 600
-"""Of the usual 1024 open files, the rest is for the connections to the daemon."""
+_OPEN_FILES: Final = 4096
+"""Each connection to the daemon takes four, so the usual 1024 are too few."""
 
 
 class LimitedServer(HTTPServer):
@@ -21,6 +23,8 @@ class LimitedServer(HTTPServer):
         """Tornado calls this instead of `__init__`."""
         super().initialize(*args, **kwargs)
         self._addresses: dict[IOStream, str] = {}
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(_OPEN_FILES, hard)), hard))
 
     def handle_stream(self, stream: IOStream, address: tuple[Any, ...]) -> None:
         """Tornado calls this for each connection that it has accepted."""

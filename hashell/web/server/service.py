@@ -14,7 +14,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.one_shot import OneShotClient
+from hashell.client.demo_folder import demo_of
 from hashell.client.port import Client
 from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused
@@ -66,7 +66,7 @@ def serve(options: Options, agents: AgentSource | None = None) -> None:
 
 def _daemon(client: Client) -> str:
     """The socket of hashelld, whose access tokens the service needs."""
-    if not isinstance(client, OneShotClient | ZmqClient):
+    if not isinstance(client, ZmqClient) or demo_of(client.socket):
         raise Refused("The service needs hashelld. To show another cluster, run hashell web as yourself.")
     return client.daemon.path
 

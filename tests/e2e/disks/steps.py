@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import Answer, CibIs, GetCib, MakeCommit, Request
@@ -67,7 +67,7 @@ def load(daemon: Daemon, text: str) -> None:
 
 
 def ask(daemon: Daemon, request: Request) -> Answer:
-    client = OneShotClient(str(daemon.socket))
+    client = ZmqClient(str(daemon.socket))
     try:
         return client.ask(request, int(LIMIT_S * 1000))
     finally:

@@ -20,6 +20,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "group:haclient")]
 LIMIT_S = 120.0
 HOLDER = """
 import grp, os, socket, sys
+import hashell.client.connection
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import GetStatus, Refused
 path, uid, shells, silent = sys.argv[1], *map(int, sys.argv[2:])
@@ -27,9 +28,9 @@ os.setgroups([])
 os.setgid(grp.getgrnam("haclient").gr_gid)
 os.setuid(uid)
 held = [ZmqClient(path) for _ in range(shells)]
-answers = [client.ask(GetStatus(), 100_000) for client in held]
 for _ in range(100):
     assert next(held[0].events(20_000)) is not None
+answers = [client.ask(GetStatus(), 100_000) for client in held]
 for _ in range(silent):
     held.append(socket.socket(socket.AF_UNIX))
     held[-1].connect(path)
@@ -57,7 +58,7 @@ def open_files(daemon: Daemon) -> int:
 
 
 def test_a_user_at_the_limit_shuts_out_nobody_else(daemon: Daemon) -> None:
-    with holding(daemon, 61_001, USER_CLIENTS_MAX + 1) as refusals:
+    with holding(daemon, 61_001, USER_CLIENTS_MAX) as refusals:  # The subscription is one more.
         daemon.shell("status").ok()
         run_program("hashell.compat.pacemaker", str(daemon.socket), "crm_attribute", "-n", "a", "-v", "1").ok()
         with holding(daemon, 61_002, 2) as of_another:

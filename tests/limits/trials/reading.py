@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-import socket
-import time
 from collections.abc import Callable
-from contextlib import chdir, closing, suppress
 from pathlib import Path
 
-from hashell.client import zmtp
+from hashell.client.daemon import DaemonSocket
 from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
 from hashell.files import read_bytes
@@ -62,18 +59,11 @@ def xpath_depth(amount: int, _folder: Path) -> str:
     return said_by(XPathRefused, parse_xpath, f"/cib[{'(' * amount}@a{')' * amount}]")
 
 
-@trial("hashell.client.zmtp.MESSAGE_BYTES_MAX", place="announced")
+@trial("hashell.client.daemon.MESSAGE_BYTES_MAX", place="hashelld at")
 def message(amount: int, folder: Path) -> str:
-    """A frame that is not too long is waited for, until the connection ends."""
-    with chdir(folder), socket.socket(socket.AF_UNIX) as listener:
-        listener.bind("socket")
-        listener.listen()
-        with closing(zmtp.Connection("socket", 600)) as connection, listener.accept()[0] as daemon:
-            daemon.sendall(b"\2" + amount.to_bytes(8))
-            daemon.shutdown(socket.SHUT_WR)
-            with suppress(ConnectionResetError):
-                return said_by(zmtp.TooLong, lambda _: connection.receive(time.monotonic() + 600), "")
-    return ""
+    """A message that is not too long gets as far as the decoder."""
+    said = said_by(Refused, lambda _: DaemonSocket(str(folder)).decoded(bytes(amount)), "")
+    return "" if "invalid answer" in said else said
 
 
 def keepalived(text: str, folder: Path) -> str:

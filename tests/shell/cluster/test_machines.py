@@ -12,8 +12,8 @@ import pytest
 from hashell.client.connect import programs_for
 from hashell.client.demo_folder import PREFIX, STAND_IN, demo_of
 from hashell.client.offline import OfflineClient
-from hashell.client.one_shot import OneShotClient
 from hashell.client.shadow import FileShadows
+from hashell.client.zmq import ZmqClient
 from hashell.cluster.machines import is_of_service
 from hashell.errors import Refused, Unreachable
 from hashell.outcomes import Message
@@ -83,7 +83,7 @@ def test_the_secrets_of_another_daemon_are_in_the_folder_that_its_file_names(tmp
     (tmp_path / "kept").mkdir()
     (tmp_path / "kept" / "only-here").write_text("value\n")
     (tmp_path / "kept" / "only-here").chmod(0o600)
-    assert programs_for(OneShotClient(str(tmp_path / "hashelld.sock"))).secret("only-here") == ("value", "")
+    assert programs_for(ZmqClient(str(tmp_path / "hashelld.sock"))).secret("only-here") == ("value", "")
 
 
 def test_a_demo_is_known_by_its_socket_also_through_a_link_and_after_its_end(tmp_path: Path) -> None:
@@ -126,7 +126,7 @@ def test_a_daemon_that_has_ended_is_not_a_machine_without_a_cluster(tmp_path_fac
     with closing(socket(AF_UNIX, SOCK_STREAM)) as left_behind:
         left_behind.bind(path)
     with pytest.raises(Unreachable, match="the daemon has ended") as raised:
-        OneShotClient(path).ask(GetStatus())
+        ZmqClient(path).ask(GetStatus())
     assert "no cluster" not in str(raised.value)
     bottom = "".join(text for _style, text in toolbar(None, trouble=str(raised.value), is_dirty=False, width=80))
     assert "No hashelld answers" in bottom

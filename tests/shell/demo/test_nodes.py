@@ -11,7 +11,7 @@ import pytest
 
 from hashell.client.connect import BackEnd, connect, keep_going
 from hashell.client.demo_control import order
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.cluster.init.run import carry_out
 from hashell.demo.nodes import DemoCluster
 from hashell.errors import NoSuch, Refused, Unreachable, Usage
@@ -133,7 +133,7 @@ def test_a_command_of_mon_takes_the_whole_shell_to_another_node(prompt: Prompt) 
 
 @slow
 def test_cluster_stop_and_start_act_on_the_daemons_of_the_demo(demo: DemoCluster, prompt: Prompt) -> None:
-    with closing(OneShotClient(demo.nodes[0].socket)) as open_shell:
+    with closing(ZmqClient(demo.nodes[0].socket)) as open_shell:
         open_shell.ask(GetStatus())
         assert prompt.say("cluster stop").text == "Stopped hashelld on node1. This shell continues through node2."
         assert demo.nodes[0].pids() == []

@@ -279,7 +279,7 @@ def test_a_single_command_does_not_load_the_prompt(tmp_path):
     loaded = loaded_by("--socket", str(tmp_path / "none"), "status")
     assert "msgspec" in loaded
     heavy = {"zmq", "rich", "prompt_toolkit", "pygments", "asyncio", "argparse", "dataclasses", "xml.etree.ElementTree"}
-    assert not loaded & (heavy | {"socket", "hashlib"})
+    assert not loaded & heavy
 
 
 def test_a_script_takes_semicolons_and_files_but_starts_no_program(run, tmp_path):

@@ -13,7 +13,7 @@ import pexpect
 import pytest
 
 from hashell.client.offline import OfflineClient
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.demo.cluster import Watcher, configuration
 from hashell.demo.nodes import DemoCluster
 from hashell.errors import Refused
@@ -153,7 +153,7 @@ def test_simultaneous_commits_lose_nothing(tmp_path: Path) -> None:
 class Side:
     """One of two sessions on the same configuration."""
 
-    def __init__(self, make: Callable[[], OfflineClient | OneShotClient]) -> None:
+    def __init__(self, make: Callable[[], OfflineClient | ZmqClient]) -> None:
         self.session = Session(make(), agents=TestAgents())
         self.session.options.force = True
         self.session.level = "configure"
@@ -173,7 +173,7 @@ class Side:
         return answer.cib
 
 
-def check_two(make: Callable[[], OfflineClient | OneShotClient], resource: str) -> None:
+def check_two(make: Callable[[], OfflineClient | ZmqClient], resource: str) -> None:
     """Unrelated edits are merged. Conflicting ones are listed and refused, and stay in the draft."""
     with Side(make) as one, Side(make) as other:
         check_sides(one, other, resource)
@@ -231,7 +231,7 @@ def test_a_live_cluster_has_all_or_nothing_of_a_commit(cluster: DemoCluster, tmp
     loaded = tmp_path / "big.crm"
     loaded.write_text("".join(f"primitive {name} systemd:nothing meta target-role=Stopped\n" for name in names))
     counts = set()
-    with Side(lambda: OneShotClient(path)) as side:
+    with Side(lambda: ZmqClient(path)) as side:
         for delay_ms in DELAYS_MS:
             kill_after(
                 start(tmp_path, "--socket", path, "--force", "configure", "load", "update", str(loaded)), delay_ms
@@ -248,4 +248,4 @@ def test_a_live_cluster_has_all_or_nothing_of_a_commit(cluster: DemoCluster, tmp
 @pytest.mark.slow
 def test_two_shells_on_a_live_cluster(cluster: DemoCluster) -> None:
     path = cluster.nodes[0].socket
-    check_two(lambda: OneShotClient(path), "cache")
+    check_two(lambda: ZmqClient(path), "cache")

@@ -19,7 +19,7 @@ from urllib.parse import urlencode, urlsplit
 
 import pytest
 
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashell.web.access.passwords import Passwords, token_from
@@ -92,7 +92,7 @@ class Service:
 
     def link(self) -> str:
         """The path of what `hashell web link` prints."""
-        session = Session(OneShotClient(str(self.node.socket)))
+        session = Session(ZmqClient(str(self.node.socket)))
         printed = link(session, "", 0, self.address)
         session.client.close()
         return str(printed.data["link"]).partition(self.address.read_text().strip())[2]

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from hashell.client.one_shot import OneShotClient
+from hashell.client.zmq import ZmqClient
 from hashelld.wire.access_tokens import MakeToken
 from tests.e2e.rights.own_files import with_files
 from tests.labs.loopback import Daemon, LoopbackCluster, environment
@@ -42,7 +42,7 @@ def signed_in(node: Daemon, user: str) -> Iterator[Browser]:
         try:
             wait_until(lambda: address.exists() and address.read_text(), 120, "the service listens")
             browser = Browser(urlsplit(address.read_text().strip()).port)
-            with closing(OneShotClient(str(node.socket))) as client:
+            with closing(ZmqClient(str(node.socket))) as client:
                 assert browser.sign_in(client.ask(MakeToken(user=user, is_link=True)).token).status == 303
             yield browser
         finally:
