@@ -10,8 +10,10 @@ from msgspec.structs import replace
 from hashell.outcomes import Planned, Why
 from hashell.planning.changes import joined, planned
 from hashell.planning.engine import briefly, next_plan, plan
+from hashell.planning.holds import holds_in
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
+from hashelld.cib.moves import placed_as
 from hashelld.cib.view import ClusterView, Event
 from hashelld.forecast.course import Placement
 from hashelld.forecast.foresee import active_of
@@ -67,6 +69,12 @@ def explain_placement(session: Session, resource: ResourceId, node: NodeId | Non
     found = briefly(view, lambda: explain(view, resource))
     if has_lost:
         found = _as_held(found, awaiting_confirmation(view.cib, session.status()))
+    held = {one.node: one for one in holds_in(view.cib) if one.clone == placed_as(view.cib, resource)}
+    scores = (
+        replace(one, why_not=f"{hold.text}: {hold.command}") if (hold := held.get(one.node)) else one
+        for one in found.scores
+    )
+    found = replace(found, scores=tuple(scores))
     return Why(found if node is None else _at(found, node))
 
 

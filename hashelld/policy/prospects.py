@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.holds import CONSTRAINT
 from hashelld.cib.resources import clone_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
@@ -36,6 +37,8 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import STAGES, Kind, Stage
 
 
+_PASSING: Final = ("location cli-", f"location {CONSTRAINT}")
+"""Moves, bans and holds are not meant to stay."""
 _OWN_SCORES: Final = ("node attribute", "no promotion score", "location ")
 """The sources of a promotion priority that do not depend on where other resources run."""
 
@@ -361,7 +364,7 @@ def _bar(source: str | None, item: Item) -> _Bar:
     if source is None:
         return _Bar("no location allows {}", is_configured=True)
     if source.startswith(("location ", "score of ")):
-        return _Bar(f"{source} rules out {{}}", is_configured=not source.startswith("location cli-"))
+        return _Bar(f"{source} rules out {{}}", is_configured=not source.startswith(_PASSING))
     if source.startswith("resource-discovery"):
         return _Bar("resource-discovery rules out {}", is_configured=True)
     return _Bar(source if not item.tallies else f"{item.called}: {source}")

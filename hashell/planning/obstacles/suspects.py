@@ -7,6 +7,7 @@ them. What holds the resource at their other end is one.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
+from functools import partial
 from typing import Final
 
 import msgspec
@@ -14,6 +15,7 @@ from msgspec.structs import replace
 
 from hashell.outcomes.obstacles import Obstacle
 from hashell.planning.consequences import changed
+from hashell.planning.holds import holds_in, release_edits
 from hashell.planning.obstacles.state import State
 from hashell.planning.tickets import ticket_lines
 from hashell.session.goals import Goal, Want
@@ -21,6 +23,7 @@ from hashell.session.intent import Intent
 from hashell.views.graphs.dependencies import needs_of
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.holds import CONSTRAINT
 from hashelld.cib.moves import is_ban, is_move, moves_of, node_of
 from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, STOP_ALL, STOP_REMOVED
 from hashelld.cib.resources import containers_of, members_of
@@ -41,7 +44,7 @@ LOST: Final = "lost"
 RULE: Final = "rule"
 _NEEDS_NODE: Final = frozenset({Want.RUNNING, Want.PROMOTED, Want.ON_NODE, Want.NODE_USABLE})
 """These goals need a node that takes a resource. For the others, the cluster only has to be free to act."""
-_LAST: Final = {"location": 1, RULE: 2, "colocation": 3, "stickiness": 4}
+_LAST: Final = {"location": 1, "held": 1, RULE: 2, "colocation": 3, "stickiness": 4}
 """To delete a constraint is the last resort; and a failback works only when nothing else is in the way."""
 _OPTIONS: Final[dict[tuple[str, str, bool | None], tuple[str, str]]] = {
     (PROPERTY, MAINTENANCE, True): ("maintenance", "The cluster is in maintenance"),
@@ -192,7 +195,7 @@ def _moves(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Suspect]:
 def _constraints(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Suspect]:
     """A rule is only shown. It may keep a resource from a node that has no network, or an outdated copy of the data."""
     for one in cib.constraints:
-        if not isinstance(one, Location | Colocation) or is_move(one.id):
+        if not isinstance(one, Location | Colocation) or is_move(one.id) or one.id.startswith(CONSTRAINT):
             continue
         if one.resource not in related and isinstance(cib.find(one.resource or ""), Primitive):
             continue
@@ -209,6 +212,9 @@ def _constraints(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Sus
         if is_against:
             command = f"configure {'show' if kind == RULE else 'delete'} {one.id}"
             yield Suspect(Obstacle(kind, one.id, text, command), _without(one))
+    for hold in (one for one in holds_in(cib) if one.clone in related):
+        obstacle = Obstacle("held", hold.clone, hold.text, hold.command)
+        yield Suspect(obstacle, _edited(partial(release_edits, clone=hold.clone, node=hold.node)))
 
 
 def _failures(state: State, goal: Goal, related: Collection[str]) -> Iterator[Suspect]:

@@ -24,6 +24,7 @@ from hashelld.cib.verify.administration import (
 from hashelld.cib.verify.constraints import check_constraint
 from hashelld.cib.verify.contradictions import check_contradictions
 from hashelld.cib.verify.fencing import check_fencing
+from hashelld.cib.verify.holds import check_holds
 from hashelld.cib.verify.ids import check_ids
 from hashelld.cib.verify.orders import check_order_loops
 from hashelld.cib.verify.rules import check_rules
@@ -69,6 +70,7 @@ def verify(cib: Cib) -> list[Diagnostic]:
     checks = _Checks(Verifier(cib))
     for found in cib.objects:
         checks.check(found)
+    check_holds(checks.verifier, cib)
     check_ids(checks.verifier)
     check_fencing(checks.verifier)
     check_order_loops(checks.verifier)
