@@ -8,13 +8,14 @@ from typing import Annotated
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.masking import shown
 from hashell.configuration.selection import TYPES, Selector, part, patterns_in, selected
+from hashell.configuration.values import OnlyValue, show_values
 from hashell.errors import NoSuch, Usage
 from hashell.grammar.kinds import Kind, ShowSecrets, Use, choice, flag
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import obscured
 from hashell.grammar.syntax import type_of
-from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
+from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
@@ -104,7 +105,7 @@ OptionName = Annotated[str, Kind(name="property", help="a cluster property's nam
 
 
 @command(CONFIGURE, "get-property", aliases=("get_property",), examples=("configure get-property stonith-enabled",))
-def configure_get_property(session: Session, *names: OptionName) -> Outcome:
+def configure_get_property(session: Session, *names: OptionName, value_: OnlyValue = False) -> Outcome:
     """Print the values of cluster properties.
 
     For a property that is not set, it prints the default.
@@ -118,4 +119,4 @@ def configure_get_property(session: Session, *names: OptionName) -> Outcome:
         if value is None and cluster_property(name) is None:
             raise NoSuch(f"There is no cluster property '{name}'.")
         rows.append((name, value or ""))
-    return Table(columns=("name", "value"), rows=tuple(rows))
+    return show_values(session, rows, is_bare=value_)

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from msgspec.structs import replace
 
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import with_attribute
-from hashell.errors import Incomplete, Refused
+from hashell.configuration.values import OnlyValue, change_text, chosen, name_to_change, show_values
+from hashell.errors import Refused
 from hashell.grammar.kinds import NodeRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import (
@@ -19,12 +18,11 @@ from hashell.grammar.value_kinds import (
     TransientName,
     TransientValue,
 )
-from hashell.outcomes import Message, Outcome, Table
+from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.node import Node
 from hashelld.model.resource import pairs_of, value_of, with_value
-from hashelld.model.secrecy.texts import masked_value
 from hashelld.wire.client import Done, SetAttribute
 
 
@@ -40,17 +38,21 @@ def node_attribute(
     action: SetVerb,
     name: AttributeName | None = None,
     value: AttributeValue | None = None,
+    *,
+    value_: OnlyValue = False,
 ) -> Outcome:
     """Set, delete or show a permanent attribute of a node."""
     found = session.cib().node(node)
     sets = found.attributes if found else ()
     if action == "show":
         given = {p.name: p.value or "" for p in pairs_of(sets)}
-        return _pairs(node, "attribute", given, name)
-    option = option_name("attribute", action, name, value)
+        return show_values(session, chosen(node, "attribute", given, name), is_bare=value_)
+    option = name_to_change("node attribute", action, name, value, is_bare=value_)
     if action == "delete" and value_of(sets, option) is None:
         raise Refused(f"{node} has no attribute '{option}'.")
-    return set_at_once(session, with_attribute(session.applied().cib, node, option, value), _told(node, option, value))
+    return set_at_once(
+        session, with_attribute(session.applied().cib, node, option, value), change_text(node, option, value)
+    )
 
 
 @command(
@@ -65,6 +67,8 @@ def node_utilization(
     action: SetVerb,
     name: CapacityName | None = None,
     value: CapacityValue | None = None,
+    *,
+    value_: OnlyValue = False,
 ) -> Outcome:
     """Set, delete or show a capacity of a node.
 
@@ -73,14 +77,16 @@ def node_utilization(
     found = session.cib().node(node)
     sets = found.utilization if found else ()
     if action == "show":
-        return _pairs(node, "capacity", {p.name: p.value or "" for p in pairs_of(sets)}, name)
-    option = option_name("utilization", action, name, value)
+        return show_values(
+            session, chosen(node, "capacity", {p.name: p.value or "" for p in pairs_of(sets)}, name), is_bare=value_
+        )
+    option = name_to_change("node utilization", action, name, value, is_bare=value_)
     if action == "delete" and value_of(sets, option) is None:
         raise Refused(f"{node} has no capacity '{option}'.")
     configured = session.applied().cib.node(node) or Node(id=node)
     changed = replace(configured, utilization=with_value(configured.utilization, option, value))
     edits: tuple[Edit, ...] = () if changed == configured else (Put(changed),)
-    return set_at_once(session, edits, _told(node, option, value))
+    return set_at_once(session, edits, change_text(node, option, value))
 
 
 @command(
@@ -96,6 +102,8 @@ def node_status_attr(
     action: SetVerb,
     name: TransientName | None = None,
     value: TransientValue | None = None,
+    *,
+    value_: OnlyValue = False,
 ) -> Outcome:
     """Set, delete or show a transient attribute of a node.
 
@@ -103,28 +111,9 @@ def node_status_attr(
     """
     transient = next((view.status.attributes for view in session.status().nodes if view.node == node), {})
     if action == "show":
-        return _pairs(node, "transient attribute", transient, name)
-    option = option_name("status-attr", action, name, value)
+        return show_values(session, chosen(node, "transient attribute", transient, name), is_bare=value_)
+    option = name_to_change("node status-attr", action, name, value, is_bare=value_)
     if action == "delete" and option not in transient:
         raise Refused(f"{node} has no transient attribute '{option}'.")
     session.expect(SetAttribute(node=node, name=option, value=value), Done)
-    return Message(text=_told(node, option, value), data={"node": node, "name": option, "value": value})
-
-
-def _pairs(node: str, what: str, given: Mapping[str, str], name: str | None) -> Table:
-    if name is not None and name not in given:
-        raise Refused(f"{node} has no {what} '{name}'.")
-    rows = tuple(pair for pair in given.items() if name in (None, pair[0]))
-    return Table(columns=("name", "value"), rows=rows)
-
-
-def _told(node: str, name: str, value: str | None) -> str:
-    return f"Deleted {name} of {node}." if value is None else f"{name} of {node} is {masked_value(name, value)}."
-
-
-def option_name(what: str, verb: str, name: str | None, value: str | None) -> str:
-    """The name in `show`, `set` and `delete`; `Usage` when it is missing, or a value is."""
-    if name is None or (verb == "set") != (value is not None):
-        needed = "a name and a value to set" if verb == "set" else "a name to delete, and no value"
-        raise Incomplete(f"node {what}", needed, "NODE set NAME VALUE | delete NAME | show [NAME]")
-    return name
+    return Message(text=change_text(node, option, value), data={"node": node, "name": option, "value": value})

@@ -10,11 +10,12 @@ from msgspec.structs import replace
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
-from hashell.errors import Incomplete, Refused
+from hashell.configuration.values import OnlyValue, change_text, chosen, name_to_change, show_values
+from hashell.errors import Refused
 from hashell.grammar.kinds import ResourceRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import MetaName, MetaValue, NeedName, NeedValue, ParameterName, ParameterValue
-from hashell.outcomes import Outcome, Table
+from hashell.outcomes import Outcome
 from hashell.planning.obstacles.implied import goals_of_meta
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
@@ -27,7 +28,6 @@ from hashelld.model.resource import (
     value_of,
     with_value,
 )
-from hashelld.model.secrecy.texts import masked_value
 
 
 class _Kind(msgspec.Struct, frozen=True):
@@ -68,15 +68,21 @@ def resource_meta(
     action: SetVerb,
     name: MetaName | None = None,
     value: MetaValue | None = None,
+    *,
+    value_: OnlyValue = False,
 ) -> Outcome:
     """Set, delete or show a meta attribute of a resource."""
-    return _tuned(session, resource, META, action, name, value)
+    return _tuned(session, resource, META, action, name, value, is_bare=value_)
 
 
 @command(
     "resource",
     "param",
-    examples=("resource param web set port 8080", "resource param web show", "resource param web delete port"),
+    examples=(
+        "resource param web set port 8080",
+        "resource param web show port --value",
+        "resource param web delete port",
+    ),
     in_web=True,
 )
 def resource_param(
@@ -85,12 +91,14 @@ def resource_param(
     action: SetVerb,
     name: ParameterName | None = None,
     value: ParameterValue | None = None,
+    *,
+    value_: OnlyValue = False,
 ) -> Outcome:
     """Set, delete or show a parameter of a resource.
 
     The resource restarts when a parameter changes.
     """
-    return _tuned(session, resource, PARAM, action, name, value)
+    return _tuned(session, resource, PARAM, action, name, value, is_bare=value_)
 
 
 @command(
@@ -105,27 +113,34 @@ def resource_utilization(
     action: SetVerb,
     name: NeedName | None = None,
     value: NeedValue | None = None,
+    *,
+    value_: OnlyValue = False,
 ) -> Outcome:
     """Set, delete or show the capacity a primitive needs.
 
     `node utilization` sets how much a node has.
     """
-    return _tuned(session, primitive, UTILIZATION, action, name, value)
+    return _tuned(session, primitive, UTILIZATION, action, name, value, is_bare=value_)
 
 
 def _tuned(
-    session: Session, resource: ResourceId, kind: _Kind, verb: str, name: str | None, value: str | None
+    session: Session,
+    resource: ResourceId,
+    kind: _Kind,
+    verb: str,
+    name: str | None,
+    value: str | None,
+    *,
+    is_bare: bool,
 ) -> Outcome:
     """`set NAME VALUE`, `delete NAME` or `show [NAME]` of one kind of a resource's sets."""
     if verb == "show":
         sets = kind.sets_of(resource_of(session.cib(), resource))
         given = {p.name: p.value or "" for p in pairs_of(sets)}
-        return _pairs(resource, tuple(given.items()), name)
+        return show_values(session, chosen(resource, kind.called, given, name), is_bare=is_bare)
     if verb == "set" and value is None and name is not None and "=" in name[1:]:
         name, _, value = name.partition("=")
-    if name is None or (verb == "set") != (value is not None):
-        needed = "a name and a value to set" if verb == "set" else "a name to delete, and no value"
-        raise Incomplete(f"resource {kind.word}", needed, "RESOURCE set NAME VALUE | delete NAME | show [NAME]")
+    name = name_to_change(f"resource {kind.word}", verb, name, value, is_bare=is_bare)
     found = resource_of(session.applied().cib, resource)
     before = value_of(kind.sets_of(found), name)
     if verb == "delete" and before is None:
@@ -135,17 +150,4 @@ def _tuned(
         session.running.goals = goals_of_meta(session.applied().cib, resource, name, value)
     elif kind is PARAM and edits:
         session.running.goals = (Goal(Want.NEW_PARAMETERS, resource, is_implied=True),)
-    return set_at_once(session, edits, _told(resource, name, value))
-
-
-def _pairs(resource: str, pairs: tuple[tuple[str, str], ...], name: str | None) -> Table:
-    chosen = tuple(pair for pair in pairs if name in (None, pair[0]))
-    if name is not None and not chosen:
-        raise Refused(f"{resource} has no '{name}'.")
-    return Table(columns=("name", "value"), rows=chosen)
-
-
-def _told(resource: str, option: str, value: str | None) -> str:
-    if value is None:
-        return f"Deleted {option} of {resource}."
-    return f"{option} of {resource} is {masked_value(option, value)}."
+    return set_at_once(session, edits, change_text(resource, name, value))
