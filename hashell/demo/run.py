@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import os
+import shlex
+import shutil
 import signal
 import subprocess  # noqa: TID251 - the prompt is a program of its own, with the terminal to itself
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from types import FrameType
 from typing import Final, NoReturn
 
@@ -71,11 +75,17 @@ def _run_prompt(cluster: DemoCluster, progress: Progress, link: str) -> int:
         ended = subprocess.run(  # noqa: S603 - this very program
             program("hashell", "--socket", socket), env={**os.environ, "HASHELL_SOCKET": socket}, check=False
         )
+    if not os.isatty(0) and not ended.returncode:
+        progress.text(
+            "The demo ends with its input, which is not a terminal. To keep it:\n  sleep infinity | hashell demo"
+        )
     progress.text("Stopping the demo's daemons and deleting their files.")
     return ended.returncode
 
 
 def _welcome(cluster: DemoCluster, link: str) -> str:
+    path = shutil.which("hashell", path=Path(sys.argv[0]).absolute().parent)
+    shell = shlex.quote(path) if path and path != shutil.which("hashell") else "hashell"
     page = f"\nSee the cluster in a browser; this link works once:\n  {link}\n" if link else ""
     return (
         f"{page}\nThis is the prompt of node1. Try:\n"
@@ -87,7 +97,8 @@ def _welcome(cluster: DemoCluster, link: str) -> str:
         "  help, quit           Tab completes; quit ends the demo and deletes its files\n"
         "The demo leaves this machine's services alone. Its timers are short: without\n"
         f"fencing, the others take over {TAKEOVER_DELAY} after a node is lost (takeover_delay).\n"
-        f"In another terminal:\n  curl {cluster.url}\n  hashell --socket {cluster.nodes[1].socket}\n"
+        f"In another terminal:\n  curl {cluster.url}\n  {shell} --socket {cluster.nodes[1].socket}\n"
+        f"  source <({shell} completion bash)  # for Tab\n"
     )
 
 

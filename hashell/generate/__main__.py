@@ -1,6 +1,6 @@
 """`python -m hashell.generate [--check]`: write all generated files, or list those that are out of date.
 
-The index of commands and completions/ come from the registry of commands, man pages from the Markdown in man/.
+The index of commands and the completions come from the registry of commands, man pages from the Markdown in man/.
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ from hashell.generate.fish import fish_completion
 from hashell.generate.index import command_index
 from hashell.generate.man import pages
 from hashell.generate.pandoc import PageError, PandocMissingError, man_pages
-from hashell.generate.zsh import ZSH_COMPLETION
 
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -24,11 +23,10 @@ def files() -> dict[str, str]:
     """The files that are generated from the registry, with their texts."""
     return {
         "hashell/grammar/index.py": command_index(),
-        "completions/hashell.bash": bash_completion(),
-        "completions/_hashell": ZSH_COMPLETION,
-        "completions/hashell.fish": fish_completion("hashell"),
-        "completions/hashelld.bash": bash_daemon_completion(),
-        "completions/hashelld.fish": fish_completion("hashelld"),
+        "hashell/commands/completions/hashell.bash": bash_completion(),
+        "hashell/commands/completions/hashell.fish": fish_completion("hashell"),
+        "hashell/commands/completions/hashelld.bash": bash_daemon_completion(),
+        "hashell/commands/completions/hashelld.fish": fish_completion("hashelld"),
         **{f"man/{name}": text for name, text in pages().items()},
     }
 

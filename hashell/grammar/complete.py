@@ -146,7 +146,8 @@ def matching(candidates: Iterable[Candidate], partial: str, *, is_exact: bool = 
     offered: dict[str, Candidate] = {}
     for one in candidates:
         offered.setdefault(one.text, one)
-    begun = [one for one in offered.values() if one.text.startswith(partial)]
+    starts = (partial, partial.replace("stonith:", "stonith:fence_"))  # Old plugins must not hide the fence agents.
+    begun = [one for one in offered.values() if one.text.startswith(starts)]
     if begun or not partial or is_exact:
         return begun
     folded = partial.lower()

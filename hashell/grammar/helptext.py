@@ -67,7 +67,7 @@ def level_help(level: str, width: int = WIDTH) -> Help:
         rows += [("Others", "", ", ".join(rest))] if rest else []
         rows.append(("More", "", f"help {level} COMMAND{f', help {level} all' if rest else ''}; up leaves a level"))
     else:
-        rows.insert(0, ("Manual", "", "Start with hashell(7): man 7 hashell. Tab completes any command."))
+        rows.insert(0, ("Manual", "", "man 7 hashell. Tab completes; in bash: source <(hashell completion bash)"))
         rows.append(("More", "", "help COMMAND, help LEVEL, help all, help topics, help WORD; quit leaves."))
     title = HelpPart(text=f"{level}: {LEVELS[level].help}" if level else "")
     return help_of((title, HelpPart(lines=tuple(_by_task(rows, width)))), width)

@@ -12,6 +12,8 @@ ROWS: Final = r"""
   Apply configuration files in one commit.
 - check hashell.commands.check
   Check the cluster for a monitoring system.
+- completion hashell.commands.completion
+  Print the Tab completion for bash, zsh or fish.
 - demo hashell.commands.demo
   Try a cluster of three nodes on this machine.
 - describe hashell.commands.describe

@@ -55,6 +55,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.report",
             "hashell.commands.pcs",
             "hashell.commands.schema",
+            "hashell.commands.completion",
         ),
     ),
     "resource": Level(

@@ -146,7 +146,9 @@ def answer(shell: str, choice: Choice, line: str, details: list[str]) -> list[st
         return _for_bash(choice, line, word, kind, int(columns) if is_number(columns) else 80)
     if shell == "zsh":
         return list(_for_zsh(choice))
-    return [f"{one.text}\t{_in_one_line(one.description)}" for one in choice.candidates]
+    # fish would hide all others behind a candidate that begins with the word.
+    found = [one for one in choice.candidates if not one.text.startswith(choice.partial)] or choice.candidates
+    return [f"{one.text}\t{_in_one_line(one.description)}" for one in found]
 
 
 def _for_bash(choice: Choice, line: str, word: str, kind: str, columns: int) -> list[str]:
@@ -161,11 +163,11 @@ def _for_bash(choice: Choice, line: str, word: str, kind: str, columns: int) -> 
             else text[len(choice.partial) - len(word) :]
         )
         written = rest if is_open else _SPECIAL.sub(r"\\\g<0>", rest)
-        return word + written if text.startswith(choice.partial) else written
+        escape = "\\" if word.startswith("#") and not is_open else ""  # Else bash takes the word for a comment.
+        return escape + word + written if text.startswith(choice.partial) else written
 
     kept = choice.partial.removesuffix(word)
-    fitting = [one for one in found if one.text.startswith(kept) and choice.partial.endswith(word)]
-    fitting = [one for one in found if one.text.startswith(choice.partial)] or fitting
+    fitting = [one for one in found if one.text.startswith(kept)]
     if not kind or kind in _CYCLES or len(found) == len(fitting) == 1:
         is_whole = len(fitting) == 1 and is_finished(fitting[0].text)
         return ["space" if is_whole else "nospace", *(reply(one.text) for one in fitting)]

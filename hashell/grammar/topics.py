@@ -207,13 +207,21 @@ TOPICS: Final = (
         manual="hashell-guide",
     ),
     Topic(
+        name="tab",
+        summary="Complete commands with Tab in bash, zsh or fish.",
+        synonyms="bash zsh fish autocomplete",
+        text="In bash, type `source <(hashell completion bash)`, or add it to ~/.bashrc.",
+        steps=(("See the lines for zsh and fish", "help completion"),),
+        manual="hashell-install",
+    ),
+    Topic(
         name="scripting",
         summary="Use hashell in scripts and from other programs.",
         synonyms="automation automate json ansible batch exit-code exit-status",
         text="Commands also work after `hashell` in a system shell. Exit codes: 0 done, 1 refused or failed, 2 wrong "
         "command line, 3 no cluster answers, 4 timed out or unknown.",
         steps=(
-            ("Get data instead of text", "status --json"),
+            ("Get data instead of text", "status --json", "resource meta web show priority --value"),
             ("Ask no questions, and wait until it is done", "resource stop web --yes --wait"),
             ("Keep the configuration in a file; see what it would change, and apply it", "configure save cluster.crm",
              "apply cluster.crm --dry-run", "apply cluster.crm"),

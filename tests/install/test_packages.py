@@ -32,6 +32,7 @@ BROUGHT = (
     "lib/sysusers.d/hashell.conf",
 )
 DEMO = "hashell demo --script failover"
+TAB = "cd / && source <({}/bin/hashell completion bash) && complete -p hashell"
 PIP = "pip --python /venv/bin/python3"
 SCRIPTS = sorted(str(path.relative_to(ROOT)) for path in (ROOT / "hashell").rglob("*.sh"))
 AS_LIBRARY = (
@@ -50,7 +51,7 @@ def test_every_man_page_and_completion_is_installed() -> None:
     settings = tomllib.loads((ROOT / "pyproject.toml").read_text())
     shared = settings["tool"]["hatch"]["build"]["targets"]["wheel"]["shared-data"]
     pages = {f"man/{page.name}": f"share/man/man{page.suffix[1:]}/{page.name}" for page in ROOT.glob("man/*.[1-9]")}
-    completions = {f"completions/{path.name}" for path in ROOT.glob("completions/*")}
+    completions = {str(path.relative_to(ROOT)) for path in ROOT.glob("hashell/commands/completions/*")}
     assert {source: target for source, target in shared.items() if source.startswith("man/")} == pages
     assert completions <= shared.keys()
 
@@ -78,6 +79,7 @@ def test_the_wheel_brings_all_files_and_runs_the_demo(tmp_path: Path) -> None:
     (library,) = place.glob("lib/python*/site-packages")
     files = (*map(library.joinpath, SCRIPTS), *map(place.joinpath, BROUGHT))
     assert [file for file in files if not file.is_file()] == []
+    run_to_end(["bash", "-c", TAB.format(place)], limit_s=BUILD_LIMIT_S, env=environment(library)).ok()
     run_to_end(f"{place}/bin/{DEMO}".split(), limit_s=BUILD_LIMIT_S, env=environment(library), cwd="/").ok()
 
 
@@ -101,6 +103,7 @@ def check_installed(system: Debian, prefix: str) -> None:
     for path in BROUGHT:
         assert (system.folder / prefix[1:] / path).is_file(), path
     system.run(f"cd / && {prefix}/bin/python3 -c '{AS_LIBRARY}'").ok()
+    system.run(f"bash -c '{TAB.format(prefix)}'").ok()
     shown = system.run(f"{prefix}/bin/hashell --version; {prefix}/bin/hashelld unit").ok().out
     assert shown.startswith(f"hashell {__version__}\n")
 
@@ -127,6 +130,7 @@ def test_the_debian_package(memory: Path, bare: Debian) -> None:
             host.run("test", "-f", f"/usr/{path}").ok()
         host.run("/usr/lib/hashell/bin/python3", "-P", "-c", AS_LIBRARY).ok()
         host.run("sh", "-c", f"cd / && {DEMO}", limit_s=BUILD_LIMIT_S).ok()
+        host.run("bash", "-c", TAB.format("/usr")).ok()
         refused = host.run("hashelld", "run")
         assert "hashell cluster init" in refused.err
         host.shell("cluster", "init", f"node1={host.address}").ok()

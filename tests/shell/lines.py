@@ -24,6 +24,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "verify": ("verify",),
     "version": ("version",),
     "schema": ("schema",),
+    "completion": ("completion bash",),
     "events": (*CHANGED, "events"),
     "report": ("report {tmp}/report.tar.gz",),
     "pcs": ("pcs resource disable web",),
@@ -224,7 +225,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
 }
 """The lines to run for each command; the last one is the command itself."""
 LOCAL: Final = (
-    {"version", "schema", "simulate", "demo", "mon", "configure edit", "verify"}
+    {"version", "schema", "completion", "simulate", "demo", "mon", "configure edit", "verify"}
     | {"up", "cd", "ls", "quit", "help"}
     | {"history exclude", "configure undo", "configure redo", "configure refresh", "configure resume"}
     | {"configure filter"}

@@ -24,7 +24,7 @@ _REFUSED: Final = {
     "demo": "demo runs on this machine: leave out --host.",
     "web": "web would listen on the other host, where your browser does not reach it. Run it there (hashell-web(7)).",
 }
-_WITHOUT_CLUSTER: Final = (EVERYWHERE, "options", "tools", "demo", "schema")
+_WITHOUT_CLUSTER: Final = (EVERYWHERE, "options", "tools", "demo", "schema", "completion")
 """The levels and commands that HASHELL_HOST leaves on this machine."""
 _OPTIONS_WITHOUT_CLUSTER: Final = (
     ("metrics", "rules"),

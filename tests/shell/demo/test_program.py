@@ -85,6 +85,8 @@ def test_without_a_terminal_the_demo_reads_commands(tmp_path: Path) -> None:
     assert done.returncode == 0, done.stderr
     assert "web       node1  Started" in done.stdout
     assert "This shell continues through node2." in done.stdout
+    assert "hashell completion bash)" in done.stdout
+    assert "sleep infinity | hashell demo" in done.stdout
     assert "/sign-in?key=" in done.stdout.partition("This is the prompt")[0]
     assert left_behind(tmp_path) == []
 

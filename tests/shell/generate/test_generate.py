@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from hashell.generate import markdown
-from hashell.generate.__main__ import files, main
+from hashell.generate.__main__ import main
 
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -71,6 +71,6 @@ def test_pages_have_no_warnings(page):
     ],
 )
 def test_completions_have_no_syntax_errors(shell, name):
-    text = files()[f"completions/{name}"]
+    text = (ROOT / "hashell/commands/completions" / name).read_text()
     done = subprocess.run([shell, "-n"], input=text, capture_output=True, text=True, check=False)
     assert (done.returncode, done.stderr) == (0, "")

@@ -25,7 +25,7 @@ from tests.shell.terminal.screen import Terminal
 
 
 ROOT = Path(__file__).resolve().parents[3]
-COMPLETIONS = ROOT / "completions"
+COMPLETIONS = ROOT / "hashell/commands/completions"
 SESSION = full_session()
 
 
@@ -135,9 +135,10 @@ def test_tab_ends_although_the_daemon_and_the_agent_are_silent(folder):
 
 
 SHELLS = {
-    "bash": (["bash", "--norc", "--noprofile"], f"source {COMPLETIONS}/hashell.bash"),
-    "zsh": (["zsh", "-f"], f"fpath=({COMPLETIONS} $fpath); autoload -U compinit; compinit -u -D"),
-    "fish": (["fish", "--no-config"], f"source {COMPLETIONS}/hashell.fish; source {COMPLETIONS}/hashelld.fish"),
+    "bash": (["bash", "--norc", "--noprofile"], "source <(hashell completion bash)"),
+    "zsh": (["zsh", "-f"], "source <(hashell completion zsh)"),
+    "zsh-installed": (["zsh", "-f"], f"fpath=({COMPLETIONS} $fpath); autoload -U compinit; compinit -u -D"),
+    "fish": (["fish", "--no-config"], "hashell completion fish | source"),
 }
 CONFIGURE = "hashell --cib x.crm configure"
 TYPED = (
@@ -159,6 +160,7 @@ TYPED = (
     [
         "bash",
         pytest.param("zsh", marks=pytest.mark.needs("zsh")),
+        pytest.param("zsh-installed", marks=(pytest.mark.needs("zsh"), pytest.mark.release)),
         pytest.param("fish", marks=pytest.mark.needs("fish")),
     ],
 )
@@ -171,8 +173,11 @@ def test_tab_at_a_terminal(folder, shell):
         terminal.await_text("ready")
         for keys, wanted in TYPED:
             terminal.send(f"\x15{keys}^")
-            is_requoted = shell == "zsh" and '"' in wanted
+            is_requoted = command[0] == "zsh" and '"' in wanted
             terminal.await_text(r"=node1\ node3\ node2 ^" if is_requoted else wanted)
+        if shell == "bash":
+            terminal.send(f"\x15{CONFIGURE} location l web rule 100: #un\t^")
+            terminal.await_text(r"100: \#uname ^")
         terminal.send(f"\x15{CONFIGURE} location l web rule 100: \t\t")
         terminal.await_text("#uname", "the name of the node")
         terminal.send("\x05\x15hashell node \t\t")

@@ -12,7 +12,7 @@ def _of(level: str, names: str) -> set[str]:
 
 
 READING: Final = (
-    _of("", "status describe check metrics verify version schema events mon up cd ls quit help")
+    _of("", "status describe check metrics verify version schema completion events mon up cd ls quit help")
     | _of("resource", "status locate why constraints operations scores tree")
     | _of("node", "show server fence-history")
     | _of("configure", "show diff verify preview get-property validate-all")
