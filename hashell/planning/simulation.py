@@ -22,7 +22,7 @@ from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.status import view_of
 from hashelld.cib.xml.tree import Element, XmlRefused
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.text import XML
 from hashelld.model.wording import counted
 from hashelld.policy.active import plain_name
@@ -42,7 +42,7 @@ def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, pict
         assumed = assumptions.of(view)
         is_live = session.client.has_cluster or bool(session.shadow)
         unfenceable = not_fenced(view, session.status()) if is_live else ()
-        found = [simulated(name, assumed.apply(view), assumed, unfenceable=unfenceable)]
+        found = [simulated(name, view, assumed, unfenceable=unfenceable)]
     else:
         is_brief = session.options.json and picture is None
         found = [_of_file(path, assumptions, is_brief=is_brief) for path in files]
@@ -58,7 +58,7 @@ def _of_file(path: str, assumptions: Assumptions, *, is_brief: bool) -> Simulate
     try:
         view, notes = _recorded(read_file(path, XML))
         assumed = assumptions.of(view)
-        return replace(simulated(path, assumed.apply(view), assumed, is_brief=is_brief), notes=notes)
+        return replace(simulated(path, view, assumed, is_brief=is_brief), notes=notes)
     except (XmlRefused, Refused) as refused:
         return Simulated(file=path, error=str(refused).removeprefix(f"{name_of(path)}: "))
     except Exception as bug:  # noqa: BLE001 - the other files are still simulated
@@ -94,7 +94,8 @@ def simulated(
     With `is_brief` the result has actions and edges, but no plans. `unfenceable` nodes are not fenced.
     """
     assumed = assumed or Assumptions()
-    transition = without_fencing(plan(view), unfenceable)
+    before, view = view, assumed.apply(view)
+    transition = _with_losses(without_fencing(plan(view), unfenceable), before, assumed)
     done = execute(view, without_departures(transition), assumed.failures)
     plans = [] if is_brief else [planned(transition, active(view))]
     if done.failed and not is_brief:
@@ -116,6 +117,22 @@ def simulated(
         skipped=tuple(transition.actions[at].label for at in done.skipped if at in kept),
         missed=tuple(sorted(assumed.failures.keys() - {action.label for action in transition.actions})),
     )
+
+
+def _with_losses(transition: Transition, before: ClusterView, assumed: Assumptions) -> Transition:
+    """Give the loss of a node as the reason for a start. Without fencing, the plan no longer knows what ran there."""
+    gone = dict.fromkeys(assumed.down, "has left") | dict.fromkeys(assumed.failed, "is lost")
+    if not gone:
+        return transition
+    stopped = {one.resource for one in transition.actions if one.operation == "stop"}
+    reasons = {without_number(name): f"{node} {gone[node]}" for name, node, _role in active(before) if node in gone}
+    actions = (
+        replace(one, reason=reasons.get(without_number(one.resource), one.reason))
+        if one.operation == "start" and one.resource and one.resource not in stopped
+        else one
+        for one in transition.actions
+    )
+    return replace(transition, actions=tuple(actions))
 
 
 def _is_unclean(view: ClusterView, name: NodeId) -> bool:

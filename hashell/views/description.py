@@ -4,23 +4,30 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.outcomes import Description, Incidents, LastWords, Message, Outcome, Planned, Section, Table
+from msgspec.structs import replace
+
+from hashell.outcomes import Description, Incidents, Message, Outcome, Planned, Section, Table, Why
 from hashell.views.findings import render_findings
 from hashell.views.fitting import folded
-from hashell.views.layout import one_line, paragraph, width_of
+from hashell.views.layout import one_line, width_of
 from hashell.views.render import WIDTH_DEFAULT, WIDTH_PIPE, render
 from hashell.views.rows import state_lines
 from hashell.views.theme import Style, Theme
-from hashell.views.times import local_time
+from hashell.views.why import output_lines
 from hashelld.model.controls import clean
+from hashelld.model.history import LAST_WORDS
+from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.secrecy.values import rewritten
+from hashelld.wire.said import Said
 
 
 def render_description(found: Description, theme: Theme) -> list[str]:
     """The state with its findings, what the agent said last, and the sections."""
+    found, said = _without_repeats(found)
     blocks = (
         state_lines(found.nodes, found.instances, theme),
         render_findings(found.findings, theme) if found.findings else [],
-        [*_last_words(found.last_words, theme)] if found.last_words else [],
+        [theme.paint("Last output of the agent", Style.HEADING), *output_lines(said, theme)] if said else [],
         *([*_section(one, theme)] for one in found.sections),
     )
     return [part for block in blocks if block for line in ("", *block) for part in folded(line, theme)][1:]
@@ -33,6 +40,21 @@ def with_remarks(outcome: Outcome, theme: Theme) -> list[str]:
     notes = outcome.notes if isinstance(outcome, Message) else ()
     remarks = "\n".join((*(f"warning: {text}" for text in outcome.warnings), *notes))
     return [*render(outcome, theme), *(theme.paint(line, Style.WARN) for line in clean(remarks).splitlines())]
+
+
+def _without_repeats(found: Description) -> tuple[Description, tuple[Said, ...]]:
+    """After a failure, take the agent's words out of all parts, so that they can be shown once."""
+    if (last := found.last_words) is None:
+        return found, ()
+    words = last.text.rpartition(LAST_WORDS)[2].strip()
+    said = tuple(run for one in found.sections if isinstance(one.answer, Why) for run in one.answer.said)
+    if not any(words in line for run in said for line in run.lines):
+        said += (Said(NodeId(last.node), ResourceId(last.resource), last.operation, 1, last.at_ms, (last.text,)),)
+    sections = tuple(
+        replace(one, answer=replace(one.answer, said=())) if isinstance(one.answer, Why) else one
+        for one in found.sections
+    )
+    return rewritten(replace(found, sections=sections), lambda _name, text: text.replace(f" ({words})", "")), said
 
 
 def _section(section: Section, theme: Theme) -> Iterator[str]:
@@ -51,10 +73,3 @@ def _section(section: Section, theme: Theme) -> Iterator[str]:
 def _is_empty(outcome: Outcome | None) -> bool:
     table = outcome.table if isinstance(outcome, Incidents) else outcome
     return table is None or (isinstance(table, Table) and not table.rows)
-
-
-def _last_words(said: LastWords, theme: Theme) -> Iterator[str]:
-    what = f"{said.operation} of {said.resource} on {said.node}"
-    when = ", ".join(filter(None, (what, local_time(said.at_ms))))
-    yield f"{theme.paint('Last output of the agent', Style.HEADING)}  {theme.paint(clean(when), Style.DIM)}"
-    yield from paragraph(theme, one_line(said.text), indent="  ")

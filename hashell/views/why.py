@@ -30,10 +30,16 @@ def render_why(why: Why, theme: Theme) -> list[str]:
         rows = _promotions(found, theme)
         lines += ["", theme.paint("For the promoted role", Style.HEADING), *columns(theme, rows)]
     if why.said:
-        lines += ["", theme.paint("Last output of the agents", Style.HEADING)]
-    for said in why.said:
-        lines.append(f"  {theme.paint(one_line(heading_of(said)), Style.DIM)}")
-        lines += [row for line in said.lines for row in paragraph(theme, one_line(line), indent="    ")]
+        lines += ["", theme.paint("Last output of the agents", Style.HEADING), *output_lines(why.said, theme)]
+    return lines
+
+
+def output_lines(said: Iterable[Said], theme: Theme) -> list[str]:
+    """What agents have said, below headings."""
+    lines = []
+    for heading, output in outputs(said):
+        lines += [theme.paint(row, Style.DIM) for row in paragraph(theme, one_line(heading), indent="  ")]
+        lines += [row for line in output for row in paragraph(theme, one_line(line), indent="    ")]
     return lines
 
 
@@ -51,10 +57,15 @@ def ticket_sentence(one: TicketLine) -> str:
     return f"The ticket {one.ticket} {one.told}. {one.advice[:1].upper()}{one.advice[1:]}".strip()
 
 
-def heading_of(said: Said) -> str:
-    """`monitor of db on node1, 2026-12-26 12:31:07`."""
-    operation = "probe" if said.operation == "monitor" and not said.interval_ms else said.operation
-    return f"{operation} of {said.resource} on {said.node}, {local_time(said.ended_ms)}"
+def outputs(said: Iterable[Said]) -> Iterable[tuple[str, tuple[str, ...]]]:
+    """Each output once, with a heading such as `monitor of db on node1 and node2, 2026-12-26 12:31:07`."""
+    alike: dict[tuple[str, tuple[str, ...]], list[Said]] = {}
+    for one in said:
+        alike.setdefault((one.resource, tuple(dict.fromkeys(one.lines))), []).append(one)
+    for (resource, lines), runs in alike.items():
+        names = ("probe" if one.operation == "monitor" and not one.interval_ms else one.operation for one in runs)
+        operations, nodes = listed([*dict.fromkeys(names)]), listed(sorted({one.node for one in runs}))
+        yield f"{operations} of {resource} on {nodes}, {local_time(max(one.ended_ms for one in runs))}", lines
 
 
 def _part(part: PartExplained, theme: Theme) -> list[Cell]:

@@ -86,6 +86,9 @@ def foretell(client: Client, lines: Sequence[str], agents: AgentSource | None = 
     try:
         return preview(client, lines, agents)
     except HashellError as error:
+        if error.problems and all(one.code == "no-fencing-device" for one in error.problems):
+            refusal = "Fencing would be enabled without a fencing device, and resources would not start."
+            return Question(command=told(lines), refusal=refusal, needs_fencing_off=True)
         return Question(command=told(lines), refusal=str(error), is_for_shell=isinstance(error, ShellOnly))
 
 

@@ -41,6 +41,8 @@ class Question(msgspec.Struct, frozen=True, kw_only=True):
     """Why the command cannot run; then there is nothing to confirm."""
     is_for_shell: bool = False
     """It is refused only here: the shell has this command."""
+    needs_fencing_off: bool = False
+    """It is refused because fencing would be enabled without a device."""
     type_to_confirm: str = ""
     """What the user must type to confirm a dangerous command: the name of a node. Empty: a click is enough."""
     version: str = ""

@@ -97,13 +97,12 @@ class Gate:
         if found is None or not is_asked:
             return intent.question
         from hashell.configuration.gate.cautions import dangers
-        from hashell.configuration.gate.sentences import groups_of, losses
+        from hashell.configuration.gate.sentences import loss_question
         from hashell.planning.renames import restarts_by_renames
 
         sentences = (f"{text[:1].upper()}{text[1:]}." for text in dangers(found))
         restarts = (f"{text}." for text in restarts_by_renames(found, only_restarts=True))
-        lost = " ".join((*restarts, *sentences, losses(found.planned, "would", groups_of(found)))).strip()
-        return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
+        return loss_question(found, (*restarts, *sentences), intent.question)
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:
         """The outcome of the command, with what the cluster does because of it."""

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.errors import HashellError
 from hashell.outcomes import Change, Planned
 from hashell.planning.forecasts import Forecast
@@ -42,6 +44,18 @@ def losses(planned: Planned, modal: str = "", groups: Groups = ()) -> str:
             verb = f"{modal} {several}" if modal else by_count(len(names), one, several)
             parts.append(f"{shortened(names, NAMED_MAX)} {verb} {rest}.")
     return " ".join(parts)
+
+
+def loss_question(found: Forecast, dangers: Sequence[str], question: str) -> str:
+    """The question before a change that has dangers, or stops services. `question` is the command's own, or empty."""
+    nowhere = found.planned.nowhere
+    deleted = [] if question else [name for name in nowhere if found.cib.find(without_number(name)) is None]
+    others = replace(found.planned, nowhere=tuple(name for name in nowhere if name not in deleted))
+    if deleted:
+        verb, pronoun = ("is", "it") if len(deleted) == 1 else ("are", "them")
+        question = f"{shortened(deleted, NAMED_MAX)} {verb} running. Stop and delete {pronoun}?"
+    lost = " ".join((*dangers, losses(others, "would", groups_of(found)))).strip()
+    return f"{lost} {question or 'Do it anyway?'}" if lost else question
 
 
 def effect(session: Session, intent: Intent, found: Forecast) -> str:

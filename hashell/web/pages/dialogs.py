@@ -28,7 +28,13 @@ def question(asked: Question, viewer: Viewer, form_verb: str = "") -> str:
         close = tag("form", tag("button", "Close", autofocus=True), method="dialog")
         is_drawn = "\n" in asked.refusal  # Lines with a mark below the word that is wrong.
         why = tag("pre" if is_drawn else "p", asked.refusal, class_="error", tabindex=0 if is_drawn else None)
-        return str(joined(title, why, command if asked.is_for_shell else None, close))
+        link = tag("a", "cluster properties", href=path("settings", "property"))
+        way = (
+            tag("p", "To run without fencing, first switch it off in the ", link, ".")
+            if asked.needs_fencing_off
+            else None
+        )
+        return str(joined(title, why, way, command if asked.is_for_shell else None, close))
     warnings = [tag("p", text, class_="warning") for text in asked.warnings]
     plan = (
         plan_of(asked.changes, is_open=asked.command.startswith(("configure", "script")))
@@ -88,7 +94,7 @@ def _cancel(*, is_first: bool) -> Html:
 
 
 def result(done: Result, viewer: Viewer, form_verb: str = "", then: str = "") -> str:
-    """What became of a command. It stays until somebody has read it. After a success, the page `then` is opened."""
+    """What became of a command. It stays until the next one. After a success, the page `then` is opened."""
     words = "Done" if done.is_done else "Not done"
     undo = button(viewer, done.undo, undo_label(_shown(done.command), form_verb)) if done.undo else None
     line = tag("code", in_shell(_shown(done.command)), class_="command") if done.command else None

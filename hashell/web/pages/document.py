@@ -17,15 +17,16 @@ PAGES: Final = {
     "Configuration": path("configuration"),
 }
 """The pages that the head of every page leads to."""
+_WITH_PROBLEMS: Final = ("problems", "findings", "state")
+"""The pieces that say what is wrong. The result of an action stands below them."""
 
 
 def document(page: Page, viewer: Viewer) -> str:
     """The document. Pieces are replaced by their ids while the page is open."""
     pieces = [tag("div", ready(text), id=f"piece-{name}", class_="piece") for name, text in page.pieces.items()]
-    results = tag("section", id="results", aria_label="Results")
-    main = tag(
-        "main", tag("h1", page.title), results, pieces, id="main", tabindex=-1, data_follows=page.follows or None
-    )
+    below = max((at for at, name in enumerate(page.pieces, 1) if name in _WITH_PROBLEMS), default=0)
+    pieces.insert(below, tag("section", id="results", aria_label="Results"))
+    main = tag("main", tag("h1", page.title), pieces, id="main", tabindex=-1, data_follows=page.follows or None)
     told = tag("p", id="told", class_="unseen", role="status")
     skip = tag("a", "Skip to the content", class_="skip", href="#main")
     body = tag("body", skip, _head(page, viewer), main, told, _acting(viewer))

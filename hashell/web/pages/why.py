@@ -10,7 +10,7 @@ from hashell.planning.tickets import tickets_of
 from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.views.theme import Style
-from hashell.views.why import heading_of, ticket_sentence
+from hashell.views.why import outputs, ticket_sentence
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, grid, node_link, object_link, resource_link, section, state, view_of
 from hashell.web.values import Page, Viewer
@@ -70,7 +70,9 @@ def _promotion(explanation: Explanation, cib: Cib) -> Html:
 def _said(words: tuple[Said, ...]) -> Html:
     if not words:
         return joined()
-    rows = ((heading_of(one), tag("ul", [tag("li", line) for line in one.lines], class_="plain")) for one in words)
+    rows = (
+        (heading, tag("ul", [tag("li", line) for line in lines], class_="plain")) for heading, lines in outputs(words)
+    )
     return section("Last output of the agents", grid(("operation", "output"), rows, label="Last output of the agents"))
 
 

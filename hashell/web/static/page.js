@@ -143,6 +143,7 @@
     const place = document.createElement("div");
     place.className = "running";
     place.textContent = `Running: ${dialog.querySelector(".command").textContent} …`;
+    for (const earlier of results.querySelectorAll(":scope > :not(.running)")) earlier.remove();
     results.prepend(place);
     place.scrollIntoView({ block: "nearest" });
     place.replaceChildren(await post(address, fields));

@@ -186,6 +186,15 @@ def test_several_changes_are_one_draft_and_one_commit(window: Window, watcher: W
     assert len(record(watcher.session).entries) == before + 1
 
 
+def test_only_the_last_result_is_shown_below_the_problems(window: Window) -> None:
+    page = window.open("/node/node3")
+    for button in ("Standby node3", "Online node3"):
+        window.click(button)
+        window.agree(button)
+    assert page.locator("#piece-state + #results .result").count() == 1
+    assert window.open("/").locator("#piece-problems + #results").count() == 1
+
+
 def test_fencing_needs_the_name_typed(window: Window) -> None:
     window.open("/node/node3")
     page = window.click("Fence node3")

@@ -238,3 +238,10 @@ def test_a_command_is_not_taken_for_a_statement(line: str) -> None:
 def test_a_refusal_offers_the_shell_only_if_it_has_the_command(line: str, *, is_offered: bool) -> None:
     shown = question(foretell(MemoryClient(), line), Viewer(user="adam", cluster="test"))
     assert (f"hashell {line}" in shown) == is_offered
+
+
+def test_deleting_the_last_fencing_device_leads_to_the_properties() -> None:
+    client = MemoryClient("primitive f stonith:fence_x\nproperty stonith-enabled=true\n")
+    shown = question(foretell(client, "configure delete f"), Viewer(user="anna", cluster="web", may_act=True))
+    assert 'href="/settings/property"' in shown
+    assert "--force" not in shown
