@@ -13,6 +13,7 @@ from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation
 from hashell.session.options import Options
 from hashell.session.session import Session
+from hashell.session.source import with_source
 from hashell.views.redaction.typed import without_secrets
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import secrets_of_command
@@ -102,6 +103,7 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
         return Ran(command_help(wanted.command, session.options.width))
     before = session.options
     session.options = _with(before, wanted.common)
+    session.options.names_source = False  # Not for the lines that this command runs itself.
     session.options.wait_ms = wanted.wait_ms or before.wait_ms
     session.options.wait = session.options.wait or wanted.options.get("wait") is True
     session.options.dry_run = before.dry_run or wanted.options.get(DRY_RUN) is True
@@ -112,6 +114,8 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
         with session.marking.command(wanted.command.path):
             outcome = _through_gate(session, wanted)
         session.running.goals = ()  # They are answered for. A command that has run this one must not do it again.
+        if before.names_source:
+            outcome = with_source(session, wanted.command, outcome)
         return Ran(shown(session, outcome), session.options.json, "exit_code" in wanted.options)
     finally:
         session.options = before

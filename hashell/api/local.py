@@ -33,7 +33,7 @@ class Local:
 
     def run(self, order: Order) -> str:
         """What the command prints with --json."""
-        options = Options(json=True, wait=order.wait)
+        options = Options(json=True, wait=order.wait, names_source=True)
         options.wait_ms = order.wait_ms or options.wait_ms
         with given_input(order.stdin.encode()):
             outcome = run_line(self._session(self._client, options), join(list(order.words))).outcome

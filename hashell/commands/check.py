@@ -10,6 +10,7 @@ from hashell.grammar.offers import Hint, pair
 from hashell.grammar.registry import command
 from hashell.outcomes import Checked, CheckState
 from hashell.session.session import Session
+from hashell.session.source import source_of
 from hashell.status.findings.labels import KINDS
 from hashell.status.monitoring.ranges import Range, parse_range
 from hashell.status.monitoring.time_limit import time_limit
@@ -93,7 +94,7 @@ def check(
     try:
         with time_limit(timeout):
             if not session.client.has_cluster:
-                raise Refused("check needs a running cluster, not a file")
+                raise Refused(f"check needs a running cluster, not the {source_of(session)}")
             shown = report(session, is_thorough=True, within_ms=timeout * 6 // 10)
             cib = session.applied().cib
             return judge(

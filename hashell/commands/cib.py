@@ -33,6 +33,7 @@ from hashelld.model.wording import counted
 
 
 LEVEL = "cib"
+LIVE = "live"
 
 
 def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -41,6 +42,14 @@ def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 NewName = Annotated[str, word("a name for the new shadow")]
 ShadowName = Annotated[str, Kind(name="shadow", help="a shadow's name", offer=_offered)]
+ShadowOrLive = Annotated[
+    str,
+    Kind(
+        name="shadow",
+        help="a shadow's name, or live",
+        offer=lambda scope, before: [*_offered(scope, before), Candidate(LIVE, "the cluster")],
+    ),
+]
 Empty = Annotated[bool, flag("start empty, not from the cluster's configuration")]
 
 
@@ -57,15 +66,17 @@ def cib_new(session: Session, shadow: NewName, *, empty: Empty = False) -> Outco
     return Message(text=f"Created the shadow {shadow}. You are working on it now.", data={"shadow": shadow})
 
 
-@command(LEVEL, "use", examples=("cib use test", "cib use"), changes=True)
-def cib_use(session: Session, shadow: ShadowName = "") -> Outcome:
+@command(LEVEL, "use", examples=("cib use test", "cib use live"), changes=True)
+def cib_use(session: Session, shadow: ShadowOrLive = "") -> Outcome:
     """Switch to a shadow, or back to the cluster.
 
-    The switch lasts until this shell ends. Without a name, it switches back to the cluster.
+    The switch lasts until this shell ends. With `live`, or without a name, it switches back to the cluster.
 
     On the command line, --shadow NAME does it for one command: `hashell --shadow test configure show`.
     """
-    what = f"the shadow {shadow}" if shadow else "the cluster's configuration"
+    if shadow == LIVE and LIVE not in session.shadow_names():
+        shadow = ""
+    what = f"the shadow {shadow}" if shadow else session.file or "the cluster's configuration"
     session.check_shadow(shadow)
     session.intend(f"work on {what}")
     session.use_shadow(shadow)

@@ -118,7 +118,9 @@ def history_log(
         tuple((str(e.version), local_time(e.at_ms), *author_of(e), text(e)) for e in shown[-limit:])
         for text in (told, in_words)
     )
-    return Table(columns=("version", "when", "who", "where", "what"), rows=rows, told=words, note=" ".join(notes))
+    return Table(
+        columns=("version", "when", "who", "where", "what"), rows=rows, told=words, note=" ".join(notes), is_log=True
+    )
 
 
 @command(LEVEL, "events", examples=("history events", "history events --since 10min", "history events --all"))
@@ -227,7 +229,9 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
         outcome = "" if not found else f"{failed} failed" if failed else "all done"
         rows.append((str(entry.version), local_time(entry.at_ms), str(len(found)), outcome, told(entry)))
     note = "" if rows else "No entries."
-    return Table(columns=("version", "when", "operations", "outcome", "cause"), rows=tuple(rows[-limit:]), note=note)
+    return Table(
+        columns=("version", "when", "operations", "outcome", "cause"), rows=tuple(rows[-limit:]), note=note, is_log=True
+    )
 
 
 @command(LEVEL, "transition", examples=("history transition", "history transition 3.node1:17"))
@@ -355,6 +359,7 @@ def _told(session: Session, is_meant: Callable[[Event], bool], limit: int, since
         rows=tuple((local_time(e.at_ms), e.what, e.about, e.text) for e in shown),
         told=tuple((local_time(e.at_ms), e.kind, e.told) for e in shown),
         note="" if shown else "Nothing is known.",
+        is_log=True,
     )
 
 

@@ -13,7 +13,9 @@ from hashell.views.continuation import NEW_STATEMENT
 
 
 _LEVELS: Final = "|".join(name for name in LEVELS if name not in ("", EVERYWHERE))
-_PROMPT: Final = re.compile(rf"\A\s*(?:(?:crm|hashell)(?:\([^()]*\))?[\w/ ]*|{_LEVELS})[*!?]*(?<=\S)#(?:\s+|$)")
+_PROMPT: Final = re.compile(
+    rf"\A\s*(?:(?:crm|hashell)(?:\([^()]*\))?[\w/ ]*|(?:file:|shadow:)?(?:{_LEVELS}))[*!?]*(?<=\S)#(?:\s+|$)"
+)
 """`crm(live/node1)configure# `, `hashell(web)configure*# `, `hashell configure# `; on a narrow terminal `node# `."""
 _PROGRAM: Final = r"(?:sudo\s+)?(?:/\S*/)?(?:crm|hashell)"
 _SHELL: Final = re.compile(

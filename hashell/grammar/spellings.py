@@ -14,7 +14,7 @@ _AS_TEXT: Final = _implied("nograph actions v vv vvv vvvv vvvvv")
 SPELLINGS: Final[dict[str, dict[str, str]]] = {
     "status": {"detail": "full", "verbose": "full"} | _implied("brief quiet"),
     "cib new": {"force": "--force", "empty": "--empty"} | _implied("withstatus"),
-    "cib use": _implied("live withstatus"),
+    "cib use": _implied("withstatus"),
     "cluster init": {"-n": "--name", "-s": "--sbd-device"} | _QUIET,
     "cluster join": _QUIET,
     "cluster remove": _implied("-c --cluster-node") | _QUIET,

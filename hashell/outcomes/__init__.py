@@ -53,6 +53,8 @@ class Table(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="
     told: tuple[tuple[str, ...], ...] = ()
     """What people see in the rows, if it differs: words instead of codes."""
     note: str = ""
+    is_log: bool = False
+    """The newest rows come last, and must stay in sight."""
 
 
 class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):
@@ -298,6 +300,8 @@ class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """What is wrong, the worst first."""
     readiness: Readiness | None = None
     """What each loss would do; only after a thorough search."""
+    source: str = ""
+    """`shadow NAME` or `file NAME`; empty for the cluster."""
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

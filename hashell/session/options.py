@@ -19,6 +19,8 @@ class Options(msgspec.Struct, kw_only=True):
     """Has the user given --force? Set by pcs and Pacemaker's tools, which set `force` by their own rules."""
     dry_run: bool = False
     """Change nothing, and tell what would happen."""
+    names_source: bool = False
+    """Answers name the shadow or file. Programs that imitate other tools leave this off."""
     is_script: bool = False
     """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
     is_crm: bool = False

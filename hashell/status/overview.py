@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
 from hashell.planning.expiry import has_expired
 from hashell.session.session import Session
+from hashell.session.source import source_of
 from hashell.status.blocks import blocks_in
 from hashell.status.derived import Derived
 from hashell.status.unknown import unknown_nodes
@@ -72,7 +73,7 @@ def report(
         has_time=lambda: time.monotonic() < end_s,
         kept=_kept_for(session),
     )
-    shown = replace(shown, words=words)
+    shown = replace(shown, words=words, source=source_of(session))
     if "ops" in words or "timing" in words:
         from hashell.status.operations import operations
 

@@ -12,7 +12,7 @@ from typing import Final, TextIO
 from hashell.caller import owner_of
 from hashell.errors import Refused
 from hashell.files import append_file, write_file
-from hashell.outcomes import Message, Outcome, StatusReport
+from hashell.outcomes import Incidents, Message, Outcome, StatusReport, Table
 from hashell.views.render import show, tell_warnings, theme_of, written
 
 
@@ -24,7 +24,8 @@ STATUS_SCREENS: Final = 2
 
 def show_paged(outcome: Outcome, stream: TextIO, *, as_json: bool, pager: str) -> None:
     """Write an outcome. If it does not fit on the screen, use the pager (a command; empty: none)."""
-    if pager and not isinstance(outcome, Message):
+    is_log = isinstance(outcome, Incidents) or (isinstance(outcome, Table) and outcome.is_log)
+    if pager and not is_log and not isinstance(outcome, Message):
         text = written(outcome, theme_of(stream, is_tty=True), as_json=as_json)
         if _is_long(text, STATUS_SCREENS if isinstance(outcome, StatusReport) else 1) and _page(text, pager):
             tell_warnings(outcome)

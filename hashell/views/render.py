@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import locale
 import os
 import sys
 from collections import Counter
@@ -64,7 +65,7 @@ def render(outcome: Outcome, theme: Theme) -> list[str]:
     """The outcome's lines."""
     module, name = _VIEWS[type(outcome)]
     lines: list[str] = getattr(import_module(module), name)(without_controls(outcome), theme)
-    return lines
+    return lines if theme.has_unicode or type(outcome) is Listing else [*map(theme.spelled, lines)]
 
 
 def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: bool = False) -> None:
@@ -99,8 +100,8 @@ def tell(*messages: str) -> None:
     if messages and sys.stderr.isatty():
         from hashell.views.messages import fitted
 
-        columns = _terminal_width(sys.stderr)
-        messages = tuple(fitted(one, columns) for one in messages)
+        theme = theme_of(sys.stderr, is_tty=True)
+        messages = tuple(theme.spelled(fitted(one, theme.width)) for one in messages)
     complain("".join(f"{one}\n" for one in messages))
 
 
@@ -144,6 +145,8 @@ def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
 def theme_of(stream: TextIO, *, is_tty: bool, environment: Mapping[str, str] = os.environ) -> Theme:
     """The theme for a stream: no colours with NO_COLOR, on a dumb terminal or in a pipe."""
     has_unicode = (getattr(stream, "encoding", None) or "utf-8").lower().replace("-", "") in ("utf8", "utf16", "utf32")
+    # Python writes UTF-8 even in the locale C, so the stream's encoding alone does not tell what a terminal shows.
+    has_unicode &= not is_tty or locale.getencoding().lower().replace("-", "") == "utf8"
     is_dumb = bool(environment.get("NO_COLOR")) or environment.get("TERM") == "dumb"
     width = _terminal_width(stream) if is_tty else WIDTH_PIPE
     palette = environment.get("HASHELL_THEME", "").lower()

@@ -6,7 +6,6 @@ The cursor is never hidden, so that even a process that is killed or suspended l
 from __future__ import annotations
 
 import fcntl
-import locale
 import os
 import sys
 import termios
@@ -129,8 +128,6 @@ def _frames(stream: TextIO) -> Callable[[str, Sequence[Step], float], list[str]]
     from hashell.views.rich_text import drawn_line, styled
 
     theme = theme_of(stream, is_tty=True)
-    # Python writes UTF-8 even in the locale C, so the stream's encoding alone does not tell what the terminal shows.
-    theme.has_unicode = theme.has_unicode and locale.getencoding().lower().replace("-", "") == "utf8"
     wheel = Wheel("dots" if theme.has_unicode else "line")
 
     def frame(text: str, steps: Sequence[Step], elapsed_s: float) -> list[str]:

@@ -110,7 +110,9 @@ def head_lines(report: StatusReport, theme: Theme, *, has_version: bool = True) 
     status = report.status
     quorum = status.quorum
     parts = [
-        (clean(status.cluster) or "cluster", Style.HEADING),
+        (f"{clean(report.source)}, not the cluster", Style.WARN)
+        if report.source
+        else (clean(status.cluster) or "cluster", Style.HEADING),
         (f"quorum ({quorum.reason})", Style.GOOD) if quorum.has_quorum else (f"NO QUORUM ({quorum.reason})", Style.BAD),
         *([(f"DC {status.dc}", Style.PLAIN)] if status.dc else [("no DC", Style.BAD)] if status.cluster else []),
         (_activity(report), Style.DIM if status.phase in ("idle", "following") else Style.WARN),

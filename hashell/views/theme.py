@@ -49,6 +49,7 @@ PALETTES: Final = {"default": _CODES, "colourblind": _COLOURBLIND}
 """The keys are the values of HASHELL_THEME."""
 _FANCY: Final = {"on": "●", "off": "○", "bad": "✗", "dot": "·", "arrow": "→"}
 _PLAIN: Final = {"on": "*", "off": "-", "bad": "x", "dot": "-", "arrow": "->"}
+_SPELLED: Final = str.maketrans({"…": "...", "·": "-", "→": "->"})
 
 
 class Theme:
@@ -74,6 +75,10 @@ class Theme:
     def mark(self, name: str) -> str:
         """The character for `on`, `off`, `bad`, `dot` or `arrow`."""
         return self._marks[name]
+
+    def spelled(self, text: str) -> str:
+        """The text with its punctuation in ASCII, if the stream needs that."""
+        return text if self.has_unicode else text.translate(_SPELLED)
 
     def paint(self, text: str, style: Style) -> str:
         """The text in its style."""

@@ -266,7 +266,7 @@ def test_a_pacemaker_that_is_down(cluster: PacemakerCluster):
     cluster.stop(HERE)
     ran = cluster.shell(HERE, "--cluster", "pacemaker", "status")
     assert (ran.code, ran.out) == (3, "")
-    assert "systemctl start pacemaker" in ran.err
+    assert all(way in ran.err for way in ("systemctl start pacemaker", "hashell cluster init", "hashell demo"))
     cluster.start(HERE)
     cluster.await_ready()
 

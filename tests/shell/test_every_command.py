@@ -126,7 +126,7 @@ def check_json(outcome: Outcome | None) -> None:
         return
     assert body.pop("schema") == SCHEMA
     kind = TYPES[body.pop("type")]
-    for_people = {"headings", "table", "planned_table", "told", "has_prose"}
+    for_people = {"headings", "table", "planned_table", "told", "has_prose", "is_log"}
     unset = {name for name in OPTIONAL if isinstance(outcome, Listing) and not getattr(outcome, name)}
     assert set(body) == set(kind.__struct_fields__) - for_people - unset
     if kind is Table:

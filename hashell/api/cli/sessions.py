@@ -45,6 +45,7 @@ def open_session(arguments: Arguments, back_end: BackEnd) -> Session:
     is_terminal = sys.stdout.isatty()
     given = dict.fromkeys(arguments.flags & {"json", "yes", "force", "wait", "dry_run", "shows_secrets"}, True)
     options = Options(**{"shows_secrets": not is_terminal, "wait": os.environ.get("HASHELL_WAIT") == "on", **given})
+    options.names_source = True
     options.asks_for_secrets = "shows_secrets" in given
     is_asked = sys.stdin.isatty() and is_terminal
     options.wait_ms = arguments.wait_ms or options.wait_ms

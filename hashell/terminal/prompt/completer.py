@@ -44,4 +44,5 @@ def _line(document: Document) -> str:
 
 
 def _shortened(description: str) -> str:
-    return description if len(description) <= DESCRIPTION_MAX else description[: DESCRIPTION_MAX - 1] + "…"
+    text = description.replace("…", "...")
+    return text if len(text) <= DESCRIPTION_MAX else text[: DESCRIPTION_MAX - 3] + "..."

@@ -28,6 +28,7 @@ from hashell.outcomes import Listing, Message, Outcome, Planned
 from hashell.run import Ran
 from hashell.session.draft import Stayed
 from hashell.session.session import Session
+from hashell.session.source import source_of
 from hashell.settings import Settings, read
 from hashell.terminal.pager import run_program, show_in_file, show_paged, show_piped
 from hashell.terminal.prompt.check_line import LiveCheck
@@ -100,6 +101,7 @@ class Prompt:
             self._dumb = DumbReader(self._scope, history, self._theme(), (sys.stdin, sys.stdout))
         else:
             self._prompt = self._make(history)
+        session.options.names_source = True
         session.on_leave = self._leave_draft
 
     def run(self) -> int:
@@ -258,36 +260,45 @@ class Prompt:
     def _explain(self, line: str) -> None:
         from hashell.terminal.prompt.explain import explain
 
-        sys.stdout.write("\n".join(explain(line, self._scope, self._theme())) + "\n")
+        theme = self._theme()
+        sys.stdout.write(theme.spelled("\n".join(explain(line, self._scope, theme))) + "\n")
 
     def _theme(self) -> Theme:
         return theme_of(sys.stdout, is_tty=True)
 
     def _message(self) -> StyleAndTextTuples:
         style, mark = prompt_state(self._watch.report, trouble=self._watch.trouble)
+        if self._session.shadow:
+            style, mark = "class:prompt", ""
         dirty = "*" if self._session.is_dirty else ""
         return [(style, self._place(mark)), ("class:dirty", dirty), (style, "# ")]
 
     def _place(self, mark: str) -> str:
         """The cluster, the node and the level; on a narrow terminal only the level."""
+        source, level = source_of(self._session).replace(" ", ":", 1), self._session.level
         if self._theme().width < NARROW:
-            return (self._session.level or self._session.client.name) + mark
+            return (
+                f"{source.partition(':')[0]}:{level}"
+                if source and level
+                else level or source or self._session.client.name
+            ) + mark
         status = self._watch.status
         node = f"/{status.node}" if status is not None and status.node else ""
-        return f"hashell({self._session.client.name}{node}{mark}){self._session.level}"
+        return f"hashell({source or self._session.client.name + node}{mark}){level}"
 
     def _toolbar(self) -> StyleAndTextTuples:
         assert self._prompt is not None, "only a full terminal has a toolbar"
         text = self._prompt.default_buffer.text
-        return list(
-            toolbar(
-                self._watch.report,
-                trouble=self._watch.trouble,
-                is_dirty=self._session.is_dirty,
-                width=self._prompt.app.output.get_size().columns,
-                remark=next(iter(self._check.remarks_on(text)), None),
-            )
+        pieces = toolbar(
+            self._watch.report,
+            trouble=self._watch.trouble,
+            is_dirty=self._session.is_dirty,
+            width=self._prompt.app.output.get_size().columns,
+            remark=next(iter(self._check.remarks_on(text)), None),
+            shadow=self._session.shadow,
         )
+        theme = self._theme()
+        return [(style, theme.spelled(piece)) for style, piece in pieces]
 
     def _redraw(self) -> None:
         if self._prompt is not None:

@@ -22,12 +22,20 @@ _SAID_OTHERWISE: Final = frozenset({"STANDBY", "OFFLINE"})
 
 
 def toolbar(
-    report: StatusReport | None, *, trouble: str, is_dirty: bool, width: int, remark: Remark | None = None
+    report: StatusReport | None,
+    *,
+    trouble: str,
+    is_dirty: bool,
+    width: int,
+    remark: Remark | None = None,
+    shadow: str = "",
 ) -> list[Piece]:
     """The pieces that fit into the width, the most important first: a mistake in the line comes before all others."""
     pieces = [] if remark is None else [_about_line(remark, width)]
     pieces += _draft(is_dirty=is_dirty)
-    if report is None:
+    if shadow:
+        pieces += [("class:warning", f"shadow {one_line(shadow)}, not the cluster"), ("", "back: cib use live")]
+    elif report is None:
         text, room = one_line(trouble.partition(":")[0]) or "asking the cluster…", max(width - 2, 1)
         pieces.append(("class:bad", text if width_of(text) <= room else text[: room - 1] + "…"))
     else:

@@ -13,6 +13,7 @@ from hashell.client.port import Client
 from hashell.errors import HashellError, Refused, SignedOut
 from hashell.grammar.scope import AgentSource
 from hashell.session.session import Session
+from hashell.session.source import source_of
 from hashell.web import actions
 from hashell.web.actions import Ran
 from hashell.web.forms.submission import Submission, submitted
@@ -164,7 +165,7 @@ class UserClient:
 
     def _viewer(self, session: Session, token: str) -> Viewer:
         status = session.status()
-        cluster = status.cluster or session.client.name
+        cluster = source_of(session) or status.cluster or session.client.name
         return Viewer(user=self.person.user, cluster=cluster, may_act=status.may_change, token=token)
 
     def _with_client(self, lines: Sequence[str], act: Callable[[Client], A]) -> A:

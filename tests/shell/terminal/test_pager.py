@@ -76,3 +76,12 @@ def test_the_status_is_printed_unless_it_is_very_long(page, shown, count, is_pag
         "property stonith-enabled=false\n" + "".join(f"primitive r{at} ocf:test:Dummy\n" for at in range(count))
     )
     assert ("r6" not in shown(shell.run("status"), program)) == paged.exists() == is_paged
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("line", ["events", "history log"])
+def test_the_newest_rows_of_a_log_stay_in_sight(page, shown, line):
+    shell = Shell()
+    for at in range(24):
+        shell.run(f"node attribute node1 set a{at} 1")
+    assert "a23" in "".join(shown(shell.run(f"{line} --limit 50"), page[0]).splitlines()[-10:])

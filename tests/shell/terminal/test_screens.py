@@ -143,9 +143,9 @@ def test_all_of_help_is_in_sight_above_the_prompt_and_the_toolbar(folder):
     screen = Terminal(None, (80, 24), "xterm-256color")
     screen.start(folder, "--cib", "web.crm")
     try:
-        screen.await_text("hashell(web.crm)#")
+        screen.await_text("hashell(file:web.crm)#")
         screen.send("help" + ENTER)
-        screen.await_text("Look    status", "quit leaves.\n|hashell(web.crm)#\n| ")
+        screen.await_text("Look    status", "quit leaves.\n|hashell(file:web.crm)#\n| ")
         screen.send(TAB)
         screen.await_text("status       Show problems", "failback     Move resources back to their home nodes.")
     finally:
