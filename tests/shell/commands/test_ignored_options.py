@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from hashell.configuration import monitor_retries
+from hashell.configuration import own_options
 from hashell.session.session import Session
 from hashelld.cib.verify.ignored import ignored_settings
 from tests.build import configuration
@@ -74,9 +74,10 @@ def test_daemons_that_ignore_monitor_retries_are_named(older: tuple[str, ...] | 
     assert [f"hashelld on {named} ignores monitor-retries" in one for one in warnings] == [True] * bool(named)
 
 
-def test_pacemaker_is_said_to_ignore_monitor_retries() -> None:
+@pytest.mark.parametrize("name", ["monitor-retries", "hold-lost-primary"])
+def test_pacemaker_is_said_to_ignore_our_own_options(name: str) -> None:
     class Pacemaker(MemoryClient):
         software = "Pacemaker"
 
-    (found,) = monitor_retries.diagnostics(Session(Pacemaker()), configuration("rsc_defaults monitor-retries=2"))
-    assert "Pacemaker ignores monitor-retries" in found.message
+    (found,) = own_options.diagnostics(Session(Pacemaker()), configuration(f"rsc_defaults {name}=1"))
+    assert f"Pacemaker ignores {name}" in found.message
