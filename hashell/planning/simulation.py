@@ -12,6 +12,7 @@ from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
 from hashell.planning.changes import planned
 from hashell.planning.engine import plan
+from hashell.planning.holds import new_holds
 from hashell.planning.preview import active
 from hashell.session.session import Session
 from hashell.views.graphs.transition import transition_graph
@@ -104,7 +105,10 @@ def simulated(
     kept = set(real)
     return Simulated(
         file=name,
-        notes=tuple(f"{cover.text}; {cover.advice}" for cover in unfenceable if _is_unclean(view, cover.node)),
+        notes=(
+            *(f"{cover.text}; {cover.advice}" for cover in unfenceable if _is_unclean(view, cover.node)),
+            *new_holds(view.cib, done.view.cib),
+        ),
         about="" if is_brief else _about(view),
         placement=active(done.view),
         actions=tuple(_label(view, transition.actions[at]) for at in real),
