@@ -27,8 +27,12 @@ Repairs = Mapping[str, Callable[[Scene], object]]
 """Work that no command can do, by the words with which the shell has to ask for it."""
 _PATHS = "|".join(one.path for one in all_commands())
 _HINT = re.compile(rf"(?:→|:|\brun|\buntil|\bwith|, or| ) ((?:{_PATHS})(?: [^ ]+?)*?)(?=[.,;:](?: |$)|\)|  |$)")
-_BLANK = re.compile(r"\b[A-Z]{4,}\b|configure edit")
-"""A hint that the reader has to fill in."""
+_BLANK = re.compile(r"\b[A-Z]{4,}\b|configure edit| is ")
+"""A hint that the reader has to fill in, or a sentence about a command."""
+_LOOK = re.compile(r"(quorum| status|--help)$")
+"""Forms of changing commands that only read."""
+_PROSE = re.compile(r"help|^history")
+"""These print examples and past commands, which are no hints."""
 _JUDGED = {"--confirm": "powered off", "force-start": "powered off", "ticket grant": "other site", "double": "its data"}
 """Steps that can lose data, and what their line has to say before them."""
 
@@ -54,7 +58,7 @@ class Machines(TestPrograms):
 
 
 class Reader:
-    """Types in one level, and never adds --force."""
+    """Types in one level, and adds --force only where a hint has it."""
 
     def __init__(self, scene: Scene, level: str = "", repairs: Repairs | None = None) -> None:
         client = SimClient(scene.world, NodeId(scene.viewer))
@@ -80,30 +84,33 @@ class Reader:
         """Read on from a command, and take the first step that is new. False if there is none."""
         looks = [start]
         for look in looks:
-            text = self.type(look)
-            hints = [(hint, self._call(hint)) for hint in _hints(text)]
-            for words in list(self.repairs)[:1]:
-                if words in text:
-                    self.transcript.append(f"by hand: {words}")
-                    self.repairs.pop(words)(self._scene)
-                    self._tried.clear()
+            for line in self.type(look).splitlines():
+                hints = [(hint, self._call(hint)) for hint in _hints(line)]
+                if self._repairs_by_hand(line):
                     return True
-            for hint, call in hints:
-                if not call.command.changes or hint == "cluster quorum" or hint.endswith((" status", "--help")):
-                    looks += [hint] * (
-                        hint not in looks and not hint.startswith(("help", "history")) and not call.common
-                    )
-                elif hint not in self._tried:
-                    self._change(hint)
-                    return True
+                for hint, call in hints:
+                    if not call.command.changes or _LOOK.search(hint):
+                        looks += [hint] * (hint not in looks and not _PROSE.search(hint))
+                    elif hint not in self._tried or hint == "acknowledge":
+                        self._change(hint)
+                        return True
         return False
+
+    def _repairs_by_hand(self, line: str) -> bool:
+        words = next(iter(self.repairs), None)
+        if words is None or words not in line:
+            return False
+        self.transcript.append(f"by hand: {words}")
+        self.repairs.pop(words)(self._scene)
+        self._tried.clear()
+        return True
 
     def _change(self, hint: str) -> None:
         self._tried.add(hint)
         self._scene.world.is_unsafe |= "force-start" in hint
         self.type(hint)
-        if self.session.is_dirty:
-            self.type("commit")
+        if self.session.is_dirty and "add --force" in self.type("commit") and "--force" in hint:
+            self.type("commit --force")
 
     def _call(self, hint: str) -> Call:
         """A hint is the same command in all levels. In `node`, the command itself tells what `maintenance off` is."""
@@ -115,9 +122,8 @@ class Reader:
         return top
 
 
-def _hints(text: str) -> Iterator[str]:
-    for line in text.splitlines():
-        for found in _HINT.finditer(line):
-            assert all(first in line[: found.start()] for step, first in _JUDGED.items() if step in found[1]), line
-            if not _BLANK.search(found[1]):
-                yield found[1]
+def _hints(line: str) -> Iterator[str]:
+    for found in _HINT.finditer(line):
+        assert all(first in line[: found.start()] for step, first in _JUDGED.items() if step in found[1]), line
+        if not _BLANK.search(found[1]):
+            yield found[1]

@@ -8,12 +8,13 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hashelld.cib.edit import Put
-from hashelld.core.events import KeysLoaded
+from hashelld.core.events import KeysLoaded, SbdSeen
+from hashelld.model.ids import NodeId
 from hashelld.wire.features import FEATURES, SELF_CHECK
 from hashelld.wire.self_check import AGENT, SECRET
 from tests.shell.status.findings.situations import DUMMY, SITUATIONS, Scene
 from tests.sim.configuration import device, properties
-from tests.sim.features.sbd.world import SbdWorld
+from tests.sim.features.sbd.world import DISK, SbdWorld
 from tests.sim.hints.reader import Repairs
 from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import DISABLED, STOPPED
@@ -106,8 +107,20 @@ def _slow_checks(scene: Scene) -> None:
     scene.world.host(scene.peer()).equipment.look_ms = 40_000
 
 
+class _WithDisks(SbdWorld):
+    disks: tuple[str, ...] = (DISK,)
+
+    def sbd_of(self, name: NodeId) -> SbdSeen:
+        places, slots = {one: one for one in self.disks}, dict.fromkeys(self.disks, name)
+        return replace(super().sbd_of(name), default_disks=self.disks, places=places, slots=slots)
+
+
+def _add_disks(scene: Scene) -> None:
+    scene.world.disks += ("/dev/second", "/dev/third")
+
+
 def _with_one_sbd_disk() -> Scene:
-    world = SbdWorld(3)
+    world = _WithDisks(3)
     world.boot()
     configure(world, device_agent="fence_sbd")
     return Scene(world=world).wait()
@@ -220,7 +233,7 @@ TROUBLES: dict[str, Trouble] = {
     "SBD has one disk": Trouble(
         _with_one_sbd_disk,
         "disk",
-        {"use three disks": _typing("resource param fencing set devices /dev/pills,/dev/b,/dev/c")},
+        {"use three disks": _add_disks},
     ),
     "a copy is outdated": Trouble(
         _with_outdated_copy, "BEHIND,copy", {"resync": _everywhere("crm_attribute -p -v 10000")}

@@ -7,6 +7,7 @@ from enum import Enum
 from pathlib import PurePath
 from typing import Final, Protocol
 
+from hashelld.agents.systemd_scripts import PROBE
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.model.history import (
@@ -170,6 +171,9 @@ class Agents:
         process = Process(effect, self._timeline.now, report)
         if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
             self._timeline.after(1, lambda: report(refusal))
+            return
+        if PROBE in effect.argv:  # Of systemd, only the probe of a stopped unit is simulated.
+            self._timeline.after(1, lambda: report(AgentEnded(run=effect.run, rc=0, stdout="ActiveState=inactive")))
             return
         self.processes.append(process)
         if process.is_fence:
