@@ -11,7 +11,7 @@ from hashelld.model.unplannable import Unplannable
 
 
 if TYPE_CHECKING:
-    from hashell.problems import Problem  # It needs msgspec, which completion in bash does without.
+    from hashell.problems import Problem  # It needs msgspec, which must load after `run_program` has begun.
 
 
 NEXT_ERROR: Final = "\nerror: "

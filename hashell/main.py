@@ -57,7 +57,7 @@ def _run(argv: list[str]) -> int:
     session.options.is_crm = is_crm
     try:
         if "complete" in arguments.values:
-            return print_completions(session, arguments.values["complete"])
+            return print_completions(session, arguments.values["complete"], wants_names=arguments.wants_names)
         return run_lines(arguments, session, back_end)
     finally:
         session.client.close()

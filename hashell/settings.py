@@ -6,6 +6,8 @@ import os
 from collections.abc import Mapping, MutableMapping
 from typing import Final
 
+import msgspec
+
 from hashell.errors import Usage
 
 
@@ -27,33 +29,18 @@ CLUSTERS: Final = (HASHELLD, PACEMAKER)
 THEMES: Final = ("default", "colourblind")
 
 
-class Settings:
+class Settings(msgspec.Struct, kw_only=True):
     """The settings from the environment; `read` creates them."""
 
-    __slots__ = ("cluster", "editing_mode", "editor", "has_colour", "history", "is_plain", "pager", "socket", "theme")
-
-    def __init__(
-        self,
-        *,
-        socket: str,
-        editing_mode: str,
-        editor: str,
-        history: str | None,
-        is_plain: bool,
-        has_colour: bool = True,
-        theme: str = "default",
-        pager: str = PAGER_DEFAULT,
-        cluster: str = AUTO,
-    ) -> None:
-        self.socket = socket
-        self.editing_mode = editing_mode
-        self.editor = editor
-        self.history = history
-        self.is_plain = is_plain
-        self.has_colour = has_colour
-        self.theme = theme
-        self.pager = pager
-        self.cluster = cluster
+    socket: str
+    editing_mode: str
+    editor: str
+    history: str | None
+    is_plain: bool
+    has_colour: bool = True
+    theme: str = "default"
+    pager: str = PAGER_DEFAULT
+    cluster: str = AUTO
 
 
 def read(environment: Mapping[str, str]) -> Settings:
@@ -185,7 +172,7 @@ def write_settings(path: str, values: Mapping[str, str]) -> None:
     """Replace the settings file; `Refused` if it cannot be written."""
     from hashell.files import make_folder, replace_file
 
-    make_folder(os.path.dirname(path), 0o700)  # noqa: PTH120 - as above
+    make_folder(os.path.dirname(path), 0o700)  # noqa: PTH120 - pathlib would cost every command 4 ms
     replace_file(path, "".join(f"{name} = {value}\n" for name, value in values.items()))
 
 

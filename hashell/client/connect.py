@@ -1,4 +1,4 @@
-"""Choose the back end of a command, and connect to it. Only the module of the chosen client is imported."""
+"""Choose the back end of a command, and connect to it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,11 @@ import os
 from collections.abc import Callable, Mapping, MutableMapping
 from typing import TYPE_CHECKING, Final
 
+import msgspec
+
+from hashell.client.demo_client import DemoClient
 from hashell.client.demo_folder import demo_of
+from hashell.client.zmq import ZmqClient
 from hashell.errors import Usage
 from hashell.settings import AUTO, CLUSTERS, DEMO_FOLDER, HASHELLD, PACEMAKER, read
 
@@ -18,16 +22,13 @@ if TYPE_CHECKING:
 FILE: Final = "file"
 
 
-class BackEnd:
-    """A CIB file, a hashelld or Pacemaker. It is no `msgspec.Struct`, because completion in bash does without that."""
+class BackEnd(msgspec.Struct, frozen=True):
+    """A CIB file, a hashelld or Pacemaker."""
 
-    __slots__ = ("kind", "path")
-
-    def __init__(self, kind: str, path: str = "") -> None:
-        self.kind = kind
-        """`FILE`, `HASHELLD` or `PACEMAKER`."""
-        self.path = path
-        """Of the file or the socket, as it was given."""
+    kind: str
+    """`FILE`, `HASHELLD` or `PACEMAKER`."""
+    path: str = ""
+    """Of the file or the socket, as it was given."""
 
     @property
     def identity(self) -> str:
@@ -68,13 +69,7 @@ def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = 
         from hashell.client.pacemaker.client import PacemakerClient
 
         return PacemakerClient()
-    if demo_of(back_end.path):
-        from hashell.client.demo_client import DemoClient
-
-        return DemoClient(back_end.path)
-    from hashell.client.zmq import ZmqClient
-
-    return ZmqClient(back_end.path)
+    return (DemoClient if demo_of(back_end.path) else ZmqClient)(back_end.path)
 
 
 def programs_for(client: Client) -> Programs:
@@ -87,7 +82,7 @@ def programs_for(client: Client) -> Programs:
     from hashell.client.secret_files import secrets_dir
 
     beside = f"{client.socket.rpartition('/')[0] or '.'}/hashelld.toml"  # Where cluster init --dir puts it.
-    is_own = bool(client.socket) and os.path.exists(beside)  # noqa: PTH110 - pathlib would cost start-up time
+    is_own = bool(client.socket) and os.path.exists(beside)
     return LocalPrograms(secrets_dir(os.path.realpath(beside)) if is_own else None)
 
 
@@ -100,8 +95,5 @@ def keep_files_in_demo(environment: MutableMapping[str, str], back_end: BackEnd)
 
 def keep_going(client: Client, tell: Callable[[str], None]) -> None:
     """Let a shell that runs many commands outlive the node of a demo that it talks to."""
-    if demo_of(client.socket):
-        from hashell.client.demo_client import DemoClient
-
-        if isinstance(client, DemoClient):
-            client.tell = tell
+    if isinstance(client, DemoClient):
+        client.tell = tell

@@ -1,10 +1,10 @@
 """The socket of a daemon: its checks, the encoding of messages, and what to say if nobody answers."""
 
 import errno
+import glob
 import os
 import stat
 import sys
-from pathlib import Path
 from socket import AF_UNIX, SO_PEERCRED, SOCK_NONBLOCK, SOCK_STREAM, SOL_SOCKET, socket
 from typing import Final, get_args
 
@@ -159,21 +159,22 @@ class DaemonSocket:
 
         beside = f"{self.path.rpartition('/')[0] or '.'}/hashelld.toml"
         other = "name another socket with --socket."
-        if beside != self._config and os.path.exists(beside):  # noqa: PTH110 - pathlib would cost every command 4 ms
+        if beside != self._config and os.path.exists(beside):
             return f". Start it with hashelld run --config {beside}, or {other}"
         folder, _, name = self.path.rpartition("/")
         if name.startswith("hashelld@"):
             return f". Start it with systemctl start {name.removesuffix('.sock')}, or {other}"
         noted = f"{self._config.rpartition('/')[0]}/reconfigure.json"
-        if self.path == SOCKET_DEFAULT and os.path.exists(noted):  # noqa: PTH110 - as above
+        if self.path == SOCKET_DEFAULT and os.path.exists(noted):
             return (
                 ". A procedure that restarts all daemons is under way, or was interrupted. If it was, run its "
                 "command again, or go back to the old files with hashell cluster reconfigure --back."
             )
-        if os.path.exists(self._config):  # noqa: PTH110 - as above
+        if os.path.exists(self._config):
             whose = "it" if self.path == SOCKET_DEFAULT else "this machine's daemon"
             return f". Start {whose} with hashell cluster start, or {other}"
-        if shells := "".join(f"\n  hashell --socket {path}" for path in sorted(Path(folder).glob("hashelld@*.sock"))):
+        instances = glob.glob(f"{glob.escape(folder)}/hashelld@*.sock")  # noqa: PTH207 - as above
+        if shells := "".join(f"\n  hashell --socket {path}" for path in sorted(instances)):
             return f". This machine is the arbiter of clusters. To ask one of them:{shells}"
         if has_run:
             return f". Start it again, or {other}"

@@ -1,7 +1,4 @@
-"""The folder of a demo: how a shell knows that a daemon belongs to one, and what is where in it.
-
-Every command of the shell asks `demo_of`, so this module imports next to nothing.
-"""
+"""The folder of a demo: how a shell knows that a daemon belongs to one, and what is where in it."""
 
 from __future__ import annotations
 
@@ -40,7 +37,7 @@ def demo_of(socket: str) -> str:
         owner = os.stat(folder).st_uid  # noqa: PTH116 - pathlib would cost every command 4 ms
     except OSError:
         return folder
-    return folder if owner in (0, os.getuid()) and _exists(f"{folder}/{STAND_IN}") else ""
+    return folder if owner in (0, os.getuid()) and os.path.exists(f"{folder}/{STAND_IN}") else ""
 
 
 def node_of(socket: str) -> str:
@@ -54,8 +51,4 @@ def sockets_of(demo: str) -> dict[str, str]:
         names = sorted(os.listdir(demo))  # noqa: PTH208 - pathlib would cost every command 4 ms
     except OSError:
         return {}
-    return {name: f"{demo}/{name}/{SOCKET}" for name in names if _exists(f"{demo}/{name}/hashelld.toml")}
-
-
-def _exists(path: str) -> bool:
-    return os.path.exists(path)  # noqa: PTH110 - as above
+    return {name: f"{demo}/{name}/{SOCKET}" for name in names if os.path.exists(f"{demo}/{name}/hashelld.toml")}

@@ -171,7 +171,7 @@ class OfflineClient:
 
     def _text(self) -> str | None:
         """The file's content; None if there is no file."""
-        return read_file(self._path) if os.path.exists(self._path) else None  # noqa: PTH110 - as above
+        return read_file(self._path) if os.path.exists(self._path) else None
 
     def _read(self) -> _Read:
         stamp = self._stamp()

@@ -28,7 +28,7 @@ def shadow_named(environment: Mapping[str, str]) -> str:
 def file_named(environment: Mapping[str, str]) -> str | None:
     """The CIB file that takes the place of the cluster, unless a shadow does. It must exist."""
     file = None if shadow_named(environment) else environment.get(FILE) or None
-    if file and not os.path.exists(file):  # noqa: PTH110 - pathlib would cost start-up time
+    if file and not os.path.exists(file):
         raise NoSuch(f"{FILE} names {file}, which does not exist.")
     return file
 
@@ -49,7 +49,7 @@ def shadow_folder(environment: Mapping[str, str]) -> str:
         return folder
     if _own_name() in _UNLIMITED:
         return "/var/lib/pacemaker/cib"
-    home = environment.get("HOME") or os.path.expanduser("~")  # noqa: PTH111 - as above
+    home = environment.get("HOME") or os.path.expanduser("~")
     return f"{home}/.cib" if home.startswith("/") else ""
 
 

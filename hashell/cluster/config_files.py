@@ -447,7 +447,7 @@ def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> lis
 
 def existing(paths: Iterable[Path], *, replaces: bool) -> list[str]:
     """Those that are there. Raises `Refused` if there are any, and they are not to be replaced."""
-    there = [str(path) for path in paths if os.path.exists(path)]  # noqa: PTH110 - Path.exists may raise
+    there = [str(path) for path in paths if os.path.exists(path)]
     if there and not replaces:
         exist, them = by_count(len(there), "exists", "exist"), by_count(len(there), "it", "them")
         raise Refused(f"{listed(there)} already {exist}. Nothing was written; --force replaces {them}.")

@@ -66,15 +66,12 @@ class Origin(msgspec.Struct, frozen=True):
 TYPED = Origin("")
 
 
-class Checked:
+class Checked(msgspec.Struct):
     """The diagnostics of all checks. Errors are always refused, `objections` unless forced."""
 
-    __slots__ = ("errors", "objections", "warnings")
-
-    def __init__(self, errors: list[Diagnostic], objections: list[Diagnostic], warnings: list[Diagnostic]) -> None:
-        self.errors = errors
-        self.objections = objections
-        self.warnings = warnings
+    errors: list[Diagnostic]
+    objections: list[Diagnostic]
+    warnings: list[Diagnostic]
 
     def settle(self, *, is_forced: bool, origin: Origin = TYPED) -> tuple[str, ...]:
         """The warnings as texts. Raises `Refused` with all errors and, unless forced, objections."""

@@ -10,12 +10,12 @@ import msgspec
 
 from hashell.errors import HashellError
 from hashell.grammar import machine
-from hashell.grammar.bind import COMMON, WAIT, Target, names_at, resolve
+from hashell.grammar.bind import COMMON, WAIT, names_at, resolve
 from hashell.grammar.daily import daily_words, usual_for
 from hashell.grammar.kinds import DURATIONS
 from hashell.grammar.lines import CLEAR, expected, last_command
 from hashell.grammar.offers import Files, Hint, Offers, OfNode, OfResource, Past, Stem
-from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter
+from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import Word, quote, split
 from hashell.outcomes import Candidate
@@ -47,10 +47,10 @@ def choice_at(text: str, scope: Scope, level: str | None = None) -> Choice:
     before, partial = divide(text)
     try:
         if not before:
-            return narrowed(names_offered(names_at(level), partial, level), partial)
+            return narrowed(names_offered(level, partial), partial)
         target = resolve(text, before, level)
         if target.command is None:
-            return narrowed(names_offered(names_at(target.level, is_below=True), partial, target.level), partial)
+            return narrowed(names_offered(target.level, partial, is_below=True), partial)
         return _in_command(target.command, before[target.used :], partial, scope)
     except HashellError:
         return Choice(partial=partial)
@@ -203,26 +203,36 @@ def _of_parameter(
     return [*found, Hint(parameter.placeholder, kind.help)] if kind.is_free or not found else found
 
 
-def names_offered(names: dict[str, Target], partial: str, level: str) -> list[Candidate]:
-    """The names in the order of `_rank`. Aliases are offered only if no name matches."""
-    first: list[Candidate] = []
-    others: list[Candidate] = []
-    for name, target in sorted(names.items(), key=lambda pair: _rank(pair[0], pair[1], level)):
-        found = target.command
-        candidate = Candidate(name, found.summary if found else f"level: {LEVELS[target.level].help}")
-        (first if name == (found.name if found else target.level) else others).append(candidate)
-    return first if any(one.text.startswith(partial) for one in first) else [*first, *others]
+def names_offered(level: str, partial: str = "", *, is_below: bool = False) -> list[Candidate]:
+    """The words of `names_at`, in the order of `_rank`. Aliases are offered only if no name matches.
+
+    The names come from the index, because the modules of a whole level take long to load.
+    """
+    levels = {name: ("", f"level: {one.help}") for name, one in LEVELS.items() if name not in ("", EVERYWHERE)}
+    names = {} if is_below else dict(levels)
+    for home in (EVERYWHERE, level) if is_below else ("", EVERYWHERE, level):
+        names |= {name: (home, summary) for name, summary in summaries(home).items()}
+    aliases = {}
+    if (level and not is_below) or not any(name.startswith(partial) for name in names):  # An alias may hide a name.
+        for name, target in names_at(level, is_below=is_below).items():
+            if name != (found.name if (found := target.command) else target.level):
+                aliases[name] = (found.level, found.summary) if found else levels[target.level]
+    names |= aliases
+    ranked = sorted(names, key=lambda name: (name in aliases, _rank(name, names[name][0], level)))
+    first = [name for name in ranked if name not in aliases]
+    return [
+        Candidate(name, names[name][1]) for name in (first if any(one.startswith(partial) for one in first) else ranked)
+    ]
 
 
-def _rank(name: str, target: Target, level: str) -> tuple[int, int, bool, str]:
+def _rank(name: str, home: str, level: str) -> tuple[int, int, bool, str]:
     """The level's own names, then the commands of every level, then the names of the top.
 
     In each of these, the daily ones come first, and those for which another command is the usual way come last.
     """
-    home = target.command.level if target.command else ""
     daily = daily_words(level if home == EVERYWHERE else home)
     place = 0 if home == level or (not level and name in daily) else 1 if home == EVERYWHERE else 2
-    is_other = target.command is not None and bool(usual_for(target.command.path))
+    is_other = bool(usual_for(f"{home} {name}".lstrip()))
     return place, daily.index(name) if name in daily else len(daily), is_other, name
 
 

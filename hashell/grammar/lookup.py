@@ -47,10 +47,10 @@ def subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     topics = [Candidate(one.name, one.summary) for one in TOPICS]
     everything = Candidate(ALL, "List all commands.")
     if not before:
-        names = names_offered(names_at(scope.level), "", scope.level)
+        names = names_offered(scope.level)
         return [Candidate(LIST_OF_TOPICS, "List the topics."), everything, *topics, *names, _ANY]
     if len(before) == 1 and (level := _LEVELS.get(before[0])):
-        return [*names_offered(names_at(level, is_below=True), "", level), everything]
+        return [*names_offered(level, is_below=True), everything]
     return topics if before == (LIST_OF_TOPICS,) else []
 
 

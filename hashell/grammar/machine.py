@@ -25,7 +25,7 @@ def entries(begun: str) -> list[Entry]:
     folder, slash, name = begun.rpartition("/")
     found = [
         Entry(f"{folder}{slash}{one.name}{'/' if _is_folder(one) else ''}")
-        for one in _listed(os.path.expanduser(folder + slash) or ".")  # noqa: PTH111 - pathlib is slow to load
+        for one in _listed(os.path.expanduser(folder + slash) or ".")
         if one.name.startswith(name) and (name or not one.name.startswith("."))
     ]
     return sorted(found, key=lambda one: one.text)

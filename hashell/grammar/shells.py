@@ -96,7 +96,7 @@ def program_choice(line: str, scope_of: ScopeOf) -> Choice:
         elif name == WAIT and at < len(texts) and is_time(texts[at]):
             at += 1
         if name in _WHERE:
-            where += [name, os.path.expandvars(os.path.expanduser(value))]  # noqa: PTH111 - pathlib is slow to load
+            where += [name, os.path.expandvars(os.path.expanduser(value))]
     if at == len(texts) and partial.startswith("-"):
         return narrowed(_options(partial, where, scope_of), partial)
     return choice_at(line[before[at - 1].end :], scope_of(where))

@@ -32,7 +32,7 @@ def _hosts() -> dict[str, str]:
     """Each name with its HostName. Patterns are no names."""
     found: dict[str, str] = {}
     current: list[str] = []
-    for keyword, words in _settings(os.path.expanduser(f"{_FOLDER}/config"), set()):  # noqa: PTH111 - no pathlib
+    for keyword, words in _settings(os.path.expanduser(f"{_FOLDER}/config"), set()):
         if keyword != "hostname":
             current = [word for word in words if keyword == "host" and DESTINATION.accepts(word)]
         for name in current:
@@ -55,7 +55,7 @@ def _settings(path: str, seen: set[str]) -> Iterator[tuple[str, list[str]]]:
             continue
         for pattern in words:
             whole = pattern if pattern.startswith(("/", "~")) else f"{_FOLDER}/{pattern}"
-            for included in sorted(glob.glob(os.path.expanduser(whole))):  # noqa: PTH111, PTH207 - as above
+            for included in sorted(glob.glob(os.path.expanduser(whole))):  # noqa: PTH207 - it is absolute
                 yield from _settings(included, seen)
 
 

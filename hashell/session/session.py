@@ -146,7 +146,7 @@ class Session:
         return self._heard(self._answer(request, timeout_ms), lambda: self._applied or self._fresh_cib())
 
     def _answer(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
-        if self.file and self.running.needs_file and not os.path.exists(self.file):  # noqa: PTH110 - pathlib is slow to load
+        if self.file and self.running.needs_file and not os.path.exists(self.file):
             raise NoSuch(f"{self.file}: No such file or directory", file=self.file)
         if isinstance(request, wire.SetAttribute) and request.value is not None:
             refuse_option(request.name)

@@ -47,7 +47,7 @@ def show_in_file(outcome: Outcome | None, path: str, *, as_json: bool, appends: 
     text = io.StringIO()
     if outcome is not None:
         show(outcome, text, as_json=as_json)
-    meant = path if owner_of(path) else os.path.expanduser(path)  # noqa: PTH111 - no pathlib
+    meant = path if owner_of(path) else os.path.expanduser(path)
     (append_file if appends else write_file)(meant, text.getvalue())
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from _blake2 import blake2b  # The same as in `hashlib`, which would also load OpenSSL.
+from hashlib import blake2b
 
 import msgspec
 

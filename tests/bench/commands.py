@@ -13,6 +13,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Mapping
 from contextlib import ExitStack
+from operator import truediv
 from pathlib import Path
 
 from tests.bench.running import count_in, median_of, print_table, say, workplace
@@ -113,7 +114,9 @@ def print_figures(size: Size, figures: Figures, commits: list[str]) -> None:
     ]
     for row in LINES:
         shell, daemons = ([median_of([run[at] for run in figures[row, name]]) for name in names] for at in (0, 1))
-        ratios = (f"{shell[0] / other:.2f}{' NOT MET' * (shell[0] > RATIO_MAX * other)}" for other in shell[1:])
+        turns = [[run[0] for run in figures[row, name]] for name in names]
+        medians = (median_of(list(map(truediv, turns[0], other))) for other in turns[1:])
+        ratios = (f"{ratio:.2f}{' NOT MET' * (ratio > RATIO_MAX)}" for ratio in medians)
         rows.append([row, *(f"{ms:.0f}" for ms in shell), *ratios, *(f"{ms:.0f}" for ms in daemons)])
     print_table(rows)
 

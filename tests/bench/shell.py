@@ -18,6 +18,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import redirect_stdout
 from itertools import count
+from operator import truediv
 from pathlib import Path
 
 import msgspec
@@ -90,6 +91,7 @@ class Place:
         yield Pairing("bash TAB, a file", tab, self.compgen(line), THIRD)
         listed = self.hashell_tab(line)
         yield Pairing("second TAB, a file", listed, self.compgen(line), THIRD)
+        yield Pairing("TAB for commands", self.hashell_tab("cluster s"), self.compgen("cluster s"), THIRD)
         yield Pairing(
             "prompt ready (wall)",
             lambda: prompt_s([*OURS, "--cib", str(self.cib)], {}),
@@ -164,7 +166,7 @@ def measured(pairing: Pairing, runs: int) -> tuple[str, bool]:
             ours.append(mine)
             theirs.append(other)
     mine, other = statistics.median(ours), statistics.median(theirs)
-    ratio = mine / other
+    ratio = statistics.median(map(truediv, ours, theirs))  # The speed of a machine changes between turns.
     is_met = ratio <= pairing.ratio_max
     line = f"{pairing.name:<22}{mine * 1000:9.1f}{other * 1000:9.1f}{ratio:9.3f}{pairing.ratio_max:9.3f}"
     return line + ("" if is_met else "  NOT MET"), is_met

@@ -32,7 +32,8 @@ def run_on_host(hosts: Hosts, argv: list[str], arguments: Arguments) -> int | No
     from hashell.api.host.tab import answer_from
 
     if "complete" in arguments.values:
-        say(answer_from(hosts, argv, TAB_LIMIT_S) or "")
+        if not arguments.wants_names:  # Without names, bash asks with --tab.
+            say(answer_from(hosts, argv, TAB_LIMIT_S) or "")
         return 0
     return run_there(hosts, argv, arguments.words, arguments.values)
 

@@ -46,6 +46,8 @@ class Arguments(msgspec.Struct):
     flags: set[str] = set()
     values: dict[str, str] = {}
     words: list[str] = []
+    wants_names: bool = False
+    """The word to complete is a resource, and needs no description."""
     wait_ms: int | None = None
     """How long --wait may take; None: no time was given."""
 
@@ -68,6 +70,7 @@ def parse(argv: list[str]) -> Arguments:
             if not equals and not rest:
                 raise Usage(f"{name} needs a value")
             arguments.values[VALUES[name]] = value if equals else rest.pop(0)
+            arguments.wants_names |= name == "--names"
         else:
             raise Usage(f"unknown option {word}; hashell --help lists them")
     arguments.words = rest

@@ -84,7 +84,7 @@ def _listed(path: str) -> bytes:
 def _written(ask: AskFile, path: str) -> bytes:
     mode = ask.mode & 0o666
     if ask.verb in ("write", "append"):
-        path = os.path.expanduser(path)  # noqa: PTH111 - as after > in a script; pathlib refuses an unknown user
+        path = os.path.expanduser(path)
     if ask.verb == "create":
         return _YES * files.create_file(path, ask.content)
     if ask.verb in ("publish", "republish"):

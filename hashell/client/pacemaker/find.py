@@ -21,10 +21,10 @@ _HASHELLD: Final = "/etc/hashell/hashelld.toml"
 
 def is_the_cluster(hashelld_socket: str) -> bool:
     """Is there no hashelld that answers, but a Pacemaker that runs, or that only has to be started?"""
-    has_socket = _exists(hashelld_socket)
+    has_socket = os.path.exists(hashelld_socket)
     if is_running():
         return not has_socket or not _answers(hashelld_socket)
-    return not has_socket and not _exists(_HASHELLD) and _exists(_COROSYNC) and is_installed()
+    return not has_socket and not os.path.exists(_HASHELLD) and os.path.exists(_COROSYNC) and is_installed()
 
 
 def is_running() -> bool:
@@ -37,11 +37,7 @@ def is_running() -> bool:
 
 def is_installed() -> bool:
     """Is Pacemaker installed here?"""
-    return any(map(_exists, _DAEMONS))
-
-
-def _exists(path: str) -> bool:
-    return os.path.exists(path)  # noqa: PTH110 - as above
+    return any(map(os.path.exists, _DAEMONS))
 
 
 def _answers(path: str) -> bool:

@@ -29,7 +29,7 @@ class Listener:
     def __init__(self) -> None:
         self._ipc: int | None = None
         try:
-            path = min(path for pattern in _PLACES for path in glob.glob(pattern))  # noqa: PTH207 - one less import
+            path = min(path for pattern in _PLACES for path in glob.glob(pattern))  # noqa: PTH207 - they are absolute
             self._library = c.CDLL(path)
             self._connect()
         except (ValueError, OSError, AttributeError) as error:

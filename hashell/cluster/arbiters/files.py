@@ -38,7 +38,7 @@ def await_restarts(session: Session) -> None:
         is_whole = status.dc is not None and all(view.online and is_heard(status, view.node) for view in status.nodes)
         return None if is_whole and not status.quorum.changing else NotYet()
 
-    if os.path.exists(PLAIN.own_file(RECORD_NAME)):  # noqa: PTH110 - Path.exists may raise
+    if os.path.exists(PLAIN.own_file(RECORD_NAME)):
         await_status(session, "waiting for the daemons of an unfinished change", judge, REJOIN_S / 2, Clock())
 
 

@@ -57,7 +57,7 @@ class LocalFiles:
             state = self._state(Path(path), named)
         except (OSError, SecretRefused) as error:
             why = error.strerror if isinstance(error, OSError) else str(error).removeprefix(f"{path}: ")
-            state = FileState(error=str(why)) if os.path.exists(path) else None  # noqa: PTH110 - it never raises
+            state = FileState(error=str(why)) if os.path.exists(path) else None
         if state is not None:
             self.states[name] = state
         return state

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from contextlib import suppress
+from pathlib import Path
 from typing import Final
 
 from hashell.cluster.recipes.recipe import Recipe, read_recipe
@@ -28,7 +29,7 @@ def origins(*, is_in_web: bool = False) -> dict[str, str]:
     found: dict[str, str] = {}
     for folder in (BUILT_IN, FOLDER, "" if is_in_web else _own_folder()):
         try:
-            names = sorted(os.listdir(folder)) if folder else []  # noqa: PTH208 - pathlib would cost start-up time
+            names = sorted(one.name for one in Path(folder).iterdir()) if folder else []
         except OSError:
             continue
         for name in names:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import stat
 from difflib import unified_diff
+from pathlib import Path
 from typing import Annotated, Final
 
 from hashell.client.port import Ended
@@ -57,7 +58,7 @@ def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
     """
     machines = _logged_in(session, "cluster copy")
     found = _plain_file(path)
-    full = os.path.abspath(path)  # noqa: PTH100 - pathlib would cost start-up time
+    full = os.path.abspath(path)  # noqa: PTH100 - links stay as they are written
     names = nodes or [name for name in machines.all_nodes() if name != machines.own_node()]
     if not names:
         raise Refused("There is no other node to copy to.")
@@ -103,7 +104,7 @@ def _logged_in(session: Session, doing: str) -> Machines:
 
 def _plain_file(path: str) -> os.stat_result:
     try:
-        found = os.stat(path)  # noqa: PTH116 - pathlib would cost start-up time
+        found = Path(path).stat()
     except OSError:
         raise Refused(f"{path}: no such file") from None
     if not stat.S_ISREG(found.st_mode):

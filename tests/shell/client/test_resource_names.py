@@ -6,6 +6,9 @@ import pytest
 
 from hashell.main import main
 from hashelld.cib.xml.write import write_xml
+from hashelld.model.ids import NO_VERSION
+from hashelld.wire.client import CibIs, GetCib
+from tests.shell.client.scripted_daemon import daemon, tell
 from tests.shell.grammar.scene import cib_of
 
 
@@ -46,3 +49,16 @@ def test_the_program_prints_the_same_names_as_completion(file, capsys, line, off
     assert main(["--cib", str(file), "--complete", line]) == 0
     assert quick == offered
     assert sorted(quick) == sorted(one.partition("\t")[0] for one in capsys.readouterr().out.splitlines())
+
+
+def test_a_daemon_is_asked_only_for_its_configuration(tmp_path, capsys):
+    asked, words = [], ["--socket", str(tmp_path / "s"), "--names", "resource start w"]
+
+    def answer(ask):
+        asked.append(ask.request)
+        return [tell(ask, CibIs(NO_VERSION, "d", cib_of(TEXT)))]
+
+    assert (main(words), *capsys.readouterr()) == (0, "", "")
+    with daemon(words[1], answer):
+        assert main(words) == 0
+    assert (capsys.readouterr().out.split()[0], asked) == ("web", [GetCib()])
