@@ -96,8 +96,8 @@ def _not_connected() -> NoReturn:
         raise Unreachable("Pacemaker on this node is starting or stopping: it does not answer. Try again.")
     if is_installed():
         raise Unreachable(
-            f"Pacemaker does not run on this node. Start it with {START}; for a cluster of hashelld, "
-            "add --cluster hashelld."
+            f"Pacemaker does not run on this node. Start it with {START}. Or create a cluster of hashelld with "
+            "hashell cluster init, or try one first with hashell demo. If you have one, add --cluster hashelld."
         )
     raise Unreachable("Pacemaker is not installed on this machine.")
 

@@ -113,7 +113,7 @@ def test_a_killed_shell_keeps_its_draft(tmp_path: Path) -> None:
             encoding="utf-8",
             timeout=20,
         )
-        child.expect(r"hashell\(cib\.crm\)")
+        child.expect(r"hashell\(file:cib\.crm\)")
         child.send("configure\r")
         child.expect("configure#")
         return child
