@@ -49,7 +49,7 @@ class Concern(enum.Enum):
     FAILURE = enum.auto()
     """A resource has failed, and nobody has cleaned up."""
     STALE_COPY = enum.auto()
-    """A node's copy of a DRBD disk is not up to date, so another node may have the only good one."""
+    """A node's copy of replicated data is not up to date, so another node may have the only good one."""
     UNPLANNED = enum.auto()
     BUSY = enum.auto()
     FENCING = enum.auto()

@@ -1,22 +1,31 @@
-"""Which copies of a DRBD resource are not up to date, and why. Pure.
+"""Which copies of replicated data are not up to date, why, and what follows from that. Pure.
 
-The policy engine takes every positive promotion score for a node that can take over. DRBD's agent also gives one to a
-copy that is being synchronized or has no disk, which works only while its peer does, and to a disconnected copy, which
-misses what the primary writes. A score is only as new as the last monitor. The constraint of the fence handler is there
-before the primary writes alone, so it counts first.
+A promotion score alone does not tell. DRBD's agent gives a positive one to a copy that is being synchronized, that of
+Redis to every server, and pgsql a negative one to a standby that lacks nothing. So each agent has its own rule here.
+What an agent says is only as new as its last monitor.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import cached_property
 from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
+from hashell.planning.tickets import with_dependents
 from hashelld.cib.agents_values import DRBD_BAN
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import clone_of, copies_of, mirrored, template_of
+from hashelld.cib.resources import (
+    clone_of,
+    copies_of,
+    effective_agent,
+    promotable_primitives,
+    promoted_max_of,
+    sync_standbys_of,
+    template_of,
+)
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
@@ -24,98 +33,341 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive
 from hashelld.model.rule import AttributeTest
-from hashelld.model.score import parse_score
+from hashelld.model.score import Score, format_score, parse_score
+from hashelld.model.wording import counted
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.history.report import active
 
 
+DRBD, PAF, PGSQL, GALERA, REDIS = "drbd", "pgsqlms", "pgsql", "galera", "redis"
+SETTLING_MONITORS: Final = 2
+"""After a start or a promotion, a copy gets so many intervals of the slowest monitor to connect and to be seen."""
 _SCORE: Final = "master-"
 _DEFAULT_SCORES: Final = (0, 10, 1000, 10000)
-"""The agent's `adjust_master_score`: only consistent, only a peer is up to date, a peer is unknown, and all is well."""
+"""DRBD's `adjust_master_score`: only consistent, only a peer is up to date, a peer is unknown, and all is well."""
+_NOT_SEEN: Final = "the primary has not seen it replicate yet"
+_NOT_CONNECTED: Final = "it is not connected to the primary"
 
 
 class StaleCopy(msgspec.Struct, frozen=True, kw_only=True):
-    """An active instance whose disk lacks writes, or may lack them."""
+    """An active instance whose data lack writes, or may lack them."""
 
     clone: str
     primitive: str
+    agent: str
+    """The type of the agent if it has a rule here; otherwise empty."""
     node: NodeId
     why: str
+    command: str
+    """The command that leads out."""
+    advice: str
+    is_settling: bool = False
+    """This is normal so soon after a start or a switchover. Nothing may count on the copy, but it is no alarm."""
 
     @property
     def text(self) -> str:
         """The fact with its reason."""
         return f"the copy of {self.clone} on {self.node} is not up to date: {self.why}"
 
-    @property
-    def advice(self) -> str:
-        """What to do."""
-        return f"wait for the resync, or repair the link or the disk; drbdadm status on {self.node} shows the state"
+
+class BlockedWrites(msgspec.Struct, frozen=True):
+    """A clone that has a promoted instance, but too few other copies to accept writes."""
+
+    clone: str
+    why: str
+    advice: str
+    stale: tuple[StaleCopy, ...] = ()
 
 
-def stale_copies(cib: Cib, nodes: Sequence[NodeView]) -> tuple[StaleCopy, ...]:
-    """The stale copies on the nodes that are online: one for each clone and node."""
-    found = {(one.clone, one.node): one for primitive in cib.derived(mirrored) for one in _stale(cib, nodes, primitive)}
+def stale_copies(cib: Cib, nodes: Sequence[NodeView], now_ms: int = 0) -> tuple[StaleCopy, ...]:
+    """The stale copies on the nodes that are online: one for each clone and node. Only `is_settling` needs the time."""
+    found = {(one.clone, one.node): one for copies in _all(cib, nodes, now_ms) for one in copies.stale()}
     return tuple(found.values())
+
+
+def settling(view: ClusterView) -> frozenset[str]:
+    """The clones whose agents are still rating the copies, while none is known to be behind; and what needs them."""
+    found = (one for one in _all(view.cib, view.nodes, view.now_ms) if any(map(one.is_settling, one.unrated())))
+    return with_dependents(view.cib, {one.clone for one in found if all(copy.is_settling for copy in one.stale())})
+
+
+def unconfirmed(view: ClusterView) -> Iterator[str]:
+    """A sentence for each standby that may still have the permanent attributes from before its start."""
+    for copies in _all(view.cib, view.nodes, view.now_ms):
+        for node in copies.followers if copies.agent in (PAF, PGSQL, REDIS) and copies.monitor_ms else ():
+            if copies.has_just_done(node, ("start",), copies.monitor_ms):
+                yield f"the primary of {copies.clone} has not checked the copy on {node} yet"
+
+
+def unchecked(view: ClusterView) -> Iterator[str]:
+    """A sentence for each clone of Redis of whose replicas nothing is known."""
+    for copies in _all(view.cib, view.nodes):
+        if copies.agent == REDIS and copies.followers and not any(map(copies.data_status, copies.roles)):
+            yield f"nothing checks whether the replicas of {copies.clone} replicate; see man hashell-databases"
+
+
+def blocked_writes(view: ClusterView) -> dict[str, BlockedWrites]:
+    """The clones that have fewer current standbys than their `sync-standbys`."""
+    found = {}
+    for copies in _all(view.cib, view.nodes, view.now_ms):
+        needed = sync_standbys_of(view.cib, copies.clone)
+        stale = tuple(copies.stale()) if needed else ()
+        if needed and copies.primaries and len({*copies.followers} - {one.node for one in stale}) < needed:
+            lack = stale[0].text if stale else "too few run" if copies.followers else "none runs"
+            why = f"writes wait for {counted(needed, 'standby')} (sync-standbys), and {lack}"
+            advice = stale[0].advice if stale else f"let {copies.clone} run on one more node"
+            found[copies.clone] = BlockedWrites(copies.clone, why, advice, stale)
+    return found
+
+
+def blocked_by_loss(view: ClusterView, lost: Collection[NodeId]) -> dict[str, BlockedWrites]:
+    """The clones that stop working with the loss of these nodes, although a plan would leave an instance promoted."""
+    found = {}
+    for copies in _all(view.cib, view.nodes) if lost else ():
+        # A pair is taken to have Galera's arbitrator.
+        if copies.agent == GALERA and promoted_max_of(view.cib, copies.clone) > 2:
+            members, left = len(copies.primaries), len({*copies.primaries} - {*lost})
+            if members and 2 * left <= members:
+                why = f"Galera needs a majority of its members, and would keep {left} of {members}"
+                found[copies.clone] = BlockedWrites(copies.clone, why, f"let one more node join {copies.clone}")
+        elif copies.agent == DRBD:
+            good = [node for node in copies.roles if node not in lost and not _of_drbd(copies, node)]
+            if good and all(_is_diskless_client(copies, node) for node in good):
+                why = f"{good[0]} has no disk, and no other copy is up to date"
+                found[copies.clone] = BlockedWrites(copies.clone, why, "bring a second disk up to date")
+    return found
+
+
+def mirrored(cib: Cib) -> frozenset[str]:
+    """The DRBD primitives in promotable clones."""
+    return frozenset(copies.name for copies in _all(cib, ()) if copies.agent == DRBD)
 
 
 def with_stale_unpromotable(view: ClusterView, stale: Sequence[StaleCopy]) -> ClusterView:
     """The view in which no plan promotes these copies, whatever a location prefers."""
 
     def rated(node: NodeView) -> NodeView:
-        scores = {_SCORE + one.primitive: "-INFINITY" for one in stale if one.node == node.node}
+        scores = {_SCORE + one.primitive: "-INFINITY" for one in stale if one.node == node.node and one.agent}
         return replace(node, status=replace(node.status, attributes={**node.status.attributes, **scores}))
 
     return replace(view, nodes=tuple(map(rated, view.nodes))) if stale else view
 
 
-def without_handler_bans(view: ClusterView) -> ClusterView:
-    """The view after the resyncs have removed the constraints of the fence handler."""
+def after_catching_up(view: ClusterView) -> ClusterView:
+    """The view after the copies have caught up: without the bans of DRBD's fence handler, and of Redis's check."""
+    current = {f"{one.name}-data-status": "CURRENT" for one in _all(view.cib, view.nodes) if one.is_redis_behind}
+    if current:
+        nodes = (replace(n, status=replace(n.status, attributes=n.status.attributes | current)) for n in view.nodes)
+        view = replace(view, nodes=tuple(nodes))
     if not any(one.id.startswith(DRBD_BAN) for one in view.cib.constraints):
         return view
     return replace(view, cib=Cib(tuple(one for one in view.cib.objects if not one.id.startswith(DRBD_BAN))))
 
 
 def left_with_stale_copies(before: ClusterView, after: ClusterView) -> Iterator[str]:
-    """A sentence for each copy that a change promotes, or leaves without a good one, although it is not up to date."""
+    """A sentence for each stale copy that a change promotes or leaves alone, and each clone whose writes it blocks."""
     stale = stale_copies(before.cib, before.nodes)
     for one in stale:
         was, will = (_roles(view.nodes, one.primitive) for view in (before, after))
-        good = was.keys() - {other.node for other in stale if other.clone == one.clone}
+        good = was.keys() - {other.node for other in stale if other.clone == one.clone} - _diskless(before, one)
         if good and one.node in will and good.isdisjoint(will):
             yield f"this change takes the only good copy away, because {one.text}"
-        elif will.get(one.node) is Role.PROMOTED and was[one.node] is not Role.PROMOTED:
+        elif will.get(one.node) is Role.PROMOTED and was[one.node] is not Role.PROMOTED and one.agent != GALERA:
             yield f"this change promotes {one.node}, although {one.text}"
+    for blocked in newly_blocked(before, after):
+        yield f"after this change, {blocked.clone} accepts no writes: {blocked.why}"
 
 
-def _stale(cib: Cib, nodes: Sequence[NodeView], primitive: Primitive) -> Iterator[StaleCopy]:
-    clone, template, roles = clone_of(cib, primitive.id), template_of(cib, primitive), _roles(nodes, primitive.id)
-    assert clone is not None
-    params = Attributes(cib).resolve((*(template.params if template else ()), *primitive.params))
-    _, only_peer, peer_unknown, best = _scores(params.get("adjust_master_score", ""))
-    is_unrated = parse_boolean(params.get("remove_master_score_if_peer_primary", "")) is True
-    # Of three copies, the peer that is unknown may be the one that is stopped.
-    has_all_peers = len(roles) >= copies_of(cib)[clone.id][0]
-    for node in (node for node in nodes if node.node in roles):
-        score = parse_score(node.status.attributes.get(_SCORE + primitive.id, "")) or 0
-        follows = roles[node.node] is not Role.PROMOTED and Role.PROMOTED in roles.values()
-        if ban := _ban_of(cib, clone.id, node):
-            why = f"it has missed writes, and {ban} keeps it from being promoted until the resync has ended"
-        elif score >= best or (is_unrated and follows and not score):
-            continue
-        elif score != peer_unknown or score <= only_peer:
-            why = "it is being synchronized, is outdated, or has no disk"
-        elif follows and has_all_peers:
-            why = "it is not connected to the primary"
-        else:
-            continue
-        yield StaleCopy(clone=clone.id, primitive=primitive.id, node=node.node, why=why)
+def newly_blocked(before: ClusterView, after: ClusterView) -> list[BlockedWrites]:
+    """The clones that accept writes before, and have too few standbys for that afterwards."""
+    blocked = blocked_writes(after)
+    served = {one.clone for one in _all(before.cib, before.nodes) if one.clone in blocked and one.primaries}
+    return [blocked[name] for name in sorted(served - blocked_writes(before).keys())]
 
 
-def _roles(nodes: Sequence[NodeView], primitive: str) -> dict[NodeId, Role]:
+class _Copies:
+    """The instances of one primitive of a promotable clone, on the nodes that are online."""
+
+    def __init__(self, cib: Cib, nodes: Sequence[NodeView], primitive: Primitive, now_ms: int) -> None:
+        clone, agent = clone_of(cib, primitive.id), effective_agent(cib, primitive)
+        assert clone is not None
+        self.cib, self.clone, self.name = cib, clone.id, primitive.id
+        is_known = agent is not None and agent.type in _RULES and (agent.type != DRBD or agent.provider == "linbit")
+        self.agent = agent.type if agent is not None and is_known else ""
+        self._primitive, self._now_ms = primitive, now_ms
+        self._nodes = {node.node: node for node in nodes}
+
+    @cached_property
+    def roles(self) -> dict[NodeId, Role]:
+        return _roles(self._nodes.values(), self.name)
+
+    @cached_property
+    def primaries(self) -> list[NodeId]:
+        return [node for node, role in self.roles.items() if role is Role.PROMOTED]
+
+    @cached_property
+    def followers(self) -> list[NodeId]:
+        """The other instances, if there is a primary."""
+        return [node for node in self.roles if self.primaries and node not in self.primaries]
+
+    @cached_property
+    def params(self) -> dict[str, str]:
+        template = template_of(self.cib, self._primitive)
+        return Attributes(self.cib).resolve((*(template.params if template else ()), *self._primitive.params))
+
+    @cached_property
+    def monitor_ms(self) -> int:
+        return max((one.interval_ms for one in Attributes(self.cib).operations(self._primitive)), default=0)
+
+    @property
+    def is_redis_behind(self) -> bool:
+        return self.agent == REDIS and "BEHIND" in map(self.data_status, self._nodes)
+
+    def attributes(self, node: NodeId) -> dict[str, str]:
+        """The permanent and the transient ones."""
+        configured = self.cib.node(node)
+        permanent = Attributes(self.cib).resolve(configured.attributes) if configured and configured.attributes else {}
+        return {"#uname": node, **permanent, **self._nodes[node].status.attributes}
+
+    def score(self, node: NodeId) -> Score | None:
+        return parse_score(self.attributes(node).get(_SCORE + self.name, ""))
+
+    def data_status(self, node: NodeId) -> str:
+        return self.attributes(node).get(f"{self.name}-data-status", "")
+
+    def is_check_failing(self) -> bool:
+        return any(self.attributes(node).get(f"check-{self.name}-replicas") == "0" for node in self.primaries)
+
+    def stale(self) -> Iterator[StaleCopy]:
+        rule = _RULES.get(self.agent, _of_any)
+        for node in self.roles if self.agent or any((self.score(one) or 0) < 0 for one in self._nodes) else ():
+            if (self.agent == DRBD or node not in self.primaries) and (why := rule(self, node)):
+                command, advice = self._remedy(node)
+                yield StaleCopy(
+                    clone=self.clone,
+                    primitive=self.name,
+                    agent=self.agent,
+                    node=node,
+                    why=why,
+                    command=command,
+                    advice=f"{advice}: {command}",
+                    is_settling=self.is_settling(node),
+                )
+
+    def unrated(self) -> set[NodeId]:
+        """The instances that are stale, or that a known agent does not offer for promotion or has not promoted yet."""
+        waiting = {n for n in self.roles if (self.score(n) or 0) <= 0 or self._is_busy(n)} if self.agent else set()
+        return waiting | {one.node for one in self.stale()}
+
+    def is_settling(self, node: NodeId) -> bool:
+        if self.agent == DRBD and (self.score(node) is not None or _ban_of(self, node)):
+            return False
+        span_ms = SETTLING_MONITORS * self.monitor_ms
+        if self._is_busy(node) or self.has_just_done(node, ("start", "demote"), span_ms):
+            return True
+        return any(self.has_just_done(one, ("promote",), span_ms) for one in self.roles)
+
+    def has_just_done(self, node: NodeId, operations: Collection[str], span_ms: int) -> bool:
+        """Is one of these operations under way there, or has it ended within this time?"""
+        return any(
+            one.is_under_way or abs(self._now_ms - one.ended_ms) < span_ms
+            for one in self._nodes[node].status.operations
+            if one.operation in operations and without_number(one.resource) == self.name
+        )
+
+    def _is_busy(self, node: NodeId) -> bool:
+        return self.has_just_done(node, ("start", "promote", "demote", "stop"), 0)
+
+    def _remedy(self, node: NodeId) -> tuple[str, str]:
+        if self.agent == DRBD:
+            command = f"cluster run 'drbdadm adjust {self.params.get('drbd_resource', 'all')}' {node}"
+            return command, "wait for the resync (drbdadm status), or repair the link or the disk, and connect again"
+        if not self.primaries:
+            absent = [name for name, one in self._nodes.items() if not one.online]
+            command = f"cluster start {' '.join(absent)}" if absent else f"resource why {self.clone}"
+            return command, "bring back a node that has the current data"
+        if self.agent in (PAF, PGSQL):
+            return (
+                f"resource rebuild {self.clone} {node}",
+                f"repair what the log on {node} names, or copy the data anew",
+            )
+        if self.agent == REDIS and self.is_check_failing():
+            advice = "let redis-cli reach the primary at 127.0.0.1 with the password of requirepass, and check again"
+            return f"resource restart {self.name}-replicas", advice
+        return f"resource restart {self.clone} {node}", f"repair what the log on {node} names, and restart the instance"
+
+
+def _all(cib: Cib, nodes: Sequence[NodeView], now_ms: int = 0) -> Iterator[_Copies]:
+    return (_Copies(cib, nodes, primitive, now_ms) for primitive in cib.derived(promotable_primitives))
+
+
+def _diskless(view: ClusterView, copy: StaleCopy) -> set[NodeId]:
+    alike = (one for one in _all(view.cib, view.nodes) if one.name == copy.primitive and one.agent == DRBD)
+    return {node for one in alike for node in one.roles if _is_diskless_client(one, node)}
+
+
+def _roles(nodes: Collection[NodeView], primitive: str) -> dict[NodeId, Role]:
     """The role of the instance on each node that is online and has one."""
     instances = ((node.node, *one) for node in nodes if node.online for one in active(node.status).items())
     return {node: role for node, name, role in instances if without_number(name) == primitive}
+
+
+# The rules: why the copy on a node is behind; empty if it is not.
+
+
+def _of_any(copies: _Copies, node: NodeId) -> str:
+    score = copies.score(node) or 0
+    return f"its agent gives it the promotion score {format_score(score)}" if score < 0 and copies.primaries else ""
+
+
+def _of_paf(copies: _Copies, node: NodeId) -> str:
+    """The primary's monitor gives -1000 to a standby that is not connected, and -1 during its startup or a backup."""
+    score = copies.score(node)
+    if score is None or score == -1:
+        return _NOT_SEEN if copies.primaries else ""
+    lags = ", or lags by more than maxlag" if copies.params.get("maxlag", "0") != "0" else ""
+    return _NOT_CONNECTED + lags if score < 0 else ""
+
+
+def _of_pgsql(copies: _Copies, node: NodeId) -> str:
+    """The primary's monitor stores the state from pg_stat_replication. Only one streaming standby gets a score."""
+    status = copies.data_status(node)
+    if status in ("", "LATEST"):
+        return _NOT_SEEN if copies.primaries else ""
+    return "" if status.startswith("STREAMING") else _NOT_CONNECTED if status == "DISCONNECT" else "it is catching up"
+
+
+def _of_galera(copies: _Copies, _node: NodeId) -> str:
+    """An unpromoted instance runs no server. It catches up during its promotion."""
+    return "it has not joined the members" * (0 < len(copies.primaries) < promoted_max_of(copies.cib, copies.clone))
+
+
+def _of_redis(copies: _Copies, node: NodeId) -> str:
+    """The agent ignores replication. The attribute is that of the check which the recipe adds."""
+    if copies.is_check_failing():
+        return f"{copies.name}-replicas cannot check it"
+    return "it does not get the writes of the primary" * (copies.data_status(node) == "BEHIND")
+
+
+def _of_drbd(copies: _Copies, node: NodeId) -> str:
+    """The constraint of the fence handler is there before the primary writes alone, so it counts before the score."""
+    if ban := _ban_of(copies, node):
+        return f"it has missed writes, and {ban} keeps it from being promoted until the resync has ended"
+    _, only_peer, peer_unknown, best = _scores(copies.params.get("adjust_master_score", ""))
+    score, follows = copies.score(node) or 0, node in copies.followers
+    is_unrated = parse_boolean(copies.params.get("remove_master_score_if_peer_primary", "")) is True
+    if score >= best or _is_diskless_client(copies, node) or (is_unrated and follows and not score):
+        return ""
+    if score != peer_unknown or score <= only_peer:
+        return "it is being synchronized, is outdated, or has no disk"
+    # Of three copies, the peer that is unknown may be the one that is stopped.
+    return _NOT_CONNECTED if follows and len(copies.roles) >= copies_of(copies.cib)[copies.clone][0] else ""
+
+
+def _is_diskless_client(copies: _Copies, node: NodeId) -> bool:
+    """A node of DRBD 9 that has no disk on purpose gets one of the upper two scores, minus one."""
+    scores, score = _scores(copies.params.get("adjust_master_score", "")), copies.score(node)
+    return score in (scores[2] - 1, scores[3] - 1) and score not in scores
 
 
 def _scores(text: str) -> Sequence[int]:
@@ -124,13 +376,21 @@ def _scores(text: str) -> Sequence[int]:
     return scores if len(scores) == len(text.split()) == 4 and scores == sorted(scores) else _DEFAULT_SCORES
 
 
-def _ban_of(cib: Cib, clone: str, node: NodeView) -> str:
+def _ban_of(copies: _Copies, node: NodeId) -> str:
     """The handler's constraint that bans this node. Its rule lists the good nodes, each as `ATTRIBUTE ne VALUE`."""
-    configured = cib.node(node.node)
-    own = {"#uname": node.node, **(Attributes(cib).resolve(configured.attributes) if configured else {})}
-    for one in cib.constraints:
-        if isinstance(one, Location) and one.id.startswith(DRBD_BAN) and one.resource == clone:
+    own = copies.attributes(node)
+    for one in copies.cib.constraints:
+        if isinstance(one, Location) and one.id.startswith(DRBD_BAN) and one.resource == copies.clone:
             tests = [test for rule in one.rules for test in rule.conditions if isinstance(test, AttributeTest)]
             if tests and all(own.get(test.attribute, "").lower() != (test.value or "").lower() for test in tests):
                 return one.id
     return ""
+
+
+_RULES: Final[dict[str, Callable[[_Copies, NodeId], str]]] = {
+    DRBD: _of_drbd,
+    PAF: _of_paf,
+    PGSQL: _of_pgsql,
+    GALERA: _of_galera,
+    REDIS: _of_redis,
+}

@@ -8,6 +8,7 @@ import msgspec
 
 from hashell.outcomes import TicketLine
 from hashell.views.times import local_time
+from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import EXPIRED, UNCONFIRMED, ClusterView, TicketState
 from hashelld.model.constraint import TicketConstraint
@@ -112,14 +113,19 @@ def needing(view: ClusterView, line: TicketLine) -> frozenset[str]:
 
 def depending(view: ClusterView, tickets: Iterable[TicketLine]) -> frozenset[str]:
     """The resources that need one of the tickets that the site cannot use, also through others, however loosely."""
-    found = {name for one in tickets if not one.is_usable for name in needing(view, one)}
+    return with_dependents(view.cib, (name for one in tickets if not one.is_usable for name in needing(view, one)))
+
+
+def with_dependents(cib: Cib, names: Iterable[str]) -> frozenset[str]:
+    """These resources and all that need them, however loosely, with their members."""
+    found = {part for name in names for part in (name, *members_of(cib, name))}
     if not found:
         return frozenset()
     from hashell.views.graphs.dependencies import needs_of
 
-    needs = tuple(needs_of(view.cib))
+    needs = tuple(needs_of(cib))
     while more := {need.resource for need in needs if need.needed in found} - found:
-        found |= {part for name in more for part in (name, *members_of(view.cib, name))}
+        found |= {part for name in more for part in (name, *members_of(cib, name))}
     return frozenset(found)
 
 

@@ -184,8 +184,19 @@ def _count(values: dict[str, str], name: str, older_name: str, default: int) -> 
     return int(text[:18]) if text.isascii() and text.isdigit() else default
 
 
-def mirrored(cib: Cib) -> tuple[Primitive, ...]:
-    """The DRBD primitives in promotable clones."""
-    drbd = Agent("ocf", "linbit", "drbd")
-    primitives = (one for one in cib.resources if isinstance(one, Primitive) and effective_agent(cib, one) == drbd)
-    return tuple(one for one in primitives if clone_of(cib, one.id) is not None and is_promotable(cib, one.id))
+def promotable_primitives(cib: Cib) -> tuple[Primitive, ...]:
+    """The primitives in promotable clones."""
+    clones = (name for name in cib.derived(_promoted_max) if isinstance(cib.find(name), Clone))
+    members = (cib.find(member) for name in clones for member in members_of(cib, name))
+    return tuple(one for one in members if isinstance(one, Primitive) and clone_of(cib, one.id) is not None)
+
+
+def sync_standbys_of(cib: Cib, name: str) -> int:
+    """How many standbys have to confirm each write of a promotable clone."""
+    return cib.derived(_sync_standbys).get(name, 0)
+
+
+def _sync_standbys(cib: Cib) -> dict[str, int]:
+    sets = AttributeSets(cib)
+    clones = (one for name in cib.derived(_promoted_max) if isinstance(one := cib.find(name), Clone))
+    return {one.id: _count(_default_meta(sets) | _own_meta(sets, one), "sync-standbys", "", 0) for one in clones}

@@ -366,6 +366,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "If the promoted copy of a clone is replaced without a clean demotion, keep the clone off that node until"
         " resource release. Not with Pacemaker.",
     ),
+    _integer("sync-standbys", "0", "How many standbys of a promotable clone must confirm each write."),
     _boolean("collocated", "true", "Keep the members of a group on one node.", deprecated="use constraints instead"),
     _text("container", None, "The resource inside which this one runs."),
     _ignored(

@@ -15,6 +15,7 @@ from hashell.cluster.rolling.record import Gap, RollingRecord
 from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.planning.failback.failovers import Past
 from hashell.planning.interruptions import first_down, last_up, span_of
+from hashell.planning.stale_copies import blocked_writes
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, is_promotable
 from hashelld.model.history import ActionResult, Role
@@ -46,6 +47,7 @@ def places_of(snapshot: RollingSnapshot) -> dict[str, str]:
 
 def with_gaps(record: RollingRecord, snapshot: RollingSnapshot) -> RollingRecord:
     """The record with the gaps that the operations show, and that it does not have yet."""
+    record = _with_blocked_writes(record, snapshot)
     if not record.homes:
         return record
     places, gaps = places_of(snapshot), dict(record.gaps)
@@ -59,6 +61,19 @@ def with_gaps(record: RollingRecord, snapshot: RollingSnapshot) -> RollingRecord
         gap = _next_gap(last, places.get(name, ""), results.get(name, []), record.moved_ms, has_roles=has_roles)
         if gap is not None:
             gaps[name] = (*earlier, last, gap) if last.ended_ms and name in gaps else (*earlier, gap)
+    return replace(record, gaps=gaps)
+
+
+def _with_blocked_writes(record: RollingRecord, snapshot: RollingSnapshot) -> RollingRecord:
+    """A primary without its standbys keeps running, so no cluster records that outage. The gap has the clone's name."""
+    blocked, gaps = blocked_writes(snapshot.view), dict(record.gaps)
+    for name in dict.fromkeys((*blocked, *(name for name in gaps if name not in record.homes))):
+        known = gaps.get(name, ())
+        is_open = bool(known) and not known[-1].ended_ms
+        if is_open and name not in blocked:
+            gaps[name] = (*known[:-1], Gap(known[-1].at_ms, snapshot.status.wall_ms))
+        elif not is_open and name in blocked and not blocked[name].stale:
+            gaps[name] = (*known, Gap(record.moved_ms or record.began_ms))
     return replace(record, gaps=gaps)
 
 

@@ -325,10 +325,9 @@ class Run:
         return said.text, not said.is_bad
 
     def _summary(self, record: RollingRecord, snapshot: RollingSnapshot) -> Summary:
-        if record.homes:
-            incidents = tuple(incidents_of(with_gaps(record, snapshot)))
-        else:
-            incidents = self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents or ()
+        incidents = tuple(incidents_of(with_gaps(record, snapshot)))
+        if not record.homes:
+            incidents += self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents or ()
         fenced = (one for one in snapshot.status.fenced if one.ok and one.operation != "on")
         return Summary(
             began_ms=record.began_ms,

@@ -19,11 +19,12 @@ from hashell.planning.forecasts import Forecast
 from hashell.planning.lacks import Lacks
 from hashell.planning.preview import active
 from hashell.planning.readiness.services import Running, running_in
+from hashell.planning.stale_copies import newly_blocked, stale_copies, unconfirmed
 from hashell.session.intent import Intent
 from hashell.status.findings.facts import some
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.resources import copies_of, is_promotable, kept_unpromoted, stopped_by
+from hashelld.cib.resources import copies_of, stopped_by
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, without_number
@@ -118,12 +119,7 @@ class RollingSnapshot(Snapshot):
     @cached_property
     def down(self) -> tuple[str, ...]:
         """The services that should work and do not. A promotable clone works where it is promoted."""
-        wanted = (name for name in self.running.services if is_promotable(self.cib, name))
-        unpromoted = [name for name in wanted if name not in kept_unpromoted(self.cib) and not self._is_promoted(name)]
-        return tuple(dict.fromkeys((*self.running.down, *unpromoted)))
-
-    def _is_promoted(self, service: str) -> bool:
-        return any(one.role == Role.PROMOTED.value for one in self.running.services[service])
+        return tuple(dict.fromkeys((*self.running.down, *self.running.unpromoted(self.cib))))
 
     @cached_property
     def instances(self) -> dict[str, int]:
@@ -148,12 +144,15 @@ class RollingSnapshot(Snapshot):
             is_wanted = self.cib.find(name) is not None and not stopped_by(self.cib, name)
             if is_wanted and (now := self.instances.get(about, 0)) < count:
                 yield f"{name} has {now} of {count} {state} instances"
+        yield from unconfirmed(self.view)
 
     def troubles(self, away: str = "") -> Iterator[Obstacle]:
         """What is wrong with the cluster. The node `away` has its turn: it may be offline, or have failures."""
         online = {view.node for view in self.view.nodes if view.online}
+        # An unknown agent may give a negative score for ever, so --force has to get past it.
+        guessed = {one.text for one in stale_copies(self.cib, self.view.nodes) if not one.agent}
         for one in self.objections(BORNE):
-            kind = _KINDS.get(one.concern, Kind.PASSING)
+            kind = Kind.LOSS if one.text in guessed else _KINDS.get(one.concern, Kind.PASSING)
             if one.concern is Concern.FAILURE:
                 if one.node in online and one.node != away and one.count:
                     yield Obstacle(kind, one.text, one.node, one.count)
@@ -175,6 +174,8 @@ class RollingSnapshot(Snapshot):
         if lost := moves.planned.unpromoted:
             text = f"without {node}, {some(lost)} would have no promoted instance"
             yield Obstacle(Kind.LOSS, f"{text}: see resource why {lost[0]}")
+        for blocked in newly_blocked(self.view, moves.after):
+            yield Obstacle(Kind.LOSS, f"without {node}, {blocked.clone} would accept no writes: {blocked.why}")
 
     def with_standby(self, node: str, *, is_on: bool) -> Forecast:
         """What the cluster does if a node's standby begins or ends."""

@@ -36,7 +36,7 @@ Target = Annotated[
     ),
 ]
 Out = Annotated[str, path("the directory for the files; it is created if it is missing")]
-_SHARED: Final = ("_daemons", "_process", "_watching")
+_SHARED: Final = ("_daemons", "_process", "_redis", "_watching")
 """Files that some of hashell's agents need beside them."""
 
 

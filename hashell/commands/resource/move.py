@@ -19,7 +19,7 @@ from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.edit import Delete, Edit, apply
 from hashelld.cib.moves import ban, move_edits, moves_of, preference, preference_id, until
-from hashelld.cib.resources import promoted_max_of
+from hashelld.cib.resources import promotable_primitives, promoted_max_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
@@ -74,7 +74,7 @@ def resource_move(
     """Move a resource to another node.
 
     Without a node, the resource moves away from its current node. If a promotable clone is already running on the
-    target node, its promoted role moves there (a switchover).
+    target node, its promoted role moves there (a switchover). This is refused if that copy is behind.
 
     The command waits for the move and then deletes the constraint that caused it, unless the resource would move back.
     It fails if the resource does not arrive, except for a resource that you have stopped.
@@ -96,6 +96,8 @@ def resource_move(
     target = destination.nodes[0]
     if moved.is_on(session, target):
         raise Refused(f"{moved} already runs on {target}.")
+    if not session.options.force and cib.derived(promotable_primitives):
+        _check_current(session, resource, target)
     left_nodes = active_nodes(session, resource) if is_forced else ()
     bans = [ban(resource, left_nodes[0])] if len(left_nodes) == 1 and target not in left_nodes else []
     edits = _edits(session, destination, preference(resource, target, moved.role_name), *bans)
@@ -168,6 +170,17 @@ def _is_switchover(session: Session, resource: ResourceId, destination: Lifetime
         return False
     running = active_nodes(session, resource)
     return destination.nodes[0] in running if destination.nodes else len(running) > 1
+
+
+def _check_current(session: Session, resource: ResourceId, target: NodeId) -> None:
+    """Raise `Refused` for a switchover to a copy that is behind. The constraint would overrule a negative score."""
+    from hashell.planning.stale_copies import stale_copies
+
+    status = session.status()
+    for one in () if status.is_restricted else stale_copies(session.applied().cib, status.nodes, status.wall_ms):
+        if one.node == target and resource in (one.clone, one.primitive):
+            advice = "wait until it has caught up" if one.is_settling else one.advice
+            raise Refused(f"{resource} is not moved, because {one.text}. First {advice}")
 
 
 def _ban(session: Session, moved: _Moved, destination: LifetimeRequest, *, wait: bool) -> Outcome:

@@ -10,7 +10,7 @@ from hashell.errors import HashellError
 from hashell.planning.forecasts import Forecast
 from hashell.planning.renames import dangers_of_renames, restarts_by_renames
 from hashell.session.session import Session
-from hashelld.cib.resources import mirrored
+from hashelld.cib.resources import promotable_primitives
 from hashelld.cib.view import NodeView
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import listed
@@ -30,7 +30,7 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
 def dangers(found: Forecast) -> Iterator[str]:
     """Those of the cautions that a user at a terminal has to agree to."""
     yield from dangers_of_renames(found)
-    if found.before.cib.derived(mirrored):
+    if found.before.cib.derived(promotable_primitives):
         from hashell.planning.stale_copies import left_with_stale_copies
 
         yield from left_with_stale_copies(found.before, found.after)

@@ -14,7 +14,7 @@ import msgspec
 from hashell.planning.failback.at_home import has_preferences
 from hashell.planning.failback.failovers import Failovers, Past
 from hashell.planning.failback.homes import Homes, dependents_of, leaders_of, primaries_of, seats
-from hashell.planning.stale_copies import stale_copies, without_handler_bans
+from hashell.planning.stale_copies import after_catching_up, stale_copies
 from hashelld.cib import moves
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
@@ -80,7 +80,7 @@ def away_from_home(view: ClusterView, past: Past, at_home: Mapping[str, Resting]
     if not view.has_quorum or len(view.nodes) < 2 or not any(node.status.operations for node in view.nodes):
         return ()
     failovers = Failovers(view, past)
-    synced = without_handler_bans(view)
+    synced = after_catching_up(view)
     wanted = Homes(synced, failovers, at_home)
     if not (wanted.origins or wanted.role_origins or has_preferences(wanted.situation)):
         return ()
@@ -231,8 +231,8 @@ def all_primaries(top: Item) -> list[Item]:
 def _of_copies(situation: Situation, top: Item, node: Node, *, is_role: bool) -> Obstacle | None:
     needed = {one.id for one in (*([top] if is_role else ()), *all_primaries(top))}
     for copy in stale_copies(situation.cib, situation.view.nodes):
-        if copy.node == node.id and copy.clone in needed:
-            return copy.text, f"on {node.id}: drbdadm status"
+        if copy.agent and copy.node == node.id and copy.clone in needed:
+            return copy.text, copy.command
     return None
 
 

@@ -11,6 +11,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.planning.failback.failovers import Failovers
+from hashell.planning.stale_copies import DRBD, PAF, REDIS
 from hashelld.cib.view import ClusterView
 from hashelld.model.resource import value_of
 from hashelld.model.score import INFINITY, Score, add, parse_score
@@ -30,8 +31,10 @@ from hashelld.policy.state.stages import Kind, Stage
 
 PROMOTION_SCORE: Final = "master-"
 """The node attribute in which an agent rates its instance begins so."""
-_RATES_DATA: Final = frozenset({"drbd"})
+_RATES_DATA: Final = frozenset({DRBD})
 """These agents rate the data of a node, whatever its role. Most others give the promoted instance a bonus."""
+_RATES_BY_CHANCE: Final = frozenset({PAF, REDIS})
+"""Their scores differ among current copies: by the order of the standbys at one moment, or by the number of clients."""
 
 
 class Homes:
@@ -132,6 +135,8 @@ class Homes:
         for name, part in parts.items():
             scores = {node.index: promotion_score(node, name) for node in nodes}
             self.scores.update(((name, at), score) for at, score in scores.items())
+            if part.agent is not None and part.agent.type in _RATES_BY_CHANCE:
+                scores = {at: score and min(score, 1) for at, score in scores.items()}
             others = [score for at, score in scores.items() if at not in promoted and score is not None and score >= 0]
             for at in promoted:
                 if others and has_bonus(self.situation, part, nodes[at]):
@@ -210,7 +215,9 @@ def promotion_score(node: Node, primitive: str) -> Score | None:
 
 
 def has_bonus(situation: Situation, part: Item, node: Node) -> bool:
-    """May the promotion score of a promoted instance be higher for its role alone? Not if it is configured."""
+    """May the promotion score of a promoted instance be higher for its role alone? Not if a user has set it."""
+    if part.agent is not None and part.agent.type == PAF:  # It stores its scores in the configuration.
+        return True
     configured = situation.cib.node(node.id)
     is_configured = configured is not None and value_of(configured.attributes, PROMOTION_SCORE + part.base_id)
     return not is_configured and (part.agent is None or part.agent.type not in _RATES_DATA)

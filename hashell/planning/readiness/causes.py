@@ -73,7 +73,7 @@ class Causes:
         return why, f"make another instance eligible for promotion; resource why {service} shows the scores"
 
     def _stale_for(self, top: Item) -> StaleCopy | None:
-        """A stale copy of a disk that the service needs, if no instance of that is promoted."""
+        """A stale copy of data that the service needs, if no instance of that is promoted."""
         needed = _needed(self._situation, top) if self._stale else ()
         unserved = {one.base_id for one in needed} - {one.base_id for one in needed if one.next is Stage.PROMOTED}
         return next((one for one in self._stale if one.primitive in unserved), None)

@@ -11,7 +11,10 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Loss, LossKind, Survival
 from hashell.planning.readiness.losses import Part, parts_of
+from hashell.planning.readiness.services import running_in
 from hashell.planning.readiness.takeover import Cluster
+from hashell.planning.stale_copies import blocked_writes, unchecked
+from hashell.planning.tickets import depending, ticket_lines
 from hashell.planning.uncontrolled import uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
@@ -72,7 +75,26 @@ def examine(
         notes=(*_missing(cluster), *_lacking(cluster, losses), *_unknown(cluster, losses)),
         is_detailed=bool(names),
     )
-    return _with_full_disks(_with_units(found, view, status), status)
+    return _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
+
+
+def _with_outages(found: Readiness, cluster: Cluster, view: ClusterView) -> Readiness:
+    """A cluster whose service is down is not ready, unless the service waits for a ticket.
+
+    A recovery or promotion that is only planned does not count, because it may fail as the last one did.
+    """
+    names = [*cluster.running.down, *cluster.running.unpromoted(view.cib)]
+    if cluster.view.nodes != view.nodes:
+        now = running_in(view)
+        names += (*(name for name in now.down if name in now.services), *now.unpromoted(view.cib))
+    names += () if cluster.status.is_restricted else blocked_writes(view)
+    waiting = depending(view, ticket_lines(view)) if names else ()
+    down = [name for name in dict.fromkeys(names) if name not in waiting]
+    if not down or not any(node.status.operations for node in view.nodes):
+        return found
+    text = f"{some(down)} {by_count(len(down), 'is', 'are')} down already"
+    summary = found.summary if any(loss.fails for loss in found.losses) else text
+    return replace(found, is_ready=False, has_fault=True, summary=summary, notes=(f"{text}; see: status", *found.notes))
 
 
 def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readiness:
@@ -126,8 +148,9 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
 def _missing(cluster: Cluster) -> Iterator[str]:
     """What is lost already."""
     status, voters = cluster.status, cluster.voters
-    if down := cluster.running.down:
-        yield f"{some(list(down))} {by_count(len(down), 'is', 'are')} down already; see: status"
+    if not status.is_restricted:
+        yield from (one.text for one in cluster.stale)
+        yield from unchecked(cluster.view)
     if absent := [node for node in cluster.coverage.nodes if node not in cluster.nodes]:
         yield stated(absent, "is not online")
     if voters.arbiter is not None and not voters.is_arbiter_heard:

@@ -7,6 +7,8 @@ from collections.abc import Collection, Iterator, Mapping
 import msgspec
 
 from hashell.outcomes.readiness import Fate, FateKind
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import is_promotable, kept_unpromoted
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
 from hashelld.model.ids import Millis, NodeId
@@ -38,6 +40,11 @@ class Running(msgspec.Struct, frozen=True):
             for name, active in self.services.items()
         }
         return msgspec.structs.replace(self, services=left)
+
+    def unpromoted(self, cib: Cib) -> list[str]:
+        """The services that run and should have a promoted instance, but have none."""
+        bare = (name for name, all_ in self.services.items() if all(one.role != Role.PROMOTED.value for one in all_))
+        return [name for name in bare if is_promotable(cib, name) and name not in cib.derived(kept_unpromoted)]
 
     def missing(self, after: Running, service: str) -> str:
         """The first resource of a service that runs now, but nowhere afterwards; empty if there is none."""

@@ -17,10 +17,15 @@ from hashell.planning.readiness.recovery import Recovery, recover, scored_by_age
 from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
-from hashell.planning.stale_copies import stale_copies, with_stale_unpromotable
+from hashell.planning.stale_copies import (
+    blocked_by_loss,
+    blocked_writes,
+    mirrored,
+    stale_copies,
+    with_stale_unpromotable,
+)
 from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import NoQuorum, properties
-from hashelld.cib.resources import mirrored
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import listed, stated
@@ -85,8 +90,9 @@ class Cluster:
         self.durations = Durations(view, status)
         self._is_quick = is_quick
         self._timers = Timers() if status.setup is None else status.setup.timers
-        self._scored = scored_by_agents(view).difference(one.id for one in view.cib.derived(mirrored))
+        self._scored = scored_by_agents(view) - view.cib.derived(mirrored)
         """A copy of DRBD that only starts may be far behind."""
+        self._present = view
         self.view = _joined(view, status)
         if idle is not None and self.view is view:
             self.running = running_of(idle)
@@ -96,7 +102,7 @@ class Cluster:
             self.durations.assumed.clear()
             self.running = running_in(self.view)
         self.stale = stale_copies(self.view.cib, self.view.nodes)
-        """The copies of DRBD that cannot take over, whatever their scores say."""
+        """The copies that cannot take over, whatever their scores say."""
         self.view = with_stale_unpromotable(self.view, self.stale)
         self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
         """The nodes that are online."""
@@ -349,9 +355,15 @@ class Cluster:
         """The fates of the services. Those that stay down get their own reason, unless there is one for all."""
         after = after or running_in(recovery.view).without(lost)
         causes = Causes(recovery, lost, self.stale, self.lacks) if obstacle is None else None
+        blocked = (
+            {} if self.status.is_restricted else blocked_writes(recovery.view) | blocked_by_loss(self._present, lost)
+        )
         found = []
         for fate in fates(self.running, after, recovery.up_ms):
             why = advice = ""
+            if not fate.kind.is_down and (one := blocked.get(fate.service)):
+                found.append(replace(fate, kind=FateKind.DOWN, nodes=(), after_ms=None, why=one.why, advice=one.advice))
+                continue
             if fate.kind.is_down and obstacle is not None:
                 why, advice = obstacle.text, obstacle.advice
             elif fate.kind is FateKind.DOWN and causes is not None:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 
 from hashell.outcomes.readiness import Fate
 from hashell.planning.readiness.takeover import Cluster
+from hashell.planning.stale_copies import settling
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.references import names_in
 from hashelld.cib.resources import members_of
@@ -41,6 +42,7 @@ def worse(before: ClusterView, idle: Situation, status: StatusIs, has_time: Call
     old = Cluster(before, status, is_quick=True)
     ran_on = {one.node for found in exposed.values() for f in found for one in old.running.services.get(f.service, ())}
     known = {fate.service for node in old.nodes if node in exposed or node in ran_on for fate in _down(old, node)}
+    known |= settling(after)
     return tuple(_sentences({node: [f for f in found if f.service not in known] for node, found in exposed.items()}))
 
 

@@ -102,6 +102,7 @@ def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
             found += source(facts) if has_plans or source not in _PLANNING else ()
         except Unplannable as failure:
             facts.failure = failure
+    found = copies.without_settling(facts, found)
     return in_order(_with_procedures(facts, (*self_checks.without_repeats(facts, found), *cluster.unexamined(facts))))
 
 

@@ -207,7 +207,7 @@ def test_commit_warns_when_the_draft_makes_it_worse() -> None:
 
 def test_a_service_that_is_down_already_is_not_said_to_survive() -> None:
     found = readiness(shell_of("location nowhere web rule -inf: defined #uname\n"))
-    assert found.summary == "every service that runs would survive the loss of any one node"
+    assert (found.is_ready, found.summary) == (False, "web is down already")
     assert "web is down already; see: status" in found.notes
     shell = shell_of()
     shell.run("resource stop web")
