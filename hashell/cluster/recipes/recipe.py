@@ -26,6 +26,7 @@ from hashelld.model.units import UNIT_TIMEOUT
 MARK: Final = "#:"
 THIS_NODE: Final = "this.node"
 """In a precondition: the node on which it is checked."""
+_CHECK: Final = "ocf:hashell:Check"
 _TIMEOUTS: Final = "cluster.unit-timeouts"
 _DEFAULTS: Final = "cluster.defaults"
 _POSTGRESQL: Final = "cluster.postgresql"
@@ -35,6 +36,7 @@ FROM_CLUSTER: Final = {
     "cluster.nodes-with-commas": "the names of the nodes, with commas between them",
     "cluster.size": "the number of nodes",
     "cluster.address-agent": f"{ADDRESS}, or {IPADDR2} where the cluster lacks that agent, as on Pacemaker",
+    "cluster.check-agent": f"{_CHECK}, or nothing on Pacemaker",
     "cluster.software": "what runs the cluster: hashelld or Pacemaker",
     _TIMEOUTS: "nothing, or timeouts for a unit where the cluster's defaults are too short, as on Pacemaker",
     _DEFAULTS: " ".join(map("=".join, META.items())) + ", except what its line or rsc_defaults sets",
@@ -115,6 +117,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
             "cluster.nodes-with-commas": ",".join(nodes),
             "cluster.size": str(len(nodes)),
             "cluster.address-agent": str(address_agent),
+            "cluster.check-agent": _CHECK if address_agent == ADDRESS else "",
             "cluster.software": software,
             _DEFAULTS: " ".join(f"{name}={value}" for name, value in META.items() if name not in preset),
             _POSTGRESQL: postgresql[0] if len(postgresql) == 1 else UNKNOWN_VERSION,
