@@ -8,8 +8,10 @@ from typing import Final
 
 from hashell.errors import HashellError
 from hashell.planning.forecasts import Forecast
+from hashell.planning.holds import new_holds
 from hashell.planning.renames import dangers_of_renames, restarts_by_renames
 from hashell.session.session import Session
+from hashelld.cib.holds import holding
 from hashelld.cib.resources import promotable_primitives
 from hashelld.cib.view import NodeView
 from hashelld.model.unplannable import Unplannable
@@ -30,6 +32,8 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
 def dangers(found: Forecast) -> Iterator[str]:
     """Those of the cautions that a user at a terminal has to agree to."""
     yield from dangers_of_renames(found)
+    if holding(found.before.cib):
+        yield from new_holds(found.before.cib, found.after.cib)
     if found.before.cib.derived(promotable_primitives):
         from hashell.planning.stale_copies import left_with_stale_copies
 

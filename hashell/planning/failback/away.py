@@ -14,6 +14,7 @@ import msgspec
 from hashell.planning.failback.at_home import has_preferences
 from hashell.planning.failback.failovers import Failovers, Past
 from hashell.planning.failback.homes import Homes, dependents_of, leaders_of, primaries_of, seats
+from hashell.planning.holds import holds_in
 from hashell.planning.stale_copies import after_catching_up, stale_copies
 from hashelld.cib import moves
 from hashelld.cib.document import Cib
@@ -280,6 +281,8 @@ def _of_resource(situation: Situation, top: Item, node: Node) -> Obstacle | None
             return f"{part.called} {'has' if count >= INFINITY else 'has reached its failure limit:'} {told}", cleanup
         if node.index in part.bans:
             return f"{part.called} may not run there: {part.bans[node.index]}", cleanup
+    if hold := next((one for one in holds_in(situation.cib) if (one.clone, one.node) == (top.id, node.id)), None):
+        return hold.text, hold.command
     forbidding = {
         source
         for part in (top, *top.children, *top.primitives())

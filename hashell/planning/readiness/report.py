@@ -10,6 +10,7 @@ from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Loss, LossKind, Survival
+from hashell.planning.holds import holds_in
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.services import running_in
 from hashell.planning.readiness.takeover import Cluster
@@ -151,6 +152,7 @@ def _missing(cluster: Cluster) -> Iterator[str]:
     if not status.is_restricted:
         yield from (one.text for one in cluster.stale)
         yield from unchecked(cluster.view)
+    yield from (f"{one.text}: {one.command}" for one in holds_in(cluster.view.cib))
     if absent := [node for node in cluster.coverage.nodes if node not in cluster.nodes]:
         yield stated(absent, "is not online")
     if voters.arbiter is not None and not voters.is_arbiter_heard:

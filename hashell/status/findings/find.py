@@ -28,6 +28,7 @@ from hashell.status.findings import (
 )
 from hashell.status.findings.facts import Facts, Source
 from hashell.status.findings.labels import LABELS
+from hashelld.model.resource import Clone
 from hashelld.model.unplannable import Unplannable
 
 
@@ -38,6 +39,15 @@ def _keys(facts: Facts) -> Iterable[Finding]:
     from hashell.status.findings import keys
 
     return keys.replacement(facts)
+
+
+def _holds(facts: Facts) -> Iterable[Finding]:
+    has_clones = any(isinstance(one, Clone) or one.id.startswith("hashell-") for one in facts.cib.objects)
+    if not has_clones or not facts.view.is_of_hashelld:
+        return ()
+    from hashell.status.findings import holds
+
+    return (*holds.held(facts), *holds.without_hold(facts))
 
 
 _SOURCES: Final[tuple[Source, ...]] = (
@@ -64,6 +74,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.unpromoted,
     resources.held_back,
     tickets.tickets,
+    _holds,
     copies.stale,
     self_checks.lacks,
     self_checks.units,

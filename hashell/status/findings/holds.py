@@ -1,0 +1,36 @@
+"""Findings about lost primaries."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hashell.outcomes import WARNING, Finding
+from hashell.planning.holds import holds_in, is_postgresql
+from hashell.status.findings.facts import Facts
+from hashelld.cib.holds import OPTION, last_primaries
+from hashelld.cib.resources import clone_of, inherited_meta, promoted_max_of
+from hashelld.model.history import Role
+from hashelld.model.wording import listed
+
+
+def held(facts: Facts) -> Iterator[Finding]:
+    """The holds. Without a primary there is nothing to copy, and a release could get the old data promoted."""
+    for one in holds_in(facts.cib):
+        resources, command, advice = facts.within([one.clone]), one.command, ""
+        if not any(each.role == Role.PROMOTED.value and each.resource in resources for each in facts.instances):
+            last = listed(last_primaries(facts.cib, one.clone)) or "another node"
+            command, advice = "", f"{last} has newer data; when a primary runs again: {one.command}"
+        yield Finding(WARNING, "held", "HELD", one.text, one.clone, one.node, resources, command, advice)
+
+
+def without_hold(facts: Facts) -> Iterator[Finding]:
+    """PostgreSQL whose configuration does not mention the option, as that of an earlier recipe."""
+    cib = facts.cib
+    if facts.is_file or facts.status.is_restricted:
+        return
+    for one in cib.resources:
+        clone = clone_of(cib, one.id) if is_postgresql(cib, one.id) else None
+        if clone is not None and promoted_max_of(cib, clone.id) == 1 and OPTION not in inherited_meta(cib, one):
+            text = f"a lost primary of {clone.id} may return with old data, and be promoted or fenced"
+            command = f"resource meta {clone.id} set {OPTION} true"
+            yield Finding(WARNING, "unsafe", "UNSAFE", text, clone.id, "", facts.within([clone.id]), command)
