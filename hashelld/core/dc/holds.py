@@ -7,7 +7,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection
 
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
@@ -17,6 +17,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NO_VERSION, Millis, NodeId
+from hashelld.policy.placing.succession import after_starts, with_unrated
 from hashelld.policy.primaries import as_reported, before_promotion, promoted_by
 from hashelld.wire.log import BY_TOOL, FOR_RESOURCE, Author, Commit, Entry
 
@@ -51,11 +52,15 @@ class Holds:
             self._commit(now, wanted)
         return not self.is_storing
 
-    def on_plan(self, now: Millis, actions: Iterable[Action]) -> None:
-        """Take back the marks for promotions that are no longer planned. Otherwise a standby would be held."""
+    def on_plan(self, now: Millis, actions: Collection[Action]) -> None:
+        """Take back the marks for promotions that are no longer planned, and the scores of standbys that start."""
         cib = self._state.log.cib
         if self._unused and (dropped := self._unused.difference(promoted_by(cib, one) for one in actions)):
             self._commit(now, with_marks(cib, {key: one for key, one in marks_of(cib).items() if key not in dropped}))
+        for name in holding(cib):
+            tail = self._state.log.tail
+            if tail is not None and (wanted := after_starts(tail.cib, name, actions)) is not tail.cib:
+                self._order(now, wanted, name, [])
 
     def delays(self, now: Millis, index: int, action: Action) -> bool:
         """Does an action have to wait for a commit? Then `take_ready` returns it later."""
@@ -84,7 +89,7 @@ class Holds:
         return held is not None and not any(self._nodes.is_there(node) for _, node in held)
 
     def _commit(self, now: Millis, wanted: Cib) -> None:
-        state, log = self._state, self._state.log
+        log = self._state.log
         if wanted is log.cib or wanted == log.cib:
             return
         assert log.tail is not None
@@ -96,8 +101,12 @@ class Holds:
         held = [key for key in changed if after.get(key) == LOST]
         wanted = with_holds_of(wanted, log.tail.cib)
         for key in held:  # The old score says that the node has the newest data.
-            wanted = without_scores(wanted, *key)
-        name = changed[0][0] if changed else OPTION
+            wanted = with_unrated(without_scores(wanted, *key), key[0], [node.id for node in wanted.nodes])
+        self._order(now, wanted, changed[0][0] if changed else OPTION, held)
+
+    def _order(self, now: Millis, wanted: Cib, name: str, held: list[tuple[str, NodeId]]) -> None:
+        state, log = self._state, self._state.log
+        assert log.tail is not None
         commit = Commit(
             id=f"{BY_TOOL}{OPTION}-{state.epoch.number}-{log.version.serial}{FOR_RESOURCE}{name}",
             author=Author(user="hashelld", node=state.node, command=OPTION),

@@ -9,6 +9,7 @@ from hashelld.policy.placing.clone_order import instance_order
 from hashelld.policy.placing.clone_pairs import home_of
 from hashelld.policy.placing.colocation_scores import has_influence
 from hashelld.policy.placing.placement import Placement
+from hashelld.policy.placing.succession import why_no_successor
 from hashelld.policy.placing.tickets import ban_promotion_without_ticket
 from hashelld.policy.primaries import to_recover
 from hashelld.policy.settings import score_of
@@ -133,6 +134,9 @@ def _rate(placement: Placement, clone: Item, instance: Item) -> None:
         instance.priority = score if given else -1
         source = f"node attribute {given}" if given else "no promotion score set by the agent"
         instance.role_scores.append((source, instance.priority))
+        if why := why_no_successor(placement.situation, clone, home):
+            instance.priority = -INFINITY
+            instance.role_scores.append((why, -INFINITY))
     elif after in {Stage.UNPROMOTED, Stage.STOPPED}:
         instance.priority = -INFINITY
         instance.role_scores.append((f"target-role is {after.role.value}", -INFINITY))

@@ -7,6 +7,7 @@ from typing import Final
 from hashelld.cib.properties import NoQuorum
 from hashelld.cib.view import TicketState
 from hashelld.model.score import INFINITY, format_score
+from hashelld.policy.placing.succession import MAY_LACK
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
@@ -34,7 +35,7 @@ def why_unpromoted(situation: Situation, item: Item) -> str:
     instance = _instance_of(item)
     for source, score in instance.role_scores:
         if score <= -INFINITY:
-            return f"{source.removesuffix(' for the role')} forbids it"
+            return source if source.startswith(MAY_LACK) else f"{source.removesuffix(' for the role')} forbids it"
     rivals = [twin for twin in twins_of(item) if twin.next is Stage.PROMOTED and twin is not item]
     newcomers = [rival for rival in rivals if rival.stage is not Stage.PROMOTED]
     if newcomers:
