@@ -20,6 +20,7 @@ SPELLINGS: Final[dict[str, dict[str, str]]] = {
     "cluster remove": _implied("-c --cluster-node") | _QUIET,
     "configure commit": {"force": "--force"} | _implied("replace"),
     "configure delete": {"-f": "--force"},
+    "configure get-property": {"-t": "--true"},
     "configure graph": _implied("dot"),
     "configure load": _implied("xml"),
     "configure preview": _AS_TEXT,

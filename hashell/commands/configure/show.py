@@ -20,6 +20,7 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.properties import properties
+from hashelld.model.option import parse_boolean
 from hashelld.model.options import CLUSTER_PROPERTIES, cluster_property
 
 
@@ -101,11 +102,14 @@ def _options(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return [Candidate(o.name, o.help) for o in CLUSTER_PROPERTIES if o.name not in before and not o.deprecated]
 
 
+AsBoolean = Annotated[bool, flag("print only true or false")]
 OptionName = Annotated[str, Kind(name="property", help="a cluster property's name", offer=_options)]
 
 
 @command(CONFIGURE, "get-property", aliases=("get_property",), examples=("configure get-property stonith-enabled",))
-def configure_get_property(session: Session, *names: OptionName, value_: OnlyValue = False) -> Outcome:
+def configure_get_property(
+    session: Session, *names: OptionName, value_: OnlyValue = False, true: AsBoolean = False
+) -> Outcome:
     """Print the values of cluster properties.
 
     For a property that is not set, it prints the default.
@@ -118,5 +122,5 @@ def configure_get_property(session: Session, *names: OptionName, value_: OnlyVal
         value = values.given_or_default(name)
         if value is None and cluster_property(name) is None:
             raise NoSuch(f"There is no cluster property '{name}'.")
-        rows.append((name, value or ""))
-    return show_values(session, rows, is_bare=value_)
+        rows.append((name, str(bool(parse_boolean(value or ""))).lower() if true else value or ""))
+    return show_values(session, rows, is_bare=value_ or true)

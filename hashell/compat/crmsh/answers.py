@@ -28,7 +28,7 @@ from hashelld.cib.resources import members_of
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Primitive, value_of
+from hashelld.model.resource import Primitive, pairs_of, value_of
 from hashelld.model.secrecy.texts import masked_value
 
 
@@ -141,13 +141,16 @@ def ticket(session: Session, call: Call) -> Reply:
 
 
 def resource_value(field: str) -> Callable[[Session, Call], Answer | None]:
-    """`param web show port`: the bare value."""
+    """`param web show port`: the bare value. To delete a value that is not set is no error."""
 
     def show(session: Session, call: Call) -> Answer | None:
-        if len(call.names) != 3 or call.names[1] not in ("show", "get"):
+        if len(call.names) != 3 or call.names[1] not in ("show", "get", "delete"):
             return None
-        name, _, wanted = call.names
-        value = value_of(getattr(resource_of(shown(session, session.cib()), name), field, ()), wanted)
+        name, verb, wanted = call.names
+        sets = getattr(resource_of(shown(session, session.cib()), name), field, ())
+        if verb == "delete" and any(pair.name == wanted for pair in pairs_of(sets)):
+            return None
+        value = value_of(sets, wanted)
         return Answer(err=f"Attribute '{wanted}' not found for '{name}'\n") if value is None else Answer(f"{value}\n")
 
     return show

@@ -184,7 +184,8 @@ class Prompt:
                 show_piped(ran.outcome, program, as_json=ran.as_json)
             else:
                 self._show(ran)
-            if not isinstance(ran.outcome, Listing):  # `crm` answers lines that are mistakes to hashell.
+            # `crm` answers or translates lines that are mistakes to hashell.
+            if not isinstance(ran.outcome, Listing) and self._session.command_line == line.strip():
                 self._print_remarks(found, ran.outcome)
             if step.rest and isinstance(ran.outcome, Message) and ran.exit_code:
                 return False  # In `verify; commit`, errors end the line, as they end a script.

@@ -47,6 +47,7 @@ SAME_EFFECT = {
     "configure show type:ms": "configure show type:clone",
     "configure graph dot": "configure graph",
     "ra info Web ocf test": "ra info ocf:test:Web",
+    "configure get_property -t no-quorum-policy": "configure get-property --value stonith-enabled",
     "cd conf": "cd configure",
 }
 
@@ -72,6 +73,10 @@ def test_a_name_goes_before_a_word_of_crmsh(name: str):
     shell.run(f"resource ban web {name}")
     assert shell.client.cib.find(f"cli-ban-web-on-{name}")
     assert call_at(f"cib new {name}", "", shell.session).arguments == (name,)
+
+
+def test_a_unit_is_described_without_metadata():
+    assert "It takes no parameters" in Shell().run("ra info systemd:nginx").text
 
 
 def test_a_lifetime_counts_months_by_the_calendar():

@@ -140,7 +140,7 @@ def test_agents_are_listed_and_described() -> None:
 
 
 @pytest.mark.parametrize(
-    "line", ["ra list ocf heartbeat", "ra list lsb", "ra providers Webb", "ra info Nothing", "ra info systemd:nginx"]
+    "line", ["ra list ocf heartbeat", "ra list lsb", "ra providers Webb", "ra info Nothing", "ra info systemd:none"]
 )
 def test_unknown_agents_are_refused(line: str) -> None:
     with pytest.raises(Refused):

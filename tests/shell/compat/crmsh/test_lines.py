@@ -58,6 +58,7 @@ ANSWERS = {
     "rsc status web": "resource web is running on: node1\n",
     "resource param web show port": "80\n",
     "resource param web show nothing": "",
+    "resource param web delete nothing": "",
     "resource failcount web show node1": "scope=status  name=fail-count-web value=0\n",
     "configure get_property stonith-enabled": "false\n",
     "configure get-property -t nonsense": "false\n",
