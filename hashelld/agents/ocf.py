@@ -55,6 +55,9 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
     if action.agent is not None and action.agent.provider == OWN_PROVIDER:
         argv = ("/bin/sh", *argv)
         environment["HASHELL_PYTHON"] = sys.executable
+    elif action.agent is not None and action.agent.type == "pgsqlms":
+        # PAF changes the user, but not HOME. If that is empty, PostgreSQL looks for .pgpass in its user's home.
+        environment["HOME"] = ""
     return Invocation(
         argv=argv,
         environment=checked_environment(environment),
