@@ -74,6 +74,8 @@ resource param hashell.commands.resource.parameters
   Set, delete or show a parameter of a resource.
 resource promote hashell.commands.resource.start_stop
   Allow a promotable clone to have promoted instances.
+resource rebuild hashell.commands.resource.rebuild
+  Make nodes PostgreSQL standbys, with a new copy.
 resource refresh hashell.commands.resource.failures
   Probe where resources run, and clear their failures.
 resource restart hashell.commands.resource.restart

@@ -62,6 +62,7 @@ LEVELS: Final[dict[str, Level]] = {
         help="start, stop and move what the cluster runs",
         modules=(
             "hashell.commands.resource.start_stop",
+            "hashell.commands.resource.rebuild",
             "hashell.commands.resource.restart",
             "hashell.commands.resource.show",
             "hashell.commands.resource.tree",

@@ -6,7 +6,7 @@ of any part of a clone or bundle places the whole of it, so all these parts shar
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, TypeGuard
 
 from msgspec.structs import replace
 
@@ -40,6 +40,19 @@ def ban(resource: ResourceId, node: NodeId, role: str | None = None) -> Location
     """The constraint that keeps a resource, or this role of it, away from a node."""
     name = ConstraintId(f"{BAN}{resource}-on-{node}")
     return Location(id=name, resource=resource, node=node, score=format_score(-INFINITY), role=role)
+
+
+def rebuild_ban(clone: ResourceId, node: NodeId) -> Location:
+    """The constraint that keeps a database from being probed or started on a node whose data is to be replaced."""
+    name = ConstraintId(f"rebuild-{clone}-on-{node}")
+    return replace(ban(clone, node), id=name, options=(("resource-discovery", "never"),))
+
+
+def is_rebuild_ban(item: object) -> TypeGuard[Location]:
+    """Is this such a constraint?"""
+    if not (isinstance(item, Location) and item.id.startswith("rebuild-") and item.resource and item.node):
+        return False
+    return item.id == rebuild_ban(item.resource, item.node).id
 
 
 def until(location: Location, end: str | None) -> Location:

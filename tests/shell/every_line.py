@@ -17,6 +17,7 @@ from tests.shell.patience import Hasty
 
 
 LASTING = {"node fence", "node clearstate", "node delete", "cluster remove"} | {
+    "resource rebuild",
     "cluster replace",
     "cluster rolling",
     "configure rsctest",

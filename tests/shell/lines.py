@@ -40,6 +40,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "resource locate": ("resource locate",),
     "resource start": ("resource start web",),
     "resource stop": ("resource stop web",),
+    "resource rebuild": ("resource rebuild web node2 --yes",),
     "resource restart": ("resource restart web",),
     "resource promote": ("resource promote web --force",),
     "resource demote": ("resource demote web --force",),

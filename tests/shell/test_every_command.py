@@ -61,6 +61,7 @@ REFUSED_HERE: Final = {
     "cluster backup": "No backup was made|Only root",
     "cluster crash-test": "fencing is disabled",
     "cluster rolling": "no command can be run on node1: it lacks setsid",
+    "resource rebuild": "not a promotable clone of PostgreSQL",
     "cluster replace": "has to run on a node",
     "cluster reconfigure": "has to run on a node",
     "configure rsctest": "--yes",

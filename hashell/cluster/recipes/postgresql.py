@@ -9,8 +9,9 @@ from ipaddress import IPv4Address, IPv6Address, ip_address, ip_network
 
 import msgspec
 
+from hashell.cluster.recipes.cluster_checks import Cluster
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
-from hashell.cluster.recipes.node_checks import address_of, interfaces_of, same_everywhere
+from hashell.cluster.recipes.node_checks import address_of, interfaces_of, no_file, same_everywhere
 from hashell.cluster.recipes.server_settings import settings_of
 
 
@@ -83,6 +84,19 @@ def system_identifier(facts: Facts, folder: str) -> str:
 def copies(found: Mapping[str, str | None], folder: str) -> None:
     """Raise `Unmet` unless all nodes have the same system identifier."""
     same_everywhere(found, f"{folder} is not a copy of the same database")
+
+
+def known_node(cluster: Cluster, _folder: str, node: str) -> None:
+    """Raise `Unmet` unless the cluster has this node."""
+    if node not in cluster.nodes:
+        raise Unmet(f"there is no node '{node}'")
+
+
+def primary(facts: Facts, folder: str, node: str) -> None:
+    """Raise `Unmet` on this node unless it has data that its agent would promote."""
+    if facts.node == node:
+        facts.require(f"{folder}/PG_VERSION", "file")
+        no_file(facts, f"{folder}/standby.signal")
 
 
 def _rules(facts: Facts, config: str) -> tuple[str, list[_Rule]]:

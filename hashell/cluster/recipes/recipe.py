@@ -31,6 +31,7 @@ _TIMEOUTS: Final = "cluster.unit-timeouts"
 _DEFAULTS: Final = "cluster.defaults"
 _POSTGRESQL: Final = "cluster.postgresql"
 UNKNOWN_VERSION: Final = "UNKNOWN-VERSION"
+_STANDBY: Final = "each.standby"
 FROM_CLUSTER: Final = {
     "cluster.nodes": "the names of the nodes",
     "cluster.nodes-with-commas": "the names of the nodes, with commas between them",
@@ -41,6 +42,7 @@ FROM_CLUSTER: Final = {
     _TIMEOUTS: "nothing, or timeouts for a unit where the cluster's defaults are too short, as on Pacemaker",
     _DEFAULTS: " ".join(map("=".join, META.items())) + ", except what its line or rsc_defaults sets",
     _POSTGRESQL: "the major version of PostgreSQL that is installed on this machine",
+    _STANDBY: "each node but the one in the parameter primary; the line is repeated",
 }
 """The places that are no parameters, with their meanings."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
@@ -64,6 +66,12 @@ class Precondition(msgspec.Struct, frozen=True, kw_only=True):
     is_required: bool
     """Otherwise it is only advised."""
     advice: str = ""
+    condition: tuple[str, ...] = ()
+    """`with` or `without`, and a parameter: it applies only if that has a value, or has none."""
+
+    def applies(self, values: Mapping[str, str]) -> bool:
+        """Is it to be checked with these values?"""
+        return not self.condition or bool(values[self.condition[1]]) == (self.condition[0] == "with")
 
     def with_values(self, values: Mapping[str, str]) -> tuple[str, ...]:
         """Its arguments. A value stays within its argument, whatever it contains."""
@@ -71,7 +79,8 @@ class Precondition(msgspec.Struct, frozen=True, kw_only=True):
 
     def sentence(self, values: Mapping[str, str]) -> str:
         """What must hold."""
-        return TERMS[self.term].sentence(self.with_values({**values, THIS_NODE: "NODE"}))
+        when = f" ({' '.join(self.condition)}=)" if self.condition and not values else ""
+        return TERMS[self.term].sentence(self.with_values({**values, THIS_NODE: "NODE"})) + when
 
     def remedy(self, values: Mapping[str, str]) -> str:
         """What to do if it does not hold."""
@@ -130,14 +139,16 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
     def statements(self, values: Mapping[str, str]) -> str:
         """The statements with all values filled in, each but the timeouts and defaults as one word."""
         words = {name: value if name == _TIMEOUTS else quote(value) for name, value in values.items()}
-        lines = []
+        standbys = [node for node in values["cluster.nodes"].split() if node != values.get("primary")]
+        lines: list[str] = []
         for written in self.text.splitlines():
             line = _CONDITION.sub(lambda it: it[0].replace(f"{{if {it[1]}}} ", "") if values[it[1]] else "", written)
             defaults = " ".join(one for one in values[_DEFAULTS].split() if f" {one.partition('=')[0]}=" not in line)
             if not defaults:
                 line = line.removesuffix(f" meta {{{_DEFAULTS}}}")
             if line not in ("", " \\") or not written:
-                lines.append(filled(line, words | {_DEFAULTS: defaults}))
+                nodes = standbys if f"{{{_STANDBY}}}" in line else [""]
+                lines += (filled(line, words | {_DEFAULTS: defaults, _STANDBY: node}) for node in nodes)
         return "".join(f"{line}\n" for line in lines)
 
 
@@ -176,6 +187,7 @@ def read_recipe(name: str, text: str) -> Recipe:
                 )
     places = {place[1] for part in used for place in _PLACE.finditer(part) if "." not in place[1]}
     places |= {found[1] for line in body.splitlines() if (found := _CONDITION.search(line))}
+    places |= {one.condition[1] for one in preconditions if one.condition}
     if unknown := places - {one.name for one in parameters}:
         raise Refused(f"{name} uses {' '.join(sorted(unknown))} without a line '{MARK} NAME: DESCRIPTION' for it.")
     return Recipe(
@@ -190,11 +202,14 @@ def read_recipe(name: str, text: str) -> Recipe:
 
 def _precondition(name: str, text: str, *, is_required: bool) -> Precondition:
     words = split(text)
-    term, *arguments = [word.text for word in words] or [text]
+    condition = (
+        tuple(word.text for word in words[:2]) if len(words) > 2 and words[0].text in ("with", "without") else ()
+    )
+    term, *arguments = [word.text for word in words[len(condition) :]] or [text]
     if term not in TERMS:
         hint = did_you_mean(term, TERMS) or "man hashell-recipes lists them."
         raise Refused(f"{name}: there is no precondition '{term}'. {hint}")
-    found = Precondition(term=term, arguments=tuple(arguments), is_required=is_required)
+    found = Precondition(term=term, arguments=tuple(arguments), is_required=is_required, condition=condition)
     if not words[-1].is_closed or not TERMS[term].accepts(found.with_values({})):
         raise Refused(f"{name}: '{text}' must have the form '{f'{term} {TERMS[term].usage}'.strip()}'.")
     return found

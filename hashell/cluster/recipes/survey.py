@@ -87,7 +87,7 @@ class Survey(msgspec.Struct, frozen=True):
 
 def survey(preconditions: Sequence[Precondition], values: Mapping[str, str], cluster: Cluster, look: Look) -> Survey:
     """Check all preconditions. The nodes are not asked about one that the configuration has refuted."""
-    results: dict[Precondition, list[Result]] = {one: [] for one in preconditions}
+    results: dict[Precondition, list[Result]] = {one: [] for one in preconditions if one.applies(values)}
     for one, found in results.items():
         if check := TERMS[one.term].in_cluster:
             found.append(_result(one, values, partial(check, cluster, *one.with_values(values)))[0])

@@ -107,6 +107,13 @@ TERMS: Final = {
         on_node=postgresql.system_identifier,
         between_nodes=postgresql.copies,
     ),
+    "postgresql-primary": Term(
+        "FOLDER NODE",
+        "{0} holds the data of a primary on {1}",
+        "name the node that has the data",
+        in_cluster=postgresql.known_node,
+        on_node=postgresql.primary,
+    ),
     "postgresql-replication": Term(
         "FILE",
         "the pg_hba.conf of {0} lets other nodes replicate",

@@ -25,6 +25,7 @@ FAILING: Final = {
     "hashell verify": "x-plain",
     "hashell configure verify": "x-plain",
     "hashell cluster readiness": "Not ready",
+    "hashell resource rebuild": "not a promotable clone",
     "hashell cluster replace": "another daemon",
     "hashell cluster reconfigure": "another daemon",
     "hashell cluster rolling": "another daemon",

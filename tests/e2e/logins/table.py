@@ -41,6 +41,7 @@ WALKED = (*OF_NODES, *OF_VOTES, *OF_THE_MOVE)
 NOT_WALKED = {
     "cluster join": "It runs scripts only on its own machine.",
     "cluster token": "It runs scripts only on its own machine.",
+    "resource rebuild": "It needs PostgreSQL: see tests/databases/test_rebuild.py.",
     "node delete": "It only calls `cluster remove`.",
 }
 """Commands that can reach ssh by their code, each with the reason why the walk leaves it out."""

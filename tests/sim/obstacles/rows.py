@@ -160,6 +160,7 @@ ROWS = (
 
 WITHOUT_ROW = {
     "resource failback": "It names its obstacles itself: see test_answers.py.",
+    "resource rebuild": "It names its obstacles itself: see tests/shell/cluster/rebuild/.",
     "resource refresh": "Probes run in spite of every obstacle.",
     "node maintenance": "Nothing hinders it.",
     "maintenance action": "It runs the agent itself.",

@@ -28,6 +28,7 @@ ELSEWHERE: Final = {
     "configure edit": "edit needs a terminal",
     "configure resume": "no draft to resume",
     "cluster backup": "No backup was made|Only root",
+    "resource rebuild": "not a promotable clone of PostgreSQL",
     "cluster replace": "has to run on a node",
     "cluster reconfigure": "has to run on a node",
     "cluster sbd": "has to run on a node|needs hashelld 0.2.0 or later",
@@ -158,6 +159,6 @@ def test_every_command_that_interrupts_a_service_is_among_these() -> None:
     own_words = {"failback", "cluster crash-test", "cluster restart", "node power", "node clearstate"}
     own_words |= {"cluster rolling"}
     no_service = {"node delete", "cluster remove", "cib reset", "cib delete", "tools remove", "cluster restore"}
-    no_service |= {"cluster replace"}
+    no_service |= {"resource rebuild", "cluster replace"}
     interrupting = {path for path, one in COMMANDS.items() if one.is_exact}
     assert interrupting - set(LOSING) - set(MOVING) == own_words | no_service

@@ -1,0 +1,1 @@
+"""`resource rebuild`: a node becomes a PostgreSQL standby, with a new copy of the primary's data."""

@@ -1,0 +1,5 @@
+# shellcheck shell=sh
+# Starts the cluster's daemon.
+: "${service?}"
+
+systemctl start "$service"
