@@ -9,17 +9,12 @@ from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 
 from tests.databases.database import RESOURCE, Database
-from tests.labs.hosts.netns import FLOATING
 from tests.labs.loopback import Ran
 from tests.labs.stacks.patroni import Patroni
 from tests.labs.stacks.stack import Stack
 
 
 class Controls(ABC):
-    @abstractmethod
-    def start_database(self) -> None:
-        """Have the cluster run the servers that are installed."""
-
     @abstractmethod
     def moving_to(self, node: str) -> AbstractContextManager[None]:
         """Ask for a switchover. What is left of the request is removed at the end of the block."""
@@ -39,9 +34,6 @@ class Shell(Controls):
     def __init__(self, database: Database) -> None:
         self._database = database
         self._stack = database.stack
-
-    def start_database(self) -> None:
-        hashell(self._stack, "script", "run", self._database.recipe, f"ip={FLOATING}").ok()
 
     @contextmanager
     def moving_to(self, node: str) -> Iterator[None]:
@@ -65,9 +57,6 @@ class Shell(Controls):
 class PatroniApi(Controls):
     def __init__(self, stack: Patroni) -> None:
         self._stack = stack
-
-    def start_database(self) -> None:
-        """Patroni runs it from the beginning."""
 
     @contextmanager
     def moving_to(self, node: str) -> Iterator[None]:

@@ -8,6 +8,7 @@ from typing import ClassVar
 
 from tests.databases.connection import Connection
 from tests.databases.judge import Server
+from tests.databases.manual import type_in
 from tests.labs.hosts.netns import Host
 from tests.labs.stacks.stack import Stack
 
@@ -20,13 +21,14 @@ class Database(ABC):
     """The servers on the hosts of a stack, with the folders and files of Debian's packages."""
 
     name: ClassVar[str]
-    recipe: ClassVar[str]
+    headings: ClassVar[tuple[str, ...]]
+    """The sections of hashell-databases(7) that set it up."""
     needs: ClassVar[tuple[str, ...]]
     """For the marker `needs`."""
     own: ClassVar[tuple[str, ...]]
     """The folders that each host has for itself."""
-    at_boot: ClassVar[str]
-    """What systemd would do for the package at every boot."""
+    at_boot: ClassVar[str] = ""
+    """On hosts without systemd, what that would do for the package at every boot."""
     pid_file: ClassVar[str]
     socket: ClassVar[str]
     port: ClassVar[int]
@@ -34,7 +36,7 @@ class Database(ABC):
     failures_of_a_crash: ClassVar[int] = 1
     """How many failures the cluster counts for a killed server; 0 if it keeps no count."""
     stops_former_primary: ClassVar[bool] = False
-    """The agent never makes a standby of a primary: the administrator has to `rebuild` it, and clear its failure."""
+    """The agent never makes a standby of a primary: the administrator has to `rebuild` it."""
     bans_newer_standby: ClassVar[bool] = False
     """The agent bans a standby that has a commit which the new primary lacks. That commit was never acknowledged."""
 
@@ -48,7 +50,11 @@ class Database(ABC):
 
     @abstractmethod
     def install(self) -> None:
-        """Give each host its settings and its data, with the client's user and table. No server is left running."""
+        """Do on each host what the installation of the package does, and add the client's user and table."""
+
+    def set_up(self) -> None:
+        """Have the cluster run the database, as the manual says."""
+        print(type_in(self.stack, *self.headings))
 
     @abstractmethod
     def remote_client(self, address: str) -> list[str]:
@@ -105,9 +111,3 @@ class Database(ABC):
 def numbers(line: str) -> set[int]:
     """The numbers of a list with commas."""
     return {int(word.strip('"')) for word in line.split(",") if word}
-
-
-def append(host: Host, path: str, text: str) -> None:
-    """Add to a file on the disk of a host."""
-    with host.path(path).open("a") as file:
-        file.write(text)

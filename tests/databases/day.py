@@ -18,6 +18,7 @@ from tests.databases.judge import Broken, check_rows, is_whole, longest_wait
 from tests.databases.servers import Servers
 from tests.databases.timeline import timeline
 from tests.labs.hosts.client import Watch
+from tests.labs.stacks.servers import PacemakerLab
 from tests.labs.stacks.stack import Setup, Stack
 from tests.labs.waiting import TookTooLong, wait_until
 
@@ -155,9 +156,8 @@ class Day:
     def _readmit_banned(self, stopped: set[str]) -> None:
         configuration = self.hashell("configure", "show")
         for node in stopped:
-            if (ban := f"cli-ban-{RESOURCE}-on-{node}") in configuration:
+            if f"cli-ban-{RESOURCE}-on-{node}" in configuration:
                 self.database.rebuild(node)
-                self.hashell("configure", "delete", ban)
 
     def _describe(self) -> str:
         status = self.controls.describe() if self.stack.running() else "no daemon runs"
@@ -167,14 +167,17 @@ class Day:
 
 @contextmanager
 def morning(kind: type[Database], software: type[Stack], folder: Path, deadtime_s: int) -> Iterator[Day]:
-    """Three hosts with the database, as its recipe configures it. The client has begun to write."""
+    """Three hosts with the database, set up as the manual prints it. The client has begun to write."""
     prepare = partial(kind.prepare, software)
     setup = Setup(own=kind.own, prepare=prepare, at_boot=kind.at_boot, deadtime_s=deadtime_s, restart_grace_s=60)
     with software(folder, setup) as stack:
         database = kind(stack)
+        if isinstance(stack, PacemakerLab):  # It cannot hold a lost primary.
+            for node in stack.names:
+                database.sh(node, "systemctl disable corosync pacemaker")
         database.install()
+        database.set_up()
         with Client(database) as client, Servers(database) as servers, Watch(stack.network) as addresses:
             day = Day(database, client, servers, addresses)
-            day.controls.start_database()
             day.settle()
             yield day

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
 from pathlib import Path
 
 from tests.databases.connection import Connection, NoAnswer
@@ -12,29 +11,14 @@ from tests.databases.judge import Server
 
 DATA = "/var/lib/mysql"
 MARIADB = ("mariadb", "--no-defaults", "--batch", "--skip-column-names", "--unbuffered", "--skip-reconnect")
-TIMERS = (
-    "evs.suspect_timeout=PT1S;evs.keepalive_period=PT0.25S;"
-    "evs.inactive_check_period=PT0.25S;evs.join_retrans_period=PT0.25S"
-)
-SETTINGS = f"""\
+OF_THE_TEST = """\
 [mysqld]
-bind-address = 0.0.0.0
-binlog_format = ROW
-wsrep_on = ON
-wsrep_provider = /usr/lib/galera/libgalera_smm.so
-wsrep_cluster_address = gcomm://{{nodes}}
-wsrep_node_address = {{address}}
-wsrep_sst_method = rsync
-wsrep_provider_options = "{TIMERS}"
-"""
-OF_THE_TEST = f"""\
 innodb_log_file_size = 8M
-wsrep_provider_options = "{TIMERS};gcache.size=16M"
 skip-name-resolve
-tmpdir = /run/mysqld
 """
-"""Small files. The hosts have no name server, and share /tmp."""
+"""Small files. The hosts have no name server."""
 CREATE = """\
+systemctl enable --no-reload mariadb
 mariadb-install-db --user=mysql --wsrep-on=OFF --skip-test-db
 mariadbd --user=mysql --wsrep-on=OFF --bootstrap <<END
 FLUSH PRIVILEGES;
@@ -53,26 +37,18 @@ ROWS = "SET STATEMENT wsrep_sync_wait = 1 FOR SELECT coalesce(group_concat(n), '
 
 class Galera(Database):
     name = "galera"
-    recipe = "galera"
+    headings = ("MARIADB GALERA",)
     needs = ("mariadbd", "/usr/lib/galera/libgalera_smm.so", "rsync", "heartbeat:galera")
-    own = (DATA, "/etc/mysql", "/var/log")
-    at_boot = "install -d -o mysql /run/mysqld"
+    own = (DATA,)
     pid_file = "/run/mysqld/mysqld.pid"
     port = 3306
     socket = "/run/mysqld/mysqld.sock"
     moved_by_switchover = ADDRESS
 
     def install(self) -> None:
-        first, *others = self.stack.names
         for node in self.stack.names:
-            host = self.stack[node]
-            subprocess.run(["cp", "-aLT", "/etc/mysql", host.path("/etc/mysql")], check=True)
-            settings = SETTINGS.format(nodes=",".join(self.stack.names), address=host.address)
-            host.write("/etc/mysql/mariadb.conf.d/70-cluster.cnf", settings + OF_THE_TEST)
-            self.sh(node, f"install -d -o mysql -g mysql {DATA} /var/log/mysql")
-        self.sh(first, CREATE)
-        for node in others:
-            subprocess.run(["cp", "-aT", self.stack[first].path(DATA), self.stack[node].path(DATA)], check=True)
+            self.stack[node].write("/etc/mysql/mariadb.conf.d/60-test.cnf", OF_THE_TEST)
+            self.sh(node, CREATE)
 
     def remote_client(self, address: str) -> list[str]:
         return [*MARIADB, f"--host={address}", "--user=client"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 
+from tests.databases.manual import commands_under
 from tests.databases.postgresql import DATA, PROGRAMS, TABLE, Paf, PostgreSQL
 from tests.labs.hosts.netns import NET, Host
 from tests.labs.stacks.patroni import CONFIG, Patroni
@@ -23,14 +24,14 @@ ACCESS = (
 class UnderPatroni(PostgreSQL):
     name = "postgresql"
     needs = ("pg_createcluster",)
-    at_boot = f"{PostgreSQL.at_boot}\nchown postgres: /var/lib/postgresql"
+    at_boot = "install -d -m 2775 -o postgres -g postgres /run/postgresql\nchown postgres: /var/lib/postgresql"
     failures_of_a_crash = 0
     stack: Patroni
 
     @classmethod
     def prepare(cls, software: type[Stack], host: Host) -> None:
-        pairs = re.findall(r"^(\w+) = '?(.*?)'?$", Paf.settings, re.MULTILINE)
-        parameters = {name: value for name, value in pairs if name not in SET_BY_PATRONI}
+        pairs = re.findall(r"^(\w+) = '?(.*?)'?$", commands_under(*Paf.headings), re.MULTILINE)
+        parameters = {name: value for name, value in pairs if name not in SET_BY_PATRONI and not name.startswith("log")}
         bootstrap = {"initdb": [{"locale": "C"}, "no-sync"], "dcs": {"postgresql": {"parameters": parameters}}}
         server = {
             "listen": f"*:{cls.port}",
@@ -49,6 +50,9 @@ class UnderPatroni(PostgreSQL):
     def install(self) -> None:
         """Patroni has made the servers, and they keep running."""
         self.sh(self.stack.dc(), TABLE)
+
+    def set_up(self) -> None:
+        """Patroni runs it from the beginning."""
 
     def successors(self, primary: str, standbys: list[str]) -> list[str]:
         return [node for node, role in self.stack.roles().items() if role == "sync_standby"]

@@ -3,46 +3,31 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import ClassVar
 from xml.etree import ElementTree as ET
 
 from tests.databases.connection import Connection, NoAnswer
-from tests.databases.database import RESOURCE, Database, append, numbers
+from tests.databases.database import CLONE, RESOURCE, Database, numbers
 from tests.databases.judge import Server
-from tests.labs.hosts.netns import FLOATING, NET, Host
+from tests.labs.hosts.netns import NET, Host
 from tests.labs.stacks.pacemaker import Pacemaker
 from tests.labs.stacks.stack import Stack
 
 
-VERSION = 15
+VERSION = max((int(path.name) for path in Path("/usr/lib/postgresql").glob("[1-9][0-9]")), default=0)
 PROGRAMS = f"/usr/lib/postgresql/{VERSION}/bin"
 CONFIG = f"/etc/postgresql/{VERSION}/main"
 DATA = f"/var/lib/postgresql/{VERSION}/main"
 LOCK = f"/var/lib/postgresql/{VERSION}/tmp/PGSQL.lock"
 SHELL_FUNCTIONS = "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs"
 PSQL = (f"{PROGRAMS}/psql", "-XqAt", "--set=ON_ERROR_STOP=1", "--dbname=postgres")
-SETTINGS = """\
-listen_addresses = '*'
-wal_keep_size = 1GB
-wal_receiver_timeout = 6s
-"""
-PAF_SETTINGS = """\
-wal_retrieve_retry_interval = 200ms
-primary_conninfo = 'host={ip} application_name={node} \
-keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=2000 options=--wal_sender_timeout=6s'
-synchronous_standby_names = 'ANY 1 (*)'
-"""
-ACCESS = """\
-host replication postgres {ip}/32 reject
-host replication postgres {address}/32 reject
-host replication postgres {net}.0/24 trust
-host postgres client {net}.0/24 trust
-"""
 CREATE = f"""\
 chown postgres: /etc/postgresql /var/lib/postgresql
-pg_createcluster {VERSION} main --start-conf=disabled --port=5432 --locale=C --pgoption ssl=off -- --no-sync
+install -d -m 1775 -g postgres /var/log/postgresql
+pg_createcluster {VERSION} main --port=5432 --locale=C --pgoption ssl=off -- --no-sync
+echo 'host postgres client {NET}.0/24 trust' >>{CONFIG}/pg_hba.conf
+systemctl enable --no-reload postgresql
+pg_ctlcluster {VERSION} main start
 """
-CONTROL = f"runuser -u postgres -- {PROGRAMS}/pg_ctl --pgdata={CONFIG} --log=/var/lib/postgresql/log --wait"
 TABLE = f"""\
 runuser -u postgres -- {" ".join(PSQL)} <<END
 CREATE ROLE root SUPERUSER LOGIN;
@@ -50,11 +35,6 @@ CREATE ROLE client LOGIN;
 CREATE TABLE written (n integer PRIMARY KEY);
 GRANT ALL ON written TO client;
 END
-"""
-COPY = f"""\
-rm -rf {DATA}
-runuser -u postgres -- {PROGRAMS}/pg_basebackup --host={{address}} --pgdata={DATA} --checkpoint=fast --no-sync
-runuser -u postgres -- touch {DATA}/standby.signal
 """
 STATE = """\
 SELECT pg_is_in_recovery(), (SELECT string_agg(application_name, ',') FROM pg_stat_replication \
@@ -65,23 +45,14 @@ class PostgreSQL(Database):
     """What both agents have in common."""
 
     own = ("/etc/postgresql", "/var/lib/postgresql", "/var/log/postgresql")
-    at_boot = "install -d -m 2775 -o postgres -g postgres /run/postgresql"
     pid_file = f"{DATA}/postmaster.pid"
     port = 5432
     socket = "/run/postgresql/.s.PGSQL.5432"
-    settings: ClassVar[str]
 
     def install(self) -> None:
-        first, *others = self.stack.names
         for node in self.stack.names:
-            host = self.stack[node]
             self.sh(node, CREATE)
-            host.write(f"{CONFIG}/conf.d/cluster.conf", self.settings.format(ip=FLOATING, node=node))
-            append(host, f"{CONFIG}/pg_hba.conf", ACCESS.format(ip=FLOATING, address=host.address, net=NET))
-        self.sh(first, f"{CONTROL} start --options=--synchronous_commit=local\n{TABLE}")
-        for node in others:
-            self.sh(node, COPY.format(address=self.stack[first].address))
-        self.sh(first, f"{CONTROL} stop")
+        self.sh(self.stack.names[0], TABLE)
 
     def remote_client(self, address: str) -> list[str]:
         return [*PSQL, f"--host={address}", "--username=client"]
@@ -105,7 +76,7 @@ class PostgreSQL(Database):
 
     def rebuild(self, node: str) -> None:
         """The former primary may have commits that no standby got, so it cannot follow the new one."""
-        self.sh(node, f"{COPY.format(address=FLOATING)}rm -f {LOCK}")
+        self.stack.shell(self.stack.running()[0], "resource", "rebuild", CLONE, node, "--yes").ok()
 
     def attribute(self, name: str) -> dict[str, str]:
         """A permanent attribute on the nodes that run the cluster's daemon."""
@@ -117,9 +88,8 @@ class PostgreSQL(Database):
 
 class Paf(PostgreSQL):
     name = "paf"
-    recipe = "postgresql"
+    headings = ("POSTGRESQL", "With PAF")
     needs = ("pg_createcluster", "heartbeat:pgsqlms")
-    settings = SETTINGS + PAF_SETTINGS
 
     def successors(self, primary: str, standbys: list[str]) -> list[str]:
         scores = {node: int(score) for node, score in self.attribute(f"master-{RESOURCE}").items()}
@@ -130,9 +100,8 @@ class Paf(PostgreSQL):
 
 class Pgsql(PostgreSQL):
     name = "pgsql"
-    recipe = "postgresql-pgsql"
+    headings = ("POSTGRESQL", "With pgsql")
     needs = ("pg_createcluster", "heartbeat:pgsql")
-    settings = SETTINGS
     failures_of_a_crash = 2  # The monitors of both roles.
     stops_former_primary = True
     bans_newer_standby = True
@@ -140,7 +109,7 @@ class Pgsql(PostgreSQL):
     @classmethod
     def prepare(cls, software: type[Stack], host: Host) -> None:
         """Pacemaker 2.1.5 takes the score in `crm_attribute -p -v -INFINITY` for the resource, unless that is named."""
-        if software is not Pacemaker:
+        if not issubclass(software, Pacemaker):
             return
         functions = Path(SHELL_FUNCTIONS).read_text()
         named = functions.replace("crm_attribute -p $@", "crm_attribute -p ${OCF_RESOURCE_INSTANCE%%:*} $@")

@@ -7,28 +7,18 @@ from pathlib import Path
 from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import Database, numbers
 from tests.databases.judge import Server
+from tests.databases.manual import PASSWORD
 
 
 CONFIG = "/etc/redis/redis.conf"
-CLIENT = ("redis-cli", "--csv", "--no-auth-warning", "--pass", "PASSWORD")
-SETTINGS = """\
-bind * -::*
-requirepass PASSWORD
-masterauth PASSWORD
-user default on >PASSWORD ~* &* +@all -client|pause
-appendonly yes
-appendfsync always
-repl-diskless-sync-delay 0
-replicaof no-such-master 6379
-"""
+CLIENT = ("redis-cli", "--csv", "--no-auth-warning", "--pass", PASSWORD)
 
 
 class Redis(Database):
     name = "redis"
-    recipe = "redis"
+    headings = ("REDIS",)
     needs = ("redis-server", "heartbeat:redis")
-    own = ("/etc/redis", "/var/lib/redis", "/var/log/redis")
-    at_boot = ""
+    own = ("/var/lib/redis", "/var/log/redis")
     pid_file = "/run/redis/redis-server.pid"
     port = 6379
     socket = "/run/redis/redis.sock"
@@ -36,8 +26,7 @@ class Redis(Database):
 
     def install(self) -> None:
         for node in self.stack.names:
-            self.stack[node].write(CONFIG, Path(CONFIG).read_text() + SETTINGS)
-            self.sh(node, f"chown redis: {' '.join(self.own)}")
+            self.sh(node, f"chown redis: {' '.join(self.own)} && systemctl enable --now redis-server")
 
     def remote_client(self, address: str) -> list[str]:
         return [*CLIENT, "-h", address]

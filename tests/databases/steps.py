@@ -5,9 +5,11 @@ from __future__ import annotations
 import signal
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from random import Random
 
-from tests.databases.database import RESOURCE, Database
+from hashell.cluster.ssh.at_once import on_each
+from tests.databases.database import CLONE, RESOURCE, Database
 from tests.databases.day import Day
 from tests.databases.judge import Broken
 from tests.databases.patroni import UnderPatroni
@@ -51,7 +53,7 @@ def killed_server(day: Day) -> None:
 
 
 def killed_daemon(day: Day) -> None:
-    """hashelld is started again, as systemd would, and nothing else happens. Pacemaker fences the node."""
+    """systemd starts hashelld again, and nothing else happens. Pacemaker fences the node."""
     node = day.primary
     if not isinstance(day.stack, Hashelld):
         _lose(day, day.stack.kill)
@@ -81,9 +83,9 @@ def standby(day: Day) -> None:
     day.hashell("node", "standby", old)
     day.settle(without=old)
     day.check_rows()
-    if day.database.stops_former_primary:
-        day.database.rebuild(old)
     day.hashell("node", "online", old)
+    if day.database.stops_former_primary:
+        _readmit(day, old)
     day.settle()
     _expect_no_failure(day)
 
@@ -102,6 +104,8 @@ def host_returns(day: Day) -> None:
     (node,) = day.may_be_fenced
     day.may_be_fenced.clear()
     day.stack.boot(node, with_daemon=False)
+    if isinstance(day.stack, Hashelld):  # It starts at boot.
+        day.stack.await_idle(*day.stack.names)
     day.database.rebuild(node)
     day.stack.start(node)
     day.settle()
@@ -112,10 +116,10 @@ def full_restart(day: Day) -> None:
     day.stack.stop(*day.stack.names)
     if left := [*day.servers.look(), *day.stack.network.holders()]:
         raise Broken(f"the daemons have ended, but a server or the address is left on {', '.join(left)}")
+    day.database.prepare_full_start()
     for node in day.stack.names:
         day.stack.cut_power(node)
-        day.stack.boot(node, with_daemon=False)
-    day.database.prepare_full_start()
+    on_each(day.stack.names, partial(day.stack.boot, with_daemon=False))
     day.stack.start(*day.stack.names)
     day.settle()
 
@@ -194,8 +198,8 @@ def _lose(day: Day, accident: Callable[[str], object]) -> None:
 
 def _readmit(day: Day, node: str) -> None:
     day.settle(without=node)
+    day.wait(lambda: f"resource rebuild {CLONE} {node}" in day.controls.describe(), "the status names the rebuild")
     day.database.rebuild(node)
-    day.hashell("resource", "cleanup", RESOURCE, node)
 
 
 def _expect_no_failure(day: Day) -> None:

@@ -1,18 +1,31 @@
-"""The servers of the tests have the settings that hashell-databases(7) gives."""
+"""Each setup of hashell-databases(7) works as it is printed."""
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
-from tests.databases import galera, postgresql, redis
-from tests.labs.loopback import ROOT
+from tests.databases.database import Database
+from tests.databases.day import morning
+from tests.databases.galera import Galera
+from tests.databases.manual import PASSWORD
+from tests.databases.postgresql import Paf, Pgsql
+from tests.databases.redis import Redis
+from tests.labs.stacks.servers import HashelldLab
 
 
-EXAMPLE = {"ip": "10.0.0.9", "node": "node1", "address": "10.0.0.1", "nodes": "node1,node2,node3"}
+LOGS = {Paf: "postgresql", Pgsql: "postgresql", Galera: "mysql", Redis: "redis"}
 
 
-@pytest.mark.parametrize(
-    "settings", [postgresql.Paf.settings, galera.SETTINGS, redis.SETTINGS], ids=["postgresql", "galera", "redis"]
-)
-def test_the_manual_has_the_settings(settings: str) -> None:
-    assert f"```text\n{settings.format(**EXAMPLE)}```" in (ROOT / "man/hashell-databases.7.md").read_text()
+@pytest.mark.slow
+@pytest.mark.needs(*HashelldLab.needs)
+@pytest.mark.parametrize("kind", [pytest.param(one, id=one.name, marks=pytest.mark.needs(*one.needs)) for one in LOGS])
+def test_all_servers_replicate_and_have_a_log(kind: type[Database], tmp_path: Path) -> None:
+    with morning(kind, HashelldLab, tmp_path, deadtime_s=8) as day:
+        assert day.check_rows()
+        assert not day.failures
+        assert PASSWORD not in day.hashell("history", "log")
+        day.database.sh(
+            day.successors[0], f"grep -rE 'started streaming|Synchronized with|sync: Fin' /var/log/{LOGS[kind]}"
+        )

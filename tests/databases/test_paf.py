@@ -10,13 +10,13 @@ from tests.databases.day import morning
 from tests.databases.judge import Broken
 from tests.databases.postgresql import PSQL, Paf
 from tests.databases.steps import STEPS
-from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.servers import HashelldLab
 
 
 @pytest.mark.slow
-@pytest.mark.needs("root", "ip", "fence_dummy", "pg_createcluster", "heartbeat:pgsqlms", "heartbeat:IPaddr2")
+@pytest.mark.needs(*HashelldLab.needs, *Paf.needs)
 def test_no_acknowledged_row_is_lost(tmp_path: Path) -> None:
-    with morning(Paf, Hashelld, tmp_path, deadtime_s=6) as day:
+    with morning(Paf, HashelldLab, tmp_path, deadtime_s=6) as day:
         for name in ("switchover", "killed-server", "killed-daemon", "lagging-favourite", "return", "full-restart"):
             print(day.live(name, STEPS[name]))
 

@@ -12,7 +12,7 @@ from tests.databases.judge import Write
 
 GAP_S = 0.3
 """A shorter wait of the client is not shown."""
-LINE = re.compile(r"^time=(\S+) level=\w+ event=(\S+) ?(.*)$", re.MULTILINE)
+LINE = re.compile(r"(?:^|: )time=(\S+) level=\w+ event=(\S+) ?(.*)$", re.MULTILINE)
 OPERATION = re.compile(r"action=(\S+)@\S+ (rc=\S+) duration_ms=(\d+)")
 SHOWN = ("agent.", "watch.", "peer.", "dc.", "fence.", "plan.", "takeover.", "commit.", "request.")
 WIDTH = 160

@@ -11,6 +11,7 @@ import pytest
 from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.cluster.recipes.recipe import read_recipe
 from hashell.cluster.recipes.vocabulary import TERMS
+from hashelld.cib.moves import is_rebuild_ban
 from hashelld.model.history import Role
 from hashelld.policy.plan import plan
 from tests.build import cluster
@@ -46,7 +47,7 @@ def test_the_real_agents_accept_each_line_without_a_warning(line: str, tmp_path:
 @pytest.mark.parametrize(
     ("name", "file", "containing"),
     [
-        ("postgresql", "postgresql.conf", "wal_keep_size"),
+        ("postgresql", "postgresql.conf", "wal_"),
         ("galera", "conf", "wsrep_on"),
         ("redis", "conf", "appendonly"),
     ],
@@ -57,7 +58,8 @@ def test_the_settings_are_those_that_the_recipe_asks_for(nodes: Nodes, name: str
     header = ("ip=10.0.0.9: x", "port=6379: x", f"confdir={EACH}: x", f"config={EACH}/conf: x", *lines)
     nodes.write({file: ""})
     assert nodes.findings(*header, nodes=("node1",))
-    nodes.write({file: block(DATABASES, containing)})
+    documents = re.findall(r"(?s)\.co?nf <<'?END'?\n(.*?)\nEND", DATABASES.replace(r"\$(hostname -s)", "node1"))
+    nodes.write({file: "\n".join(one for one in documents if containing in one)})
     assert nodes.findings(*header, nodes=("node1",)) == []
 
 
@@ -88,3 +90,31 @@ def test_a_standby_with_a_slightly_better_score_does_not_take_over(name: str) ->
     state += "attribute n1 master-db=105\nattribute n2 master-db=101"
     placement = plan(cluster(f"cluster nodes=n1,n2\n{indent(statements, '  ')}{state}")).placement
     assert [placed.node for placed in placement if placed.role is Role.PROMOTED] == ["n2"]
+
+
+@pytest.mark.parametrize("name", ["postgresql", "postgresql-pgsql"])
+def test_only_the_first_primary_is_started(name: str) -> None:
+    recipe = read_recipe(name, (Path(BUILT_IN) / f"{name}.crm").read_text())
+    values = recipe.values({"ip": "10.0.0.9", "primary": "n2"}, ("n1", "n2", "n3"))
+    statements = recipe.statements(values).replace("\\\n", " ")
+    view = cluster(f"cluster nodes=n1,n2,n3\n{indent(statements, '  ')}")
+    assert {placed.node for placed in plan(view).placement if placed.node} == {"n2"}
+    assert [one.node for one in filter(is_rebuild_ban, view.cib.constraints)] == ["n1", "n3"]
+
+
+@pytest.mark.parametrize(
+    ("primary", "found"),
+    [
+        ("node1", []),
+        ("node2", ["on node2: PG_VERSION does not exist"]),
+        ("node9", ["there is no node 'node9'"]),
+        ("", ["on node2 and node3: PG_VERSION does not exist"]),
+    ],
+)
+def test_with_a_first_primary_only_that_needs_data(nodes: Nodes, primary: str, found: list[str]) -> None:
+    nodes.write({"PG_VERSION": "17"}, on=("node1",))
+    lines = (
+        f"needs with primary postgresql-primary {EACH} {{primary}}",
+        f"needs without primary file {EACH}/PG_VERSION",
+    )
+    assert nodes.findings(f"primary={primary}: x", *lines) == found
