@@ -93,7 +93,8 @@ def settings(facts: Facts) -> Iterator[Finding]:
     told += tuple(f"{name} is lost, and ping nodes do not answer" for name in unclean if names_silent_pings(facts))
     for text in facts.status.notices:
         if not text.startswith(told):
-            yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")
+            advice = "" if facts.is_file else "see the log of the cluster's daemon"
+            yield Finding(WARNING, "notice", "NOTICE", text, advice=advice)
 
 
 def versions(facts: Facts) -> Iterator[Finding]:

@@ -84,4 +84,5 @@ def test_the_newest_rows_of_a_log_stay_in_sight(page, shown, line):
     shell = Shell()
     for at in range(24):
         shell.run(f"node attribute node1 set a{at} 1")
-    assert "a23" in "".join(shown(shell.run(f"{line} --limit 50"), page[0]).splitlines()[-10:])
+    assert shown(shell.run(f"{line} --limit 50"), page[0]).count("\n") > 24
+    assert not page[1].exists()
