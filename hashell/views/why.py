@@ -18,7 +18,7 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     """The reason in one sentence, then for each part its scores, and the scores for the promoted role."""
     found = why.explanation
     lines = paragraph(theme, one_line(f"{found.resource} {found.summary}"))
-    obstacles = (str(one) for one in why.obstacles if one.kind != "ticket")
+    obstacles = (str(one) for one in why.obstacles if one.kind != "ticket" and one.command not in found.summary)
     for text in (*map(ticket_sentence, why.tickets), *map(_rule_sentence, why.rules), *obstacles):
         lines += paragraph(theme, one_line(text))
     if found.parts:

@@ -147,8 +147,8 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
 
 def _awaited_fencing(session: Session, names: tuple[str, ...]) -> str:
     """A forecast expects a fencing to succeed, so it is no obstacle until it has failed. But it may take minutes."""
-    lost = [view.node for view in session.status().nodes if view.unclean]
-    if not lost or not session.client.has_cluster:
+    lost = [view.node for view in session.status().nodes if view.unclean] if session.client.has_cluster else []
+    if not lost:
         return ""
     from hashell.status.overview import instances
 

@@ -26,7 +26,9 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             continue  # The DC would not count on its watchdog. No device has failed, so nothing is left to repair.
         if is_refused and (why := facts.status.unpromised.get(done.target)):
             text = f"the watchdog of {name} does not count, so its resources are not started elsewhere: {why}"
-            yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, advice=way_out(done.target))
+            yield Finding(
+                CRITICAL, "fencing", "FENCING", text, node=name, advice=f"bring {name} back, or confirm that it is off"
+            )
             continue
         text = f"fencing of {name} failed: {done.reason or done.device}"
         if facts.states.get(name) == "UNCLEAN":

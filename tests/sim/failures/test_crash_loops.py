@@ -86,7 +86,8 @@ def test_the_status_says_what_it_waits_for_and_check_is_never_ok_until_the_resou
     (looping,), (down,) = loop.findings("LOOPING"), loop.findings("DOWN")
     assert looping.text == (
         "web has failed 6 times in a row on n2, each time soon after its start; the next attempt is delayed by "
-        "16s. Fix the cause and run resource cleanup web, or set migration-threshold to let it move"
+        "16s. Last time, monitor failed on n2: not running. "
+        "Fix the cause and run resource cleanup web, or set migration-threshold to let it move"
     )
     reason = "it keeps failing on n2, so the next attempt is delayed by 16s"
     assert reason in down.text
