@@ -9,6 +9,9 @@ from typing import Final
 import msgspec
 
 from hashell.errors import Usage
+from hashell.files import make_folder, replace_file
+from hashelld.config.reading import content_of
+from hashelld.model.text import LINES, TextRefused, text_of
 
 
 SOCKET_DEFAULT = "/run/hashell/hashelld.sock"
@@ -148,9 +151,6 @@ def unused_settings(path: str | None) -> list[str]:
 def _settings(path: str | None) -> tuple[dict[str, str], list[str]]:
     if path is None or not os.access(path, os.F_OK):
         return {}, []
-    from hashelld.config.reading import content_of  # Most users have no such file.
-    from hashelld.model.text import LINES, TextRefused, text_of
-
     try:
         lines = text_of(content_of(path), LINES).splitlines()
     except (OSError, TextRefused) as error:
@@ -170,8 +170,6 @@ def _settings(path: str | None) -> tuple[dict[str, str], list[str]]:
 
 def write_settings(path: str, values: Mapping[str, str]) -> None:
     """Replace the settings file; `Refused` if it cannot be written."""
-    from hashell.files import make_folder, replace_file
-
     make_folder(os.path.dirname(path), 0o700)  # noqa: PTH120 - pathlib would cost every command 4 ms
     replace_file(path, "".join(f"{name} = {value}\n" for name, value in values.items()))
 

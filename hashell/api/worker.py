@@ -5,6 +5,7 @@ On the main thread, the shell sets signal handlers and timers for its limits. El
 
 from __future__ import annotations
 
+import ctypes
 import threading
 from collections.abc import Callable
 from typing import Generic, TypeVar
@@ -41,8 +42,6 @@ class _Job(Generic[T]):
 
     def interrupt(self) -> bool:
         """Raise `KeyboardInterrupt` in the work, or keep it from beginning. Is it at work?"""
-        import ctypes
-
         with self._lock:
             self._is_wanted = False
             if self._is_working:

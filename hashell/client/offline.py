@@ -8,23 +8,22 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import msgspec
 
 from hashell.client.offline_commit import Known, locked
 from hashell.errors import Refused
 from hashell.files import PRIVATE, read_file, replace_file
+from hashell.problems import problems_of
 from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import all_rendered, errors, render
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.xml.tree import Element, XmlRefused
 from hashelld.config.reading import BYTES_MAX
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NO_EPOCH, NodeId, Version
 from hashelld.wire import client as wire
-
-
-if TYPE_CHECKING:
-    from hashelld.cib.xml.tree import Element
 
 
 SETTLED_NS: Final = 1_000_000_000
@@ -212,8 +211,6 @@ class OfflineClient:
         Only the modules that read the file's language are imported.
         """
         if self._is_language:
-            from hashell.problems import problems_of
-            from hashelld.cib.lang.diagnostic import all_rendered, errors, render
             from hashelld.cib.lang.lower import read_cib
 
             cib, found = read_cib(text)
@@ -223,7 +220,6 @@ class OfflineClient:
             return cib, None
         from hashelld.cib.opening import opened
         from hashelld.cib.xml.document import read_any
-        from hashelld.cib.xml.tree import XmlRefused
 
         try:
             file = opened(text, read_any)

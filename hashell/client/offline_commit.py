@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from typing import Final
 
 from hashelld.cib.document import Cib
+from hashelld.cib.edit import EditRefused, apply, touched
+from hashelld.cib.lang.diagnostic import errors, render
 from hashelld.model.ids import Version
 from hashelld.wire import client as wire
 from hashelld.wire.log import Author
@@ -41,8 +43,6 @@ class Known:
         """
         # Imported here because only commits need them: reading stays fast.
         from hashelld.cib.diff import rebase
-        from hashelld.cib.edit import EditRefused, apply, touched
-        from hashelld.cib.lang.diagnostic import errors, render
         from hashelld.cib.verify.configuration import verify
         from hashelld.cib.verify.environments import too_long_for_agents
         from hashelld.cib.verify.names import nodes_like_options

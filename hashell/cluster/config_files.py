@@ -25,14 +25,13 @@ from hashelld.model.duration import format_duration
 from hashelld.model.number import is_number
 from hashelld.model.text import TextRefused
 from hashelld.model.wording import by_count, listed
+from hashelld.wire.log import Electorate
 from hashelld.wire.undecodable import UNDECODABLE
 
 
 if TYPE_CHECKING:
     from tomlkit import TOMLDocument
     from tomlkit.items import AoT, Comment, Table, Whitespace
-
-    from hashelld.wire.log import Electorate
 
 
 CONFIG_NAME = "hashelld.toml"

@@ -11,6 +11,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from hashell.client.demo_client import DemoClient
+from hashell.client.demo_control import order
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
@@ -340,15 +342,11 @@ class DemoMachines(Machines):
 
     def default_nodes(self, verb: str) -> tuple[str, ...]:
         """The prompt leaves a node that is stopped, so `cluster start` means those that do not run."""
-        from hashell.client.demo_control import order
-
         states = order(self._demo, "look") if verb == "start" else {}
         return tuple(node for node, state in states.items() if state in ("stopped", "off")) or (self.own_node(),)
 
     def service(self, verb: str, node: str) -> Ended:
         """Have the demo start or stop the daemon of a node."""
-        from hashell.client.demo_control import order
-
         self.require_service(verb, (node,))
         self._session.intend(f"{verb} hashelld on {node}")
         try:
@@ -362,8 +360,6 @@ class DemoMachines(Machines):
 
     def after_stop(self) -> str:
         """The prompt leaves a node that is stopped."""
-        from hashell.client.demo_client import DemoClient
-
         before = self.own_node()
         if isinstance(client := self._session.live_client, DemoClient):
             with suppress(Unreachable):
@@ -372,8 +368,6 @@ class DemoMachines(Machines):
 
     def kill_daemon(self, pid: int) -> str:
         """The demo kills it and starts another. A daemon that dies in any other way takes its node with it."""
-        from hashell.client.demo_control import order
-
         self._session.intend(f"kill the process {pid}")
         order(self._demo, "crash", self.own_node())
         return ""

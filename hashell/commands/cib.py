@@ -7,6 +7,8 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.client.port import SavedDraft, Shadows
+from hashell.compat.pacemaker.documents import as_stored
+from hashell.compat.pacemaker.shadows import copy_cluster
 from hashell.configuration.changes import with_agents_values, with_members
 from hashell.configuration.checks import check_change
 from hashell.configuration.files import as_xml, from_xml
@@ -258,8 +260,6 @@ def _found(session: Session, name: str) -> SavedDraft | None:
     saved = shadows.find(name)
     if saved is None or not shadows.file_of(name):
         return saved
-    from hashell.compat.pacemaker.documents import as_stored
-
     with session.on_cluster():
         live = session.applied()
         return replace(saved, base=live.version, original=live.cib, cib=as_stored(session, saved.cib))
@@ -269,8 +269,6 @@ def _renew(session: Session, name: str, saved: SavedDraft) -> None:
     """Make a shadow a copy of the cluster's configuration."""
     shadows = _shadows(session)
     if shadows.file_of(name):
-        from hashell.compat.pacemaker.shadows import copy_cluster
-
         copy_cluster(session, name)
     else:
         now = session.live

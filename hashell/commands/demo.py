@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 from typing import Annotated, Final
 
+from hashell.client.demo_client import DemoClient
+from hashell.client.demo_control import order
 from hashell.errors import HashellError, Usage
 from hashell.grammar.kinds import Kind, choice, node_candidates
 from hashell.grammar.registry import command
@@ -19,8 +21,6 @@ _SWITCHED: Final = (Candidate("on", "fence lost nodes with the toy power switch"
 
 def _targets(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     """The demo's nodes with their states; first those for which the action makes sense."""
-    from hashell.client.demo_control import order
-
     if before[-1:] == ("fencing",):
         return list(_SWITCHED)
     try:
@@ -95,8 +95,6 @@ def demo(
 
 
 def _is_at_its_prompt(session: Session) -> bool:
-    from hashell.client.demo_client import DemoClient
-
     return isinstance(client := session.live_client, DemoClient) and client.roams
 
 

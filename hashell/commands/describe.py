@@ -12,7 +12,9 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome, StatusReport
 from hashell.problems import Problem
+from hashell.run import run_line
 from hashell.session.session import Session
+from hashell.status.description import NODE, OBJECT, RESOURCE, commands_for, described
 from hashelld.model.ids import without_number
 from hashelld.wire.client import StatusIs
 
@@ -41,9 +43,6 @@ def describe(session: Session, subject: Subject, name: Name | None = None) -> Ou
     The command describes the cluster, not the draft. If a node and a resource have the same name, put `node` or
     `resource` before the name.
     """
-    from hashell.run import run_line
-    from hashell.status.description import NODE, RESOURCE, commands_for, described
-
     if name is not None and subject not in (NODE, RESOURCE):
         raise Usage("describe takes one name, as in: describe web, or describe node node1")
     status = session.status()
@@ -60,8 +59,6 @@ def describe(session: Session, subject: Subject, name: Name | None = None) -> Ou
 
 def _find(session: Session, own: Session, report: StatusReport, wanted: str, name: str) -> tuple[str, str]:
     """The kind and name of what is meant; `wanted` may choose the kind. An instance stands for its resource."""
-    from hashell.status.description import NODE, OBJECT, RESOURCE
-
     known = {
         RESOURCE: [*(one.text for one in resource_candidates(own)), *(one.resource for one in report.instances)],
         NODE: [*own.node_names()],
@@ -80,8 +77,6 @@ def _find(session: Session, own: Session, report: StatusReport, wanted: str, nam
 
 def _result(session: Session, line: str, status: StatusIs) -> tuple[Outcome | None, str]:
     """A part that is refused, as by an ACL, does not hide the others."""
-    from hashell.run import run_line
-
     try:
         return run_line(session, line, status).outcome, ""
     except (Refused, Usage) as error:

@@ -11,6 +11,7 @@ from hashell.grammar.kinds import Limit, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
+from hashell.terminal.follow import follow as follow_events
 
 
 Follow = Annotated[bool, flag("print new events as they happen, until Ctrl-C")]
@@ -38,7 +39,5 @@ def events(
         return latest_events(session, limit, since, wants_routine=all_)
     if since is not None:
         raise Usage("--follow shows only new events. To see earlier ones, use --since without it.")
-    from hashell.terminal.follow import follow as follow_events
-
     follow_events(session, sys.stdout, as_json=session.options.json, wants_routine=all_, announces=announce)
     return Message(text="")

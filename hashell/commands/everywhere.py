@@ -6,7 +6,9 @@ from typing import Annotated
 
 from hashell.errors import Usage
 from hashell.grammar.bind import level_named
+from hashell.grammar.helptext import level_help
 from hashell.grammar.kinds import Kind
+from hashell.grammar.lookup import help_for, subjects
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of
 from hashell.grammar.scope import Scope
@@ -20,8 +22,6 @@ def _levels(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
 
 
 def _subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    from hashell.grammar.lookup import subjects
-
     return subjects(scope, before)
 
 
@@ -90,11 +90,7 @@ def show_help(session: Session, *words: Subject) -> Outcome:
     starts at hashell(7).
     """
     if given := " ".join(words).split():
-        from hashell.grammar.lookup import help_for
-
         return help_for(given, session, session.options.width)
-    from hashell.grammar.helptext import level_help
-
     return level_help(session.level, session.options.width)
 
 

@@ -10,6 +10,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import read
+from hashell.terminal.repeat import watch
 
 
 @command("mon", examples=("mon",))
@@ -28,8 +29,6 @@ def mon(session: Session) -> Outcome:
         raise Usage("mon needs a terminal; see status --watch and events --follow")
     settings = read(os.environ)
     if settings.is_plain:
-        from hashell.terminal.repeat import watch
-
         watch(session, "status", is_plain=True)
     else:
         from hashell.terminal.mon.screen import monitor

@@ -4,21 +4,14 @@ from __future__ import annotations
 
 from typing import Annotated
 
+from hashell.compat.pcs.complete import candidates
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
-from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Outcome
+from hashell.outcomes import Outcome
 from hashell.session.session import Session
 
 
-def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    """What can follow in a line of pcs; its module is imported only for those who complete one."""
-    from hashell.compat.pcs.complete import candidates
-
-    return candidates(scope, before)
-
-
-PcsWord = Annotated[str, Kind(name="line", help="the arguments for pcs", offer=_offered, is_raw=True)]
+PcsWord = Annotated[str, Kind(name="line", help="the arguments for pcs", offer=candidates, is_raw=True)]
 
 
 @command(

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import json
+
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Outcome
 from hashell.session.session import Session
+from hashell.views.schema import whole_schema
 
 
 @command("", "schema", examples=("schema", "schema > hashell.schema.json"))
@@ -13,8 +16,4 @@ def schema(session: Session) -> Outcome:
 
     The schema covers results, events and errors. The command needs no cluster. hashell-api(7) explains the fields.
     """
-    import json
-
-    from hashell.views.schema import whole_schema
-
     return Listing(text=json.dumps(whole_schema(), indent=2), language="json")

@@ -24,6 +24,7 @@ from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candida
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.grammar.values import by_name
 from hashell.grammar.words import join
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.session.intent import Foreseen
@@ -50,8 +51,6 @@ def _scripts(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 def offered_values(scope: Scope, wanted: Wanted) -> Iterator[Candidate]:
     """What a parameter of a recipe can be."""
-    from hashell.grammar.values import by_name
-
     yield from [Candidate(wanted.default, "default")] if wanted.default and "{" not in wanted.default else ()
     if wanted.name == "unit":
         units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))

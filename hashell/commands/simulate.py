@@ -9,8 +9,10 @@ from msgspec.structs import replace
 from hashell.grammar.kinds import BadWord, Kind, Use, choice, node_candidates, path, ticket_candidates
 from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
+from hashell.grammar.rules import moments
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
+from hashell.planning.assumptions import Assumptions
 from hashell.session.session import Session
 from hashelld.model.number import is_number
 from hashelld.model.resource import Primitive
@@ -49,8 +51,6 @@ def _endings(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
 
 
 def _today(_scope: Scope, _before: tuple[str, ...]) -> Offers:
-    from hashell.grammar.rules import moments
-
     return moments()
 
 
@@ -132,7 +132,6 @@ def simulate(
     memory. With --json, it prints one line per file: an object with the resulting placement, the actions and their
     dependencies.
     """
-    from hashell.planning.assumptions import Assumptions
     from hashell.planning.simulation import run
 
     assumptions = Assumptions(

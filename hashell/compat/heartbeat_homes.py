@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from hashell.planning.failback.away import away_from_home
 from hashell.planning.failback.failovers import Past, read_past
 from hashell.planning.failback.preferred import service_homes
 from hashell.session.session import Session
@@ -24,7 +25,6 @@ def homes_of(session: Session) -> dict[str, NodeId]:
 
 def failing_back(session: Session, home: NodeId) -> set[str]:
     """The services that `failback` would bring to this node."""
-    from hashell.planning.failback.away import away_from_home
     from hashell.planning.failback.way_home import able
 
     view, past = _without_moves(session)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import cache
 
+from hashell.client.demo_agents import pretended_metadata
 from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
 from hashell.session.session import Session
@@ -45,8 +46,6 @@ def _pretended(session: Session, agent: Agent) -> Metadata | None:
     """The metadata of an agent that a demo runs without its being installed."""
     if not demo_of(session.client.socket):
         return None
-    from hashell.client.demo_agents import pretended_metadata
-
     return pretended_metadata(agent)
 
 

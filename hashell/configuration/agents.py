@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
 from typing import Final
 
+from hashell.client.agents import title_of
 from hashell.client.port import Ended
 from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
@@ -25,10 +27,6 @@ def agents_of(session: Session, standard: str) -> dict[Agent, str]:
 
 def described(session: Session, agents: dict[Agent, str]) -> dict[Agent, str]:
     """The agents with their titles. Those that have none yet are asked, several at a time; the answers are cached."""
-    from concurrent.futures import ThreadPoolExecutor
-
-    from hashell.client.agents import title_of
-
     asked = [one for one, title in agents.items() if not title and one.standard in ("ocf", "stonith")]
     titles = dict(agents)
     pool = ThreadPoolExecutor(ASKED_AT_ONCE)

@@ -6,14 +6,17 @@ from typing import TYPE_CHECKING, TypeAlias
 
 import msgspec
 
+from hashell.configuration.left_behind import still_held
 from hashell.configuration.objects import UNCHANGED, carry_out
 from hashell.outcomes import Message
 from hashell.session.draft import edited
 from hashell.session.names import refuse_new_options
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
+from hashelld.cib.agents_values import keeping
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
+from hashelld.cib.procedures import with_records_of
 from hashelld.model.node import Node
 from hashelld.model.wording import shortened
 
@@ -112,9 +115,7 @@ def with_agents_values(
     A CIB file has no cluster behind it, and so no agents.
     """
     from hashelld.answers.own_properties import was_shown, without_own
-    from hashelld.cib.agents_values import keeping
     from hashelld.cib.holds import is_hold, with_holds_of
-    from hashelld.cib.procedures import with_records_of
 
     if not session.live_client.has_cluster or not session.client.software:
         return after, ()
@@ -136,8 +137,6 @@ def with_agents_values(
 
 def with_left_behind(session: Session, before: Cib, after: Cib) -> tuple[Cib, Notes]:
     """Keep stopped what leaves a stopped parent, with notes for the user. On Pacemaker it starts, as with crmsh."""
-    from hashell.configuration.left_behind import still_held
-
     return (after, ()) if session.client.software.lower() == PACEMAKER else still_held(before, after)
 
 

@@ -9,6 +9,7 @@ from operator import itemgetter
 
 import msgspec
 
+from hashell.client.demo_agents import stand_ins
 from hashell.client.demo_folder import demo_of
 from hashell.configuration import older_agents, own_options
 from hashell.configuration.secret_references import diagnostics
@@ -27,10 +28,13 @@ from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.io.plans.effort import bounded
+from hashelld.model.abilities import abilities_of
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
 from hashelld.model.unplannable import Unplannable
+from hashelld.takeover.coverage import coverage_warnings
+from hashelld.takeover.devices import configured_devices
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -214,10 +218,6 @@ def _fencing_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """The nodes that no device can fence, devices for the wrong machine, and names in host lists that are no nodes."""
     if not any(is_device(cib, resource) for resource in cib.resources):
         return []  # The rules of the fencer need not be loaded.
-    from hashelld.model.abilities import abilities_of
-    from hashelld.takeover.coverage import coverage_warnings
-    from hashelld.takeover.devices import configured_devices
-
     try:
         status = session.status()
     except Unreachable:  # A draft can be checked while the cluster is away.
@@ -235,8 +235,6 @@ def _demo_diagnostics(session: Session, before: Cib, after: Cib) -> tuple[Diagno
     """What a demo will not carry out as it is written. That is said once, when the agent is new."""
     if not (demo := demo_of(session.client.socket)):
         return ()
-    from hashell.client.demo_agents import stand_ins
-
     known = set(stand_ins(before, demo))
     return tuple(
         Diagnostic(severity=Severity.WARNING, code="demo", message=f"{name}: {text}", object=name)

@@ -19,6 +19,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.pattern import pattern
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.model.rule import DateSpan, DateTest, Rule
+from hashelld.policy.dates import date_changes_ms
 
 
 FOR: Final = "for"
@@ -108,8 +109,6 @@ def lifetime_ms(text: str, now_ms: int) -> int | None:
     calendar = _CALENDAR.match(text)
     if calendar is None:
         return parse_duration(text)
-    from hashelld.policy.dates import date_changes_ms
-
     months = DateSpan(fields=(("months", str(12 * int(calendar[1] or 0) + int(calendar[2] or 0))),))
     after_ms = date_changes_ms(DateTest(operation="in_range", start=moment_of(now_ms), duration=months), now_ms)
     rest_ms = parse_duration(f"P{calendar[3]}") if calendar[3] else 0

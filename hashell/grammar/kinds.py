@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from enum import Enum
+from fnmatch import fnmatchcase
 from typing import Annotated, Final
 
 import msgspec
@@ -92,8 +93,6 @@ class Kind(msgspec.Struct, frozen=True, kw_only=True):
             return [name for name in tag.members if name in known]
         if not self.takes_patterns or not any(sign in pattern for sign in "*?["):
             return None
-        from fnmatch import fnmatchcase
-
         cib = scope.cib()
         names = (one.text for one in self.candidates(scope, before) if fnmatchcase(one.text, pattern))
         return [name for name in names if not isinstance(cib.find(name), Node | Properties | None)]

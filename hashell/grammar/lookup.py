@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from textwrap import shorten
 from typing import Final
 
 from hashell.errors import Usage
 from hashell.grammar.bind import Target, names_at, own_or_top
+from hashell.grammar.complete import names_offered
 from hashell.grammar.daily import usual_for
 from hashell.grammar.elsewhere import aliased, elsewhere, named
 from hashell.grammar.helptext import all_help, command_help, continued, help_of, level_help, wrapped
@@ -14,6 +16,7 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, exact_command, summaries
 from hashell.grammar.scope import Scope
+from hashell.grammar.search import options_named, search
 from hashell.grammar.topics import TOPICS, Topic, topic_of
 from hashell.outcomes import Candidate, Help, HelpPart
 
@@ -42,8 +45,6 @@ def help_for(words: Sequence[str], scope: Scope, width: int) -> Help:
 
 def subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     """What Tab offers after `help` and these words."""
-    from hashell.grammar.complete import names_offered
-
     topics = [Candidate(one.name, one.summary) for one in TOPICS]
     everything = Candidate(ALL, "List all commands.")
     if not before:
@@ -146,8 +147,6 @@ def _see_also(topic: Topic | None) -> Parts:
 
 
 def _options(name: str) -> Iterator[HelpPart]:
-    from hashell.grammar.search import options_named
-
     for kind, line, option in options_named(name):
         yield HelpPart(text=f"{option.name} is {kind}. {option.help} {option.notice}")
         rows = (
@@ -161,10 +160,6 @@ def _options(name: str) -> Iterator[HelpPart]:
 
 
 def _searched(words: list[str], scope: Scope, width: int) -> Parts:
-    from textwrap import shorten
-
-    from hashell.grammar.search import search
-
     query = " ".join(words)
     found: dict[str, str] = {}
     for entry in search(query, _command("script show").positionals[0].kind.candidates(scope, ())):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import socket
 from typing import Final
 
 from hashell.outcomes import Candidate
@@ -39,8 +40,6 @@ def programs() -> list[Candidate]:
 
 def interfaces() -> list[Candidate]:
     """The network interfaces with their states; those that are up come first, and the loopback last."""
-    import socket
-
     try:
         names = [name for _number, name in socket.if_nameindex()]
     except OSError:

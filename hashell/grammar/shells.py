@@ -12,6 +12,7 @@ from hashell.grammar.complete import Choice, choice_at, divide, is_finished, lab
 from hashell.grammar.kinds import DURATIONS
 from hashell.grammar.offers import FILES, Hint, Offers, Stem, words
 from hashell.grammar.scope import Scope
+from hashell.grammar.ssh_hosts import hosts_after
 from hashell.grammar.words import split
 from hashell.outcomes import Candidate
 from hashelld.model.number import is_number
@@ -104,8 +105,6 @@ def program_choice(line: str, scope_of: ScopeOf) -> Choice:
 
 def _values(option: str, partial: str, where: list[str], scope_of: ScopeOf) -> Offers:
     if option == "--host":
-        from hashell.grammar.ssh_hosts import hosts_after
-
         return hosts_after(partial) or (Hint("NAME", "a host, as for ssh"),)
     if option == "--shadow":
         return [Candidate(name, "shadow") for name in scope_of(where).shadow_names()]

@@ -20,6 +20,8 @@ from hashelld.model.history import Role
 from hashelld.model.ids import without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.wording import counted
+from hashelld.policy.attributes import Attributes
+from hashelld.policy.rules import Facts
 from hashelld.wire.client import StatusIs
 
 
@@ -41,9 +43,6 @@ class States:
     @cached_property
     def nodes(self) -> dict[str, str]:
         """Node -> its state, in the words of `status`."""
-        from hashelld.policy.attributes import Attributes
-        from hashelld.policy.rules import Facts
-
         attributes, facts = Attributes(self.cib, self.status.wall_ms), Facts(self.status.wall_ms)
         given = {one.id: attributes.resolve(one.attributes, facts) for one in self.cib.nodes}
         found: dict[str, str] = dict.fromkeys(given, "offline")

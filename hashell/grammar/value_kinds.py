@@ -8,6 +8,7 @@ from typing import Annotated, Final
 from hashell.grammar.kinds import Kind
 from hashell.grammar.offers import Hint, Offers, Stem, unused
 from hashell.grammar.scope import Scope
+from hashell.grammar.values import names_of, values_of
 from hashell.outcomes import Candidate
 from hashelld.model.resource import Clone, Primitive, Template, pairs_of
 from hashelld.model.secrecy.texts import masked_value
@@ -47,15 +48,11 @@ def _kinds(section: str, called: str, *, is_node: bool = False) -> tuple[Kind, K
     """The kinds of NAME and VALUE in `OWNER VERB NAME VALUE`. Only `set` is offered names that are not set yet."""
 
     def names(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
-        from hashell.grammar.values import names_of
-
         given = _given(scope, section, before[0], is_node=is_node)
         yield from (Candidate(name, f"now {masked_value(name, value)}") for name, value in given.items())
         yield from names_of(known(scope, section, before[0])) if before[1] == _SET else ()
 
     def values(scope: Scope, before: tuple[str, ...]) -> Offers:
-        from hashell.grammar.values import values_of
-
         if before[1] != _SET:
             return (Hint("", f"{before[1]} takes no value"),)
         now = _given(scope, section, before[0], is_node=is_node).get(before[2])
@@ -68,7 +65,6 @@ def _kinds(section: str, called: str, *, is_node: bool = False) -> tuple[Kind, K
 
 def value_paths(scope: Scope, _before: tuple[str, ...]) -> Iterator[Candidate]:
     """The values that are set, as `RESOURCE.NAME`; after `RESOURCE.params.` or `.meta.` also the others."""
-    from hashell.grammar.values import names_of
 
     def more(resource: str, section: str) -> Stem:
         return Stem(

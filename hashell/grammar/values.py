@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from hashell.errors import HashellError
 from hashell.grammar import machine
@@ -19,15 +19,11 @@ from hashell.outcomes import Candidate
 from hashelld.cib.resources import effective_agent, fencing_devices
 from hashelld.model.abilities import ASSUMED, Abilities, abilities_of, is_for_one_machine
 from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.option import Option, OptionKind
 from hashelld.model.options import META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES, OPERATION_NAMES
 from hashelld.model.resource import AttributeSet, Primitive, Template, pairs_of
 from hashelld.model.secrecy.names import is_secret
-
-
-if TYPE_CHECKING:
-    # This module imports an XML parser, which simple completions do not need.
-    from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 
 
 BOOLEANS: Final = words("true", "false")

@@ -17,6 +17,7 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.forecast.course import Course, state_digest
+from hashelld.takeover.unpromised import with_starts_held
 from hashelld.wire.client import ForecastIs, GetForecast, StatusIs
 from hashelld.wire.undecodable import UNDECODABLE
 
@@ -83,7 +84,6 @@ def forecast_of_dc(session: Session, before: ClusterView, intent: Intent) -> For
 
 def _carried_out(changed: ClusterView, course: Course, status: StatusIs) -> ClusterView:
     from hashelld.policy.simulate import carry_out
-    from hashelld.takeover.unpromised import with_starts_held
 
     view = with_starts_held(changed, status)
     for transition in course.transitions:

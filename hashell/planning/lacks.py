@@ -14,6 +14,8 @@ from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENER
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
 from hashelld.model.wording import by_count, shortened
+from hashelld.takeover.devices import configured_devices
+from hashelld.takeover.hosts import assume, reach_of
 from hashelld.wire.client import StatusIs
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
 
@@ -160,9 +162,6 @@ class Lacks:
 
     def _may_call(self, cib: Cib, node: NodeId, name: str) -> bool:
         """Any full node may be DC, and then calls the devices of the others, wherever these are allowed to run."""
-        from hashelld.takeover.devices import configured_devices
-        from hashelld.takeover.hosts import assume, reach_of
-
         device = next((one for one in configured_devices(cib) if one.id == name), None)
         if device is None or node in self._status.quorum.remotes:
             return False

@@ -6,6 +6,7 @@ import time
 
 from msgspec.structs import replace
 
+from hashell.client.dot import draw
 from hashell.errors import Refused, Usage, report_of
 from hashell.files import name_of, read_file
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
@@ -49,8 +50,6 @@ def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, pict
         found = [_of_file(path, assumptions, is_brief=is_brief) for path in files]
     if picture is None or found[0].error:
         return Simulation(files=tuple(found))
-    from hashell.client.dot import draw
-
     text = draw(transition_graph(found[0].plans[0].transition), picture)
     return Listing(text=text, language="text") if text else Simulation(files=tuple(found))
 

@@ -11,6 +11,8 @@ from hashell.errors import Failed, TimedOut
 from hashell.planning.activity import ended, under_way
 from hashell.planning.engine import plan
 from hashell.planning.failures import fresh_failures
+from hashell.planning.obstacles.find import missed_goals
+from hashell.planning.obstacles.words import obstacles_of, problems_of, told
 from hashell.planning.promotions import clone_with_roles, is_score_awaited
 from hashell.session.retry import EventClock, NotYet, wait_until
 from hashell.session.session import Session
@@ -99,9 +101,7 @@ def _refuse_without_quorum() -> NoReturn:
 
 def _refuse_unfenceable(session: Session) -> None:
     """Raise `Failed` if a goal waits for a lost node that nothing can fence: the DC would never become idle."""
-    from hashell.planning.obstacles.find import missed_goals
     from hashell.planning.obstacles.suspects import LOST
-    from hashell.planning.obstacles.words import obstacles_of, problems_of, told
 
     missed = missed_goals(session, [goal for goal in session.running.goals if not goal.is_optional])
     if any(one.kind == LOST for one in obstacles_of(missed)):

@@ -7,6 +7,7 @@ it. Only a change that was certainly not made is repeated. If the result is unkn
 from __future__ import annotations
 
 import time
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from hashell.errors import TimedOut, Unreachable
@@ -14,8 +15,6 @@ from hashelld.wire import client as wire
 
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-
     from hashell.client.port import Client
     from hashell.views.progress import Progress
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, NoReturn, TypeVar
 import msgspec
 
 from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Usage
+from hashell.grammar.scope import AgentSource
 from hashell.session import retry
 from hashell.session.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited, refuse_stars
 from hashell.session.intent import Intent, intent_of, is_change
@@ -35,7 +36,6 @@ from hashelld.wire.client import view_of
 
 if TYPE_CHECKING:
     from hashell.client.port import Client, DraftStore, Programs, Shadows
-    from hashell.grammar.scope import AgentSource
     from hashell.views.progress import Progress
     from hashelld.policy.plan import Planner
 

@@ -17,6 +17,7 @@ import msgspec
 from msgspec.structs import replace
 
 import hashelld
+from hashell.files import NotWritten, install_file, make_folder
 from hashell.planning.failback.failovers import Past
 from hashell.settings import own_folder
 from hashell.status.derived import Derived
@@ -105,8 +106,6 @@ def _read(path: str) -> bytes:
 
 def _write(path: str, content: bytes) -> None:
     """Nothing is written among the files of another user, whose HOME sudo may have passed on."""
-    from hashell.files import NotWritten, install_file, make_folder
-
     with suppress(OSError, NotWritten):
         folder = existing = os.path.dirname(os.path.abspath(path))
         while not os.path.lexists(existing):

@@ -10,10 +10,14 @@ from msgspec.structs import replace
 
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
 from hashell.planning.expiry import has_expired
+from hashell.planning.failback.failovers import Past, past_in, read_past
+from hashell.planning.tickets import ticket_lines
 from hashell.session.session import Session
 from hashell.session.source import source_of
 from hashell.status.blocks import blocks_in
 from hashell.status.derived import Derived
+from hashell.status.findings.find import find, find_without_resources
+from hashell.status.kept import Kept, own_cache
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
@@ -29,17 +33,15 @@ from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
 from hashelld.model.score import INFINITY
 from hashelld.model.unplannable import Unplannable
+from hashelld.model.unsupported import Unsupported
 from hashelld.model.wording import listed
-from hashelld.wire.client import view_of
+from hashelld.policy.attributes import Attributes
+from hashelld.wire.client import StatusIs, view_of
 
 
 if TYPE_CHECKING:
-    from hashell.planning.failback.failovers import Past
-    from hashell.status.kept import Kept
-    from hashelld.model.unsupported import Unsupported
     from hashelld.policy.history.report import InstanceState
     from hashelld.policy.state.situation import Situation
-    from hashelld.wire.client import StatusIs
 
 
 _REMOVED = "not in the configuration"
@@ -53,8 +55,6 @@ def report(
 
     A thorough search begins no plan for a further loss after `within_ms`.
     """
-    from hashell.planning.failback.failovers import read_past
-
     end_s = time.monotonic() + within_ms / 1000
     if is_thorough:
         from hashell.status.current_checks import CHECKS_S, await_checks
@@ -92,10 +92,7 @@ def report_of(
     kept: Kept | None = None,
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
-    from hashell.planning.failback.failovers import past_in
-    from hashell.planning.tickets import ticket_lines
     from hashell.status.findings.facts import Facts
-    from hashell.status.findings.find import find, find_without_resources
 
     view, past = view_of(status, cib), past or past_in(status)
     key = kept.key_of(view, status, past) if kept else ""
@@ -138,8 +135,6 @@ def _kept_for(session: Session) -> Kept | None:
     status = session.status()
     if not (session.client.has_cluster and session.client.socket) or status.in_flight or status.unknown is None:
         return None
-    from hashell.status.kept import own_cache
-
     return own_cache()
 
 
@@ -170,7 +165,6 @@ def node_lines(session: Session, active: Iterable[Instance] | None = None) -> tu
 
 
 def _node_lines(status: StatusIs, cib: Cib, active: Iterable[Instance]) -> tuple[NodeLine, ...]:
-    from hashelld.policy.attributes import Attributes
     from hashelld.policy.rules import Facts
 
     views = {view.node: view for view in status.nodes}

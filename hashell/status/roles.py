@@ -12,6 +12,7 @@ from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.resources import members_of
 from hashelld.model.history import Role
 from hashelld.model.wording import listed
+from hashelld.policy.prospects import Prospects, located
 
 
 def unmet_roles(session: Session) -> Iterator[str]:
@@ -33,8 +34,6 @@ def unmet_roles(session: Session) -> Iterator[str]:
 
 
 def _why_none(session: Session, clone: str) -> str:
-    from hashelld.policy.prospects import Prospects, located
-
     prospects = Prospects(located(session.view()))
     reasons = (prospects.why_unpromoted(one.resource) for one in instances(session) if one.group == clone)
     return next(filter(None, reasons), "the cluster cannot carry out the promotion")

@@ -7,20 +7,17 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Final, TextIO
+from typing import Final, TextIO
 
 from hashell.outcomes import Outcome
 from hashell.views.layout import one_line, pad, paragraph
 from hashell.views.redaction.streams import complain, safe
 from hashell.views.redaction.typed import without_controls
 from hashell.views.render import render, theme_of
+from hashell.views.spinner import Spinner
 from hashell.views.steps import Step, StepState
 from hashell.views.theme import Style
 from hashelld.model.secrecy.values import masked
-
-
-if TYPE_CHECKING:
-    from hashell.views.spinner import Spinner
 
 
 COLUMN: Final = 9
@@ -80,8 +77,6 @@ class Progress:
             finally:
                 spinner.text, spinner.steps = outer, ()
         else:
-            from hashell.views.spinner import Spinner
-
             spinner = self._spinner = Spinner(self._terminal, text)
             try:
                 spinner.start()

@@ -7,6 +7,7 @@ from typing import Final
 
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Fate, FateKind, Loss, LossKind, Survival
+from hashell.views.deep_check import render_deep_check
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
 from hashelld.model.wording import by_count, shortened
@@ -46,8 +47,6 @@ def render_readiness(readiness: Readiness, theme: Theme) -> list[str]:
             rows += ([Cell(""), Cell(""), *cells] for cells in rest)
         lines += ["", *columns(theme, rows, indent="")]
     if readiness.deep is not None:
-        from hashell.views.deep_check import render_deep_check
-
         lines += ["", *render_deep_check(readiness.deep, theme)]
     below = [line for text in remarks(readiness) for line in paragraph(theme, one_line(text), indent="  ", first="")]
     return [*lines, "", *below] if below else lines

@@ -29,6 +29,7 @@ from hashell.outcomes import (
     Table,
     Why,
 )
+from hashell.views.as_json import to_json
 from hashell.views.redaction.streams import complain, safe
 from hashell.views.redaction.typed import without_controls
 from hashell.views.theme import Theme
@@ -131,8 +132,6 @@ def _kind(warning: str) -> str:
 def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
     """The text that `show` writes to its stream."""
     if as_json:
-        from hashell.views.as_json import to_json
-
         return clean_json(to_json(outcome).decode()) + "\n"
     if type(outcome) is Listing and theme.width < WIDTH_PIPE:
         from hashell.views.listing import folded

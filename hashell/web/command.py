@@ -20,6 +20,8 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.start import load_all_code
+from hashell.web.access.tokens import answer
+from hashell.web.server.sessions import Person
 
 
 Action = Annotated[
@@ -98,14 +100,11 @@ def web(
     if unused:
         raise Usage(f"web {action} takes no {unused}".replace("  ", " "))
     if action not in ("", "service"):
-        from hashell.web.access.tokens import answer
-
         return answer(session, action, name=name, user=user, for_ms=for_)
     if find_spec("tornado") is None:
         raise Refused(f"The web UI needs Tornado, which is not installed. Install it: {_installer()}")
     session.intend(f"serve the web UI{' at ' if listen else ''}{', '.join(listen)} until it is ended")
     from hashell.web.server import serve, service
-    from hashell.web.server.sessions import Person
 
     load_all_code()
     if action == "service":

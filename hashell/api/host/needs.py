@@ -11,9 +11,13 @@ from typing import Final, cast
 
 import msgspec
 
+from hashell.compat.pcs.line import parse
+from hashell.compat.pcs.table import find
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, Target, call_at, level_named
 from hashell.grammar.kinds import Use
+from hashell.grammar.lines import first_step
+from hashell.grammar.pasted import script
 from hashell.grammar.registry import EVERYWHERE, Parameter
 from hashell.grammar.words import join
 from hashelld.model.secrecy.known import Known
@@ -125,8 +129,6 @@ def add_script(needs: Needs, name: str, text: str, level: str, *, is_named: bool
     Which level a line runs at is only known when the lines before it have run. So it is read at each level that the
     script has named by then.
     """
-    from hashell.grammar.pasted import script
-
     needs.changes = True
     levels = dict.fromkeys((level, ""))
     statements: list[tuple[int, str]] = []
@@ -140,8 +142,6 @@ def add_script(needs: Needs, name: str, text: str, level: str, *, is_named: bool
 
 
 def _add_line(needs: Needs, line: str, levels: dict[str, None], *, is_named: bool) -> None:
-    from hashell.grammar.lines import first_step
-
     waiting, seen = [line], {line, ""}
     while waiting:
         part = waiting.pop()
@@ -199,8 +199,6 @@ def _note_machine(needs: Needs, command: str, arguments: Sequence[object], *, is
 
 def _add_pcs(needs: Needs, call: Call) -> None:
     """The words of pcs have no kinds: its table says which command is meant."""
-    from hashell.compat.pcs.table import find
-
     words, options = _pcs_line(call)
     if "-f" in options:
         raise Usage("pcs -f works on a file of this machine: leave out --host.")
@@ -215,8 +213,6 @@ def _add_pcs(needs: Needs, call: Call) -> None:
 
 def _pcs_line(call: Call) -> tuple[tuple[str, ...], frozenset[str]]:
     """The words and the options; nothing if the line is wrong."""
-    from hashell.compat.pcs.line import parse
-
     try:
         line = parse(cast("tuple[str, ...]", call.arguments))
     except HashellError:

@@ -50,6 +50,7 @@ from hashell.api.host.frames import (
 from hashell.api.host.own_files import is_among
 from hashell.caller import CALLER, Verb
 from hashell.client.connect import BackEnd, connect
+from hashell.client.pacemaker.find import is_running
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import NotWritten, name_of
 from hashell.settings import HOST, PACEMAKER
@@ -102,8 +103,6 @@ def _trouble(chosen: Callable[[], BackEnd]) -> str:
     try:
         back_end = chosen()
         if back_end.kind == PACEMAKER:
-            from hashell.client.pacemaker.find import is_running
-
             return "" if is_running() else "Pacemaker does not run there."
         with closing(connect(back_end)) as client:
             client.ask(GetStatus())

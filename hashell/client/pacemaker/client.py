@@ -8,17 +8,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
+from hashell.client.pacemaker.events import Events
 from hashell.client.pacemaker.refusals import FORCE_START, VOTES, refusal
 from hashell.client.pacemaker.snapshot import Reader, Snapshot
+from hashelld.cib.document import Cib
 from hashelld.wire import client as wire
 
 
 if TYPE_CHECKING:
     from hashell.client.pacemaker.commit import Commits
-    from hashell.client.pacemaker.events import Events
     from hashell.client.pacemaker.history import Archive
     from hashell.client.pacemaker.status import StatusReader
-    from hashelld.cib.document import Cib
 
 
 NO_DIGEST: Final = ""
@@ -105,8 +105,6 @@ class PacemakerClient:
     def events(self, timeout_ms: int) -> Iterator[wire.Changed | None]:
         """Yield each change; None after each `timeout_ms` without one."""
         if self._events is None:
-            from hashell.client.pacemaker.events import Events
-
             self._events = Events()
         for event in self._events.follow(timeout_ms):
             self._reader.forget()

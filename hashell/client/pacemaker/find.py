@@ -6,6 +6,7 @@ Every command of the shell runs this first, so it only looks at files.
 from __future__ import annotations
 
 import os
+from socket import AF_UNIX, SOCK_STREAM, socket
 from typing import Final
 
 from hashelld.config.reading import text_in
@@ -42,8 +43,6 @@ def is_installed() -> bool:
 
 def _answers(path: str) -> bool:
     """Does a program listen at this socket? Only asked where both kinds of clusters may run."""
-    from socket import AF_UNIX, SOCK_STREAM, socket
-
     with socket(AF_UNIX, SOCK_STREAM) as probe:
         try:
             probe.connect(path)

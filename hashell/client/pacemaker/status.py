@@ -18,9 +18,11 @@ from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.cib.xml.status import view_of
+from hashelld.io.plans.effort import bounded
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive
+from hashelld.policy.pending import pending_operations
 from hashelld.takeover.votes import NOBODY, needed
 from hashelld.wire import client as wire
 from hashelld.wire.log import Electorate
@@ -147,7 +149,6 @@ def _blocked(view: ClusterView) -> tuple[str, ...]:
         if isinstance(one, Primitive)
     ):
         return ()
-    from hashelld.io.plans.effort import bounded
     from hashelld.policy.plan import plan
 
     return tuple(f"{one.resource}: {one.reason}" for one in bounded(lambda: plan(view)).blocked)
@@ -176,8 +177,6 @@ def _link(node: NodeView) -> wire.LinkStatus:
 
 
 def _under_way(view: ClusterView) -> tuple[UnderWay, ...]:
-    from hashelld.policy.pending import pending_operations
-
     return pending_operations(view.cib, (node for node in view.nodes if node.online), view.now_ms, is_own=False)
 
 

@@ -9,6 +9,7 @@ import re
 from collections.abc import Mapping, Sequence
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_address, ip_interface
 
+from hashell.client.agents import OWN_PROVIDER, default_places
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.model.units import unit_files
@@ -17,8 +18,6 @@ from hashelld.model.wording import listed, stated
 
 def agent(facts: Facts, name: str) -> None:
     """The agent is installed, in the places that this machine has for agents."""
-    from hashell.client.agents import OWN_PROVIDER, default_places
-
     places = default_places()
     match name.split(":", 1 if name.startswith("systemd:") else -1):
         case ["ocf", provider, _] if provider == OWN_PROVIDER:

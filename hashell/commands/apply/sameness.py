@@ -15,6 +15,9 @@ from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.references import referred_ids, sections_of
+from hashelld.cib.xml.read import read_configuration
+from hashelld.cib.xml.tree import XmlImpossible, XmlRefused, read_tree
+from hashelld.cib.xml.write import write_xml
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.model.written import Arranged
 
@@ -43,10 +46,6 @@ def as_they_are(before: Cib, wanted: Cib, read_back: Callable[[Cib], Cib] | None
 
 def through_xml(cib: Cib) -> Cib:
     """A configuration as it is read back from XML. Empty if it cannot be written: the commit says why."""
-    from hashelld.cib.xml.read import read_configuration
-    from hashelld.cib.xml.tree import XmlImpossible, XmlRefused, read_tree
-    from hashelld.cib.xml.write import write_xml
-
     try:
         return read_configuration(read_tree(write_xml(cib)), is_strict=False)
     except (XmlImpossible, XmlRefused):

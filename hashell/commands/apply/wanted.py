@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 import msgspec
 
+from hashell.client.pacemaker.client import PacemakerClient
 from hashell.commands.apply import pruning
 from hashell.commands.apply.by_hand import Kept, keeping, without_orphans
 from hashell.commands.apply.sameness import as_they_are, through_text, through_xml
@@ -76,8 +77,6 @@ def _as_stored(session: Session, before: Cib, after: Cib) -> Cib:
     """Only what the cluster would store differently counts as a change. Objects that exist keep their order."""
     is_pacemaker = session.client.software.lower() == PACEMAKER
     if is_pacemaker:
-        from hashell.client.pacemaker.client import PacemakerClient
-
         live = session.live_client
         after = live.as_committed(before, after) if isinstance(live, PacemakerClient) else after
     is_file = not session.client.software

@@ -11,6 +11,8 @@ from hashell.grammar.kinds import Use, flag, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.session import Session
+from hashelld.cib.lang.format import format_cib
+from hashelld.config.reading import BYTES_MAX
 
 
 if TYPE_CHECKING:
@@ -43,7 +45,6 @@ def cluster_backup(session: Session, file: NewFile) -> Outcome:
     from hashell.cluster.backup.contents import backup_text, read_backup
     from hashell.cluster.backup.take import take
     from hashell.cluster.backup.words import contents_data, contents_text
-    from hashelld.config.reading import BYTES_MAX
 
     if file == "-" and sys.stdout.isatty():
         raise Refused("A backup holds the keys and all secrets, and is not shown on a terminal. Name a file.")
@@ -112,8 +113,6 @@ def cluster_restore(
 
 
 def _unpacked(backup: Backup, folder: str, *, is_dry: bool) -> Message:
-    from hashelld.cib.lang.format import format_cib
-
     if not folder:
         raise Usage("--unpack needs the name of a directory.")
     files = {f"{folder}/configuration.crm": format_cib(backup.configuration).encode()}

@@ -18,7 +18,9 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.planning.preview import left_running
 from hashell.planning.readiness.voters import Voters
+from hashell.planning.wait import settle
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
@@ -209,8 +211,6 @@ def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ..
 
 def _busy(session: Session) -> str:
     """Wait until what the restart has stopped runs again. Returns what the cluster still does, if it takes too long."""
-    from hashell.planning.wait import settle
-
     try:
         settle(session)
     except HashellError as error:
@@ -247,8 +247,6 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
         return  # Its daemon is down, or on another machine.
     if (unplanned := session.status().unplanned) is not None and unplanned.failure:
         raise Refused(f"No node can leave, because {unplanned.text}. First {MEND_PLANNING}.")
-    from hashell.planning.preview import left_running
-
     for node in nodes:
         running = left_running(view, node)
         if running:

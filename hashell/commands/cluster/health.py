@@ -11,6 +11,8 @@ from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Finding, Message, Outcome, Table
 from hashell.session.session import Session
+from hashell.status.findings.find import in_order
+from hashell.status.findings.risks import without_address
 from hashell.status.overview import report
 
 
@@ -37,8 +39,6 @@ def cluster_health(session: Session, *, fencing: Fencing = False, local: Local =
     if local:
         raise Usage("--local belongs to --fencing: cluster health --fencing --local")
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
-    from hashell.status.findings.find import in_order
-    from hashell.status.findings.risks import without_address
 
     shown = report(session, is_thorough=True)
     names = sorted({*shown.status.quorum.voters, *(one.node for one in shown.nodes)})

@@ -11,6 +11,7 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.cluster import config_files
+from hashell.cluster.arbiters.join import join_as_instance
 from hashell.cluster.init.timers import timer_settings, timers_text
 from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
@@ -207,11 +208,9 @@ def cluster_join(
     folder = machines_of(session).new_folder(dir_)
     here = _own_name(own, config_files.names_in(decoded.toml), "--own NAME")
     is_arbiter = config_files.command_of(decoded.toml, here) == "arbiter"
-    if instance is not None or (is_arbiter and folder == FilePath(config_files.DEFAULT_DIR)):
-        from hashell.cluster.arbiters.join import join_as_instance
-
-        if joined := join_as_instance(session, decoded, here, instance):
-            return joined
+    is_instance = instance is not None or (is_arbiter and folder == FilePath(config_files.DEFAULT_DIR))
+    if is_instance and (joined := join_as_instance(session, decoded, here, instance)):
+        return joined
     toml = config_files.joined_config(decoded, here, folder)
     from hashell.cluster.sbd.one_node import with_sbd_here
 

@@ -6,11 +6,13 @@ from typing import Annotated, Final
 
 from hashell.cluster import config_files
 from hashell.cluster.arbiters.former import former_arbiter
+from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 from hashell.cluster.by_hand import RESTARTS, table_of
 from hashell.cluster.interruption import repeatable
 from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
 from hashell.cluster.overwriting import edit_config
+from hashell.cluster.procedures.recording import recorded
 from hashell.cluster.waiting import await_status
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.commands.cluster.quorum import arbiter_request, change_third_vote
@@ -23,6 +25,8 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.retry import EventClock, NotYet
 from hashell.session.session import Session
+from hashelld.cib.change import delete
+from hashelld.cib.procedures import Procedure
 from hashelld.model.ids import NodeId
 from hashelld.model.text import TOML
 from hashelld.wire.client import QuorumStatus, StatusIs
@@ -175,12 +179,7 @@ def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = Fal
     For an arbiter, running or dead, this is the same as `cluster quorum set arbiter off`.
     """
     if node in (session.status().quorum.arbiter, former_arbiter(session.status())):
-        from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
-
         return change_third_vote(session, ArbiterRequest(kind=ARBITER, question=f"Remove the arbiter {node}?"))
-    from hashell.cluster.procedures.recording import recorded
-    from hashelld.cib.procedures import Procedure
-
     # It is one commit, and so writes no record. But it ends that of an unfinished addition or replacement of the node.
     with repeatable(session), recorded(session, Procedure.REMOVE, again=f"cluster remove {node}", about=(node,)):
         return _remove_node(session, node, cascade=cascade)
@@ -188,7 +187,6 @@ def cluster_remove(session: Session, node: RemovedRef, *, cascade: Cascade = Fal
 
 def _remove_node(session: Session, node: NodeId, *, cascade: bool) -> Message:
     from hashell.configuration.checks import attempt
-    from hashelld.cib.change import delete
 
     view = next((one for one in session.status().nodes if one.node == node), None)
     if view is not None and view.online:

@@ -6,10 +6,11 @@ import os
 import socket
 from collections.abc import Sequence
 from time import monotonic
-from typing import TYPE_CHECKING, Annotated, Final
+from typing import Annotated, Final
 
 import msgspec
 
+from hashell.cluster.arbiters.request import ARBITER, DISK, ArbiterRequest
 from hashell.cluster.node_words import name_and_addresses
 from hashell.errors import Incomplete, Usage
 from hashell.grammar.kinds import Kind, choice, host_candidates, node_candidates
@@ -24,10 +25,6 @@ from hashelld.model.number import is_number
 from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum, Done, ForceStart, QuorumStatus, StatusIs, WatchdogStatus
 from hashelld.wire.log import HIGHEST, LOWEST
-
-
-if TYPE_CHECKING:
-    from hashell.cluster.arbiters.request import ArbiterRequest
 
 
 RESOLVE_S = 1.0
@@ -273,8 +270,6 @@ def change_third_vote(session: Session, request: ArbiterRequest) -> Message:
 
 def arbiter_request(word: str, port: int | None = None) -> ArbiterRequest:
     """The arbiter that NAME or NAME=ADDRESS[,ADDRESS…] names."""
-    from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
-
     name, addresses = name_and_addresses(word, needs_address=False)
     if name in ("on", "off"):
         raise Usage(f"'{word}' is not an arbiter: write NAME or NAME=ADDRESS[,ADDRESS…]")
@@ -284,8 +279,6 @@ def arbiter_request(word: str, port: int | None = None) -> ArbiterRequest:
 
 
 def _third_vote(words: tuple[str, ...]) -> ArbiterRequest:
-    from hashell.cluster.arbiters.request import DISK, ArbiterRequest
-
     given = dict(zip(words[::2], words[1::2], strict=False))
     kind = next(word for word in words[::2] if word in _THIRD)
     if 2 * len(given) != len(words) or given.keys() - {kind, "two_node"} or not given[kind]:

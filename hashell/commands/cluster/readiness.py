@@ -11,6 +11,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.outcomes.readiness import QUORUM_DISK
 from hashell.session.session import Session
+from hashell.status.current_checks import await_checks
 from hashelld.cib.resources import fencing_devices
 
 
@@ -52,7 +53,6 @@ def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> 
     from hashell.cluster.deep_check.verdict import lacks_in, with_deep_check
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
     from hashell.planning.readiness.report import examine
-    from hashell.status.current_checks import await_checks
 
     def go_on(lost: Part, number: int, count: int) -> bool:
         session.progress.update(f"planning for the loss of {lost.name} ({number} of {count})")

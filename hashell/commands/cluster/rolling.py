@@ -6,6 +6,8 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 from msgspec.structs import replace
 
+from hashell.client.demo_client import DemoClient
+from hashell.configuration.gate.sentences import actions
 from hashell.grammar.kinds import DryRun, NodeRef, flag, program, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -63,7 +65,6 @@ def cluster_rolling(
     Before the local node reboots, the shell exits with code 0. The run resumes after the boot, and --continue shows the
     result. In the demo, your command is only simulated. See hashell-maintenance(7).
     """
-    from hashell.client.demo_client import DemoClient
     from hashell.cluster.rolling.hosts import SshHosts
     from hashell.cluster.rolling.run import LOOK_S, RollingRequest, Run, check_request
     from hashell.demo.hosts import PRETENDED, DemoHosts
@@ -88,7 +89,6 @@ def foreseen(session: Session, plan: RollingPlan) -> Message:
     """The answer of a dry run."""
     from hashell.cluster.rolling.run import deed_of
     from hashell.cluster.rolling.summary import position_of
-    from hashell.configuration.gate.sentences import actions
 
     record = plan.record
     groups = [one for one in session.applied().cib.resources if isinstance(one, Group)]

@@ -12,6 +12,7 @@ from hashell.grammar.kinds import Use, choice, path, span
 from hashell.grammar.registry import command
 from hashell.outcomes import CRITICAL, Message, Outcome
 from hashell.session.session import Session
+from hashell.status.findings.find import in_order
 
 
 if TYPE_CHECKING:
@@ -101,7 +102,6 @@ def request_for_init(
 def _shown(session: Session) -> Message:
     from hashell.cluster.sbd.device import pill_devices
     from hashell.cluster.sbd.examine import examine, is_used
-    from hashell.status.findings.find import in_order
 
     session.status()
     devices = [one.id for one in pill_devices(session.applied().cib)]

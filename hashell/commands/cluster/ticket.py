@@ -14,6 +14,7 @@ from hashell.refusals import refuse_missing
 from hashell.session.names import refuse_option
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
+from hashell.views.status import ticket_cells
 from hashelld.wire.client import Done, SetTicket
 from hashelld.wire.features import TICKETS
 
@@ -75,8 +76,6 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
 
 
 def _table(tickets: tuple[TicketLine, ...]) -> Table:
-    from hashell.views.status import ticket_cells
-
     rows = tuple(tuple(cell.text for cell in ticket_cells(one)) for one in tickets)
     return Table(columns=("ticket", "state", "details"), rows=rows, note="" if rows else "There are no tickets.")
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
+from hashell.commands.resource.show import resource_scores
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.checks import Origin, check_all, check_change
 from hashell.configuration.masking import shown_pair
@@ -53,8 +54,6 @@ def configure_preview(session: Session, scores: Scores | None = None) -> Outcome
     Nothing is changed.
     """
     if scores:
-        from hashell.commands.resource.show import resource_scores
-
         return resource_scores(session)
     from hashell.configuration.gate.dry_run import preview_draft
 

@@ -18,6 +18,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import read
+from hashell.terminal.editor import edit_text
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.format import format_cib
@@ -34,8 +35,6 @@ def configure_edit(session: Session, *selection: Selector) -> Outcome:
     The configuration, or the selection, opens in $EDITOR as text or, with `xml`, as XML. Errors are shown in the
     editor.
     """
-    from hashell.terminal.editor import edit_text
-
     if not session.is_interactive:
         raise Refused("edit needs a terminal; in scripts: configure load update PATH, or configure set")
     is_xml = "xml" in selection

@@ -8,6 +8,7 @@ import msgspec
 
 from hashell.caller import CALLER
 from hashell.commands.apply.command import ExitCode, IfVersion, Prune, ShowSecrets, Source
+from hashell.commands.apply.sources import is_folder
 from hashell.configuration.changes import (
     CONFIGURE,
     noted,
@@ -17,6 +18,7 @@ from hashell.configuration.changes import (
     with_other_nodes,
 )
 from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
+from hashell.configuration.gate.sentences import would
 from hashell.configuration.masking import shown_pair
 from hashell.configuration.selection import Selector, is_selector, part, patterns_in, selected
 from hashell.files import PRIVATE, replace_file
@@ -30,6 +32,7 @@ from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.procedures import without_records
+from hashelld.cib.xml.tree import writable
 from hashelld.model.controls import SIGNS
 from hashelld.model.secrecy.values import rewritten
 from hashelld.model.wording import counted
@@ -70,7 +73,6 @@ def configure_apply(
     detailed report of `apply`.
     """
     from hashell.commands.apply.run import apply_files, apply_to_draft
-    from hashell.commands.apply.sources import is_folder
     from hashell.commands.apply.wanted import ApplyRequest
 
     if not (keep or more or prune or exit_code or if_version is not None or is_folder(path)):
@@ -104,7 +106,6 @@ def _apply_plainly(session: Session, path: str, *, prune: bool, dry_run: bool) -
 def _as_diff(session: Session, before: Cib, after: Cib, name: str) -> Listing:
     """The dry run for scripts, which read nothing but the difference."""
     from hashell.configuration.gate.dry_run import preview
-    from hashell.configuration.gate.sentences import would
 
     planned = preview(session, Intent(edits=difference(before, after)))
     session.drafts.set_aside()
@@ -161,8 +162,6 @@ def configure_save(session: Session, path: OutputPath, *selection: Selector) -> 
     obscure:PATTERN masks the values whose names match. A new file is readable only by its owner.
     Except with --host, the file may also follow the selection.
     """
-    from hashelld.cib.xml.tree import writable
-
     files = [word for word in (path, *selection) if not is_selector(session.cib(), word)]
     if len(files) == 1 and CALLER.get() is None:  # With --host, only the first word names a file of the user.
         path, selection = files[0], tuple(word for word in (path, *selection) if word != files[0])

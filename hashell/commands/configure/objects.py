@@ -15,6 +15,7 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.value_kinds import ValueAtPath, value_paths
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
+from hashell.status.deletion import agree_on_cascade
 from hashelld.cib import change
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
@@ -128,8 +129,6 @@ def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade
     --force changes or deletes those objects too. A stopped primitive takes its locations along. At a terminal, that
     holds for all that refers to a stopped primitive, a group or a clone; outside a draft, you are asked first.
     """
-    from hashell.status.deletion import agree_on_cascade
-
     cascade = cascade or session.options.force or agree_on_cascade(session, (id_, *more))
     edits = attempt(lambda: change.delete(session.draft.cib, (id_, *more), cascade=cascade))
     gone = [edit.id for edit in edits if isinstance(edit, Delete)]

@@ -19,6 +19,7 @@ from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.planning.failback.failovers import read_past
 from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
@@ -103,7 +104,6 @@ def _staying_away(session: Session, asked: LifetimeRequest) -> str:
         return ""
     from hashell.planning.consequences import forecast
     from hashell.planning.failback.away import away_from_home
-    from hashell.planning.failback.failovers import read_past
     from hashell.status.findings.facts import some
 
     view = forecast(session.applied_view(), _end_of_standby(session, asked), frozenset()).after

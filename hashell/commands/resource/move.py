@@ -14,6 +14,8 @@ from hashell.errors import Failed, Refused, TimedOut, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.planning.failures import fresh_failures
+from hashell.planning.stale_copies import stale_copies
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
@@ -25,6 +27,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed
+from hashelld.policy.active import observed
 
 
 Keep = Annotated[bool, flag("do not wait; the constraint stays until: resource clear")]
@@ -174,8 +177,6 @@ def _is_switchover(session: Session, resource: ResourceId, destination: Lifetime
 
 def _check_current(session: Session, resource: ResourceId, target: NodeId) -> None:
     """Raise `Refused` for a switchover to a copy that is behind. The constraint would overrule a negative score."""
-    from hashell.planning.stale_copies import stale_copies
-
     status = session.status()
     for one in () if status.is_restricted else stale_copies(session.applied().cib, status.nodes, status.wall_ms):
         if one.node == target and resource in (one.clone, one.primitive):
@@ -201,7 +202,6 @@ def _edits(session: Session, destination: LifetimeRequest, *made: Location) -> t
 
 def _is_disabled(session: Session, resource: ResourceId) -> bool:
     from hashelld.answers.crm_resource import named
-    from hashelld.policy.active import observed
 
     return all(item.is_disabled for item in named(observed(session.view()), resource))
 
@@ -218,7 +218,6 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
         text = f"{moved} is stopped, and moves to {target} when it is started. {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     if not moved.is_on(session, target):
-        from hashell.planning.failures import fresh_failures
         from hashell.status.unmet_changes import shortfall
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"

@@ -14,6 +14,7 @@ from hashell.grammar.kinds import Kind, ResourceRef, node_candidates, resource_c
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
+from hashell.planning.obstacles.find import missed_goals
 from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
@@ -86,7 +87,6 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
     if not unmanaged and not any(value_of(resource_of(cib, name).meta, _ROLE) for name in members):
         return
     from hashell.planning.consequences import forecast
-    from hashell.planning.obstacles.find import missed_goals
     from hashell.planning.obstacles.words import problems_of, told
 
     goal = Goal(Want.STOPPED, resource) if node is None else Goal(Want.OFF_NODE, resource, node)

@@ -10,11 +10,14 @@ from hashell.errors import Failed
 from hashell.grammar.kinds import NodeRef, ResourceRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Instance, Message, Outcome, Table, Why
+from hashell.planning.tickets import tickets_of
 from hashell.session.session import Session
+from hashell.status.agent_words import agent_words
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
 from hashelld.cib.moves import node_of
 from hashelld.cib.resources import containers_of, members_of
+from hashelld.io.plans.effort import bounded
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import without_number
 from hashelld.model.resource import (
@@ -87,8 +90,6 @@ def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None =
     """
     from hashell.planning.hindrances import with_hindrances
     from hashell.planning.preview import explain_placement
-    from hashell.planning.tickets import tickets_of
-    from hashell.status.agent_words import agent_words
 
     resource_of(session.cib(), resource)
     found = explain_placement(session, resource, node).explanation
@@ -147,7 +148,6 @@ def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
 
     `resource why` explains how a score is made up.
     """
-    from hashelld.io.plans.effort import bounded
     from hashelld.policy.explain import explain
 
     view = session.view()

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashell.compat.pacemaker import xml_changes
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.pacemaker.documents import xml_in
+from hashell.compat.pacemaker.documents import empty_document, xml_in
 from hashell.compat.pacemaker.xpath import selected
 from hashell.compat.run import INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Options
@@ -23,8 +23,6 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     """Answer a query, or make a change."""
     command = options.command
     if command == "empty":
-        from hashell.compat.pacemaker.documents import empty_document
-
         return Answer(text_of(empty_document(*options.arguments)))
     if command == "query":
         found = query(cluster.document(), options, selected)

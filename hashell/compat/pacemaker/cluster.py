@@ -9,16 +9,17 @@ from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, NOT_CONNECTED, TIMED_OUT, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
+from hashell.grammar.words import join
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.times import LastChange, last_change
+from hashelld.cib.edit import Edit
 from hashelld.cib.view import ClusterView
 from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusIs
 
 
 if TYPE_CHECKING:
-    from hashelld.cib.edit import Edit
     from hashelld.cib.xml.tree import Element
 
 
@@ -112,7 +113,6 @@ class LiveCluster:
 
     def run(self, *words: str) -> None:
         """Run one of hashell's commands."""
-        from hashell.grammar.words import join
         from hashell.run import run_line
 
         _answered(lambda: run_line(self.session, join(list(words))), late=TIMED_OUT)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import sys
 import time
 from html import escape
@@ -11,6 +12,7 @@ from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
+from hashell.files import NotWritten, replace_file, write_file
 from hashelld.agents.shims.options import Options, read_options
 from hashelld.answers.crm_mon import MON, form_of, rendered, shows_fencing
 from hashelld.answers.fence_history import fence_history
@@ -41,8 +43,6 @@ def _path(options: Options) -> Path | None:
 
 def _write(path: Path, text: str) -> None:
     """Readers find a whole page at any time."""
-    from hashell.files import NotWritten, replace_file
-
     try:
         replace_file(path, text, new_mode=0o666)
     except NotWritten as failure:
@@ -104,10 +104,6 @@ def _in_background(cluster: Cluster, options: Options) -> Answer:
 
 def _write_pid(path: str, child: int) -> None:
     """Without this file nobody would find the process, so a failure ends it."""
-    import signal
-
-    from hashell.files import NotWritten, write_file
-
     try:
         write_file(path, f"{child}\n")
     except NotWritten as failure:

@@ -6,10 +6,13 @@ import os
 from typing import Final
 
 from hashell.client.refresh import refresh
+from hashell.compat.pacemaker import attributes
 from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.failures import clean_up
 from hashell.compat.pacemaker.output import delivered
+from hashell.compat.pacemaker.resource_moves import relocate
+from hashell.compat.pacemaker.resource_queries import describe
 from hashell.compat.run import USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared_resource import BY_HAND, RESOURCE
 from hashelld.agents.shims.options import Options
@@ -38,12 +41,8 @@ def _reply(cluster: Cluster, options: Options) -> Reply:
     if command in QUERIES:
         return query(observed(cluster.view()), options)
     if command in ("move", "ban", "clear"):
-        from hashell.compat.pacemaker.resource_moves import relocate
-
         return relocate(cluster, options)
     if command in ("xml", "raw-xml", "why", "constraints", "stack"):
-        from hashell.compat.pacemaker.resource_queries import describe
-
         return describe(cluster, options)
     if command in BY_HAND:
         from hashell.compat.pacemaker.resource_agents import call_by_hand
@@ -65,8 +64,6 @@ def _value(cluster: Cluster, options: Options) -> Reply:
         found = value_answer(view.cib, view.now_ms, request.slot, lambda: observed(view))
         values = item_list("attributes", [(request.slot.name, value) for value in found.out.splitlines()])
         return Reply(found.out, (values,), found.err, found.code)
-    from hashell.compat.pacemaker import attributes
-
     done = attributes.answer(cluster, "crm_resource", request)
     return Reply(err=done.err, code=done.code)
 

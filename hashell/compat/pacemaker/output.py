@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from hashell.compat.run import ERROR, Answer, ToolFailed
+from hashell.files import NotWritten, write_file
 from hashelld.agents.shims.options import Options
 from hashelld.answers.results import Reply, is_xml, result_of
 from hashelld.model.controls import clean
@@ -27,8 +28,6 @@ def delivered(program: str, options: Options, work: Callable[[], Reply]) -> Answ
 
 def write_output(path: str, text: str) -> None:
     """Write the file that an option names."""
-    from hashell.files import NotWritten, write_file
-
     try:
         write_file(path, text)
     except NotWritten as failure:

@@ -10,8 +10,10 @@ from typing import Final, cast
 
 from msgspec.structs import replace
 
+from hashell.client.offline import OfflineClient
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pcs.as_values import as_values
+from hashell.compat.pcs.equivalents import commands
 from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Reply, Shown
 from hashell.compat.pcs.line import WAIT, Line, in_todays_words, parse
 from hashell.compat.pcs.new_file import existing
@@ -19,6 +21,7 @@ from hashell.compat.pcs.options import HARMLESS, admitted
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.compat.pcs.version import version_text
+from hashell.configuration.agents import meaning_of, perform
 from hashell.configuration.changes import with_agents_values, with_left_behind
 from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of
@@ -29,6 +32,7 @@ from hashell.outcomes import Listing, Message, Outcome
 from hashell.run import Ran, run_line
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
+from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused
@@ -83,8 +87,6 @@ def _carried_out(session: Session, row: Row, line: Line) -> Outcome:
 
 def _on_file(session: Session, path: str, notes: list[str]) -> Session:
     """A session of the same user for a CIB file; `notes` gets what was changed to read it."""
-    from hashell.client.offline import OfflineClient
-
     client = OfflineClient(path, notes.extend)
 
     def ask(question: str) -> bool:
@@ -181,8 +183,6 @@ def _status(session: Session) -> StatusIs | None:
 
 
 def _objection(session: Session, agent: Agent, resource: str, parameters: dict[str, str]) -> str:
-    from hashell.configuration.agents import meaning_of, perform
-
     code, said = perform(session, agent, "validate-all", resource, parameters)
     return "" if code == 0 else said or meaning_of(code)
 
@@ -219,8 +219,6 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
         warnings = check_change(session, job.cib, changed.cib).settle(is_forced=True)
     except Refused as refusal:
         raise PcsRefused(f"Unable to update cib\n{refusal}", problems=refusal.problems) from None
-    from hashell.compat.pcs.equivalents import commands
-
     own = commands(job.cib, changed.cib, job.agents)
     session.options = replace(session.options, force=True)
     settled = session.commit(edits)
@@ -265,7 +263,6 @@ def _await(session: Session, job: Job, changed: Changed) -> None:
     """With --wait, fail unless the cluster has done what the line says, even if an earlier line made the change."""
     if not (session.options.wait and job.is_live) or (changed.cib is job.cib and not changed.expected):
         return
-    from hashell.status.overview import active_nodes, whereabouts
     from hashell.status.unmet_changes import complain
 
     session.running.before = session.running.before or session.status()

@@ -17,6 +17,7 @@ from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.unplannable import Unplannable
+from hashelld.takeover.upgrades import may_need_features
 from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
 
@@ -57,8 +58,6 @@ class Gate:
             from hashell.configuration.gate.dry_run import preview
 
             raise Foreseen(preview(session, intent))
-        from hashelld.takeover.upgrades import may_need_features
-
         if any(map(may_need_features, intent.edits)):
             from hashell.configuration.gate.refusals import refuse_too_early
 

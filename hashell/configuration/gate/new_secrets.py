@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from hashell.configuration.secret_references import references
 from hashell.errors import HashellError
+from hashell.outcomes import Planned
 from hashell.session.retry import NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -16,7 +17,6 @@ from hashelld.wire.self_check import SECRET
 
 
 if TYPE_CHECKING:
-    from hashell.outcomes import Planned
     from hashell.planning.lacks import Missing
 
 

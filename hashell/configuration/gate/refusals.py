@@ -7,6 +7,7 @@ from typing import Final
 
 from hashell import files
 from hashell.client.offline import OfflineClient
+from hashell.client.pacemaker.refusals import VOTES
 from hashell.refusals import error_of
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
@@ -178,7 +179,6 @@ def _of_fencing(
 def _of_pacemaker(session: Session, status: wire.StatusIs, intent: Intent) -> Iterator[Reason]:
     from hashell.client.pacemaker.client import PacemakerClient
     from hashell.client.pacemaker.commit import refusal_of
-    from hashell.client.pacemaker.refusals import VOTES
 
     if intent.edits:
         yield from _said(refusal_of(intent.edits, has_quorum=status.quorum.has_quorum, is_forced=session.options.force))

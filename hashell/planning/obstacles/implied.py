@@ -12,6 +12,7 @@ from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.moves import is_for_promoted, is_move, node_of
 from hashelld.cib.resources import containers_of, is_promotable, members_of
+from hashelld.forecast.course import essence_of
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean
@@ -52,8 +53,6 @@ def goals_of_meta(cib: Cib, resource: str, name: str, value: str | None) -> tupl
 
 def _renamed(before: Cib, put: Sequence[Object], deleted: Sequence[str]) -> set[str]:
     """Both ids of each service that only gets another one. That is done in maintenance so that it keeps running."""
-    from hashelld.forecast.course import essence_of
-
     old = [(one.id, essence_of(one)) for one in map(before.find, deleted) if isinstance(one, Primitive)]
     new = [(one.id, essence_of(one)) for one in put if isinstance(one, Primitive) and before.find(one.id) is None]
     return {name for was, one in old for now, other in new if one == other for name in (was, now)}

@@ -10,6 +10,7 @@ from hashell.planning.lacks import Lacks
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.protection import unprotected
 from hashelld.model.wording import listed
+from hashelld.takeover.coverage import Coverage
 
 
 def losses(facts: Facts) -> Iterator[Finding]:
@@ -18,8 +19,6 @@ def losses(facts: Facts) -> Iterator[Finding]:
     failing = [] if readiness is None else [loss for loss in readiness.losses if loss.fails]
     if not failing:
         return
-    from hashelld.takeover.coverage import Coverage
-
     told = {name for one in unprotected(facts) for name in one.resources}
     coverage = Coverage(facts.cib, facts.status)
     bare = {cover.node for cover in coverage.unfenceable()}.union(*(one.nodes for one in coverage.shared))

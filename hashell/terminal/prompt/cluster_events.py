@@ -14,7 +14,9 @@ from hashell.client.port import Client
 from hashell.errors import Unreachable, message_of
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import StatusReport
+from hashell.planning.failback.failovers import read_past
 from hashell.session.session import Session
+from hashell.status.overview import report_of
 from hashell.views.redaction.free_text import heard
 from hashell.views.redaction.typed import without_controls
 from hashelld.cib.document import Cib
@@ -100,9 +102,6 @@ class Watch(Follower):
             self.status, self.cib, self.trouble = status, cib, ""
             self._looked.set()
             if cib is not None and is_news:
-                from hashell.planning.failback.failovers import read_past
-                from hashell.status.overview import report_of
-
                 told, past = heard(status, lambda: cib.cib), read_past(client, status, cib.cib)
                 self.report = without_controls(report_of(told, cib.cib, past=past, has_cluster=not self._is_file))
             self._changed()

@@ -13,6 +13,7 @@ from hashell.files import typed_line
 from hashell.grammar.complete import SHOWN_MAX, choice_on_line
 from hashell.grammar.pasted import is_unfinished
 from hashell.grammar.scope import Scope
+from hashell.terminal.prompt.explain import explain
 from hashell.terminal.prompt.keys import CONTINUED, asks
 from hashell.views.theme import Theme
 
@@ -49,8 +50,6 @@ class DumbReader:
             if "\t" in line:
                 self._list(line.partition("\t")[0])
             elif line.endswith("?") and asks(line[:-1]):
-                from hashell.terminal.prompt.explain import explain
-
                 self._say(explain(line[:-1], self._scope, self._theme))
             else:
                 return line
