@@ -78,6 +78,8 @@ resource rebuild hashell.commands.resource.rebuild
   Make nodes PostgreSQL standbys, with a new copy.
 resource refresh hashell.commands.resource.failures
   Probe where resources run, and clear their failures.
+resource release hashell.commands.resource.release
+  Let a lost primary run on its node again.
 resource restart hashell.commands.resource.restart
   Stop a resource, and start it again.
 resource scores hashell.commands.resource.show

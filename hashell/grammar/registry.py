@@ -69,6 +69,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.resource.move",
             "hashell.commands.resource.failback",
             "hashell.commands.resource.failures",
+            "hashell.commands.resource.release",
             "hashell.commands.resource.parameters",
             "hashell.commands.resource.trace",
             "hashell.commands.resource.secret",

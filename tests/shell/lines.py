@@ -63,6 +63,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "resource operations": ("resource operations web",),
     "resource tree": ("resource tree", "resource tree queue"),
     "resource scores": ("resource scores",),
+    "resource release": ("resource release web node1 --yes",),
     "resource trace": ("resource trace web",),
     "resource untrace": ("resource trace web", "resource untrace web"),
     "resource why": ("resource why web",),

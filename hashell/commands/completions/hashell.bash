@@ -2,7 +2,7 @@
 
 _hashell_top=$'resource\nnode\nconfigure\ncluster\ncib\nmaintenance\nhistory\nra\nscript\ntools\noptions\nacknowledge\napply\ncheck\ncompletion\ndemo\ndescribe\nevents\nfailback\nhelp\nmetrics\nmon\npcs\nreport\nschema\nsimulate\nstatus\nundo\nverify\nversion\nweb'
 declare -gA _hashell_levels=(
-    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrebuild\nrefresh\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nutilization\nwhy\nhelp'
+    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrebuild\nrefresh\nrelease\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nutilization\nwhy\nhelp'
     ["node"]=$'attribute\nclearstate\ndelete\nfence\nfence-history\nmaintenance\nonline\npower\nready\nserver\nshow\nstandby\nstatus-attr\nutilization\nhelp'
     ["configure"]=$'acl_group\nacl_target\nalert\napply\nbundle\nclone\ncolocation\ncommit\ndefault-timeouts\ndelete\ndiff\nedit\nerase\nfencing_topology\nfilter\nget-property\ngraph\ngroup\nload\nlocation\nmerge\nmodgroup\nmonitor\nms\nnode\nop_defaults\norder\npreview\nprimitive\npromotable\nproperty\nredo\nrefresh\nrename\nresume\nrevert\nrole\nrollback\nrsc_defaults\nrsc_template\nrsc_ticket\nrsctest\nsave\nset\nshow\ntag\nundo\nungroup\nunset\nupdate\nupgrade\nvalidate-all\nverify\nxml\nhelp'
     ["cluster"]=$'add\nbackup\ncopy\ncrash-test\ndiff\ndisable\nenable\nexport\nhealth\nimport\ninit\njoin\nlinks\nqdisk\nquorum\nreadiness\nreconfigure\nremove\nreplace\nrestart\nrestore\nrolling\nrun\nsbd\nstart\nstatus\nstop\nticket\ntoken\nwait_for_startup\nhelp'
@@ -29,6 +29,7 @@ declare -gA _hashell_resources=(
     ["resource param"]=1
     ["resource promote"]=1
     ["resource rebuild"]=1
+    ["resource release"]=1
     ["resource restart"]=1
     ["resource scores"]=99
     ["resource start"]=99

@@ -162,6 +162,7 @@ WITHOUT_ROW = {
     "resource failback": "It names its obstacles itself: see test_answers.py.",
     "resource rebuild": "It names its obstacles itself: see tests/shell/cluster/rebuild/.",
     "resource refresh": "Probes run in spite of every obstacle.",
+    "resource release": "It only ends a hold.",
     "node maintenance": "Nothing hinders it.",
     "maintenance action": "It runs the agent itself.",
     **dict.fromkeys(("node fence", "node power", "node clearstate", "node delete"), "It is done, or it fails."),

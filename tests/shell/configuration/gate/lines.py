@@ -43,6 +43,7 @@ CHANGING: Final[dict[str, tuple[str, ...]]] = LINES | {
     "acknowledge": ("acknowledge",),
     "apply": ("configure save {tmp}/a.crm", "configure set web.port 81", "apply {tmp}/a.crm"),
     "demo": ("demo",),
+    "resource release": ("node attribute node2 set hashell-primary-web lost", "resource release web node2 --yes"),
     "web": ("web token backup --for 90d",),
     "simulate": ("simulate --graph {tmp}/plan.dot",),
     "resource clear": ("resource ban web", "resource clear web"),

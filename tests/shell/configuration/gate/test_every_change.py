@@ -159,6 +159,6 @@ def test_every_command_that_interrupts_a_service_is_among_these() -> None:
     own_words = {"failback", "cluster crash-test", "cluster restart", "node power", "node clearstate"}
     own_words |= {"cluster rolling"}
     no_service = {"node delete", "cluster remove", "cib reset", "cib delete", "tools remove", "cluster restore"}
-    no_service |= {"resource rebuild", "cluster replace"}
+    no_service |= {"resource rebuild", "resource release", "cluster replace"}
     interrupting = {path for path, one in COMMANDS.items() if one.is_exact}
     assert interrupting - set(LOSING) - set(MOVING) == own_words | no_service
