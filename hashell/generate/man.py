@@ -239,7 +239,8 @@ def shell_page() -> str:
         "## SECRETS",
         *_secrets(),
         "## LEVELS",
-        "Commands are grouped in levels. At the prompt, the name of a level takes you there, and `up` leaves it.",
+        "Commands are grouped in levels. At the prompt, the name of a level takes you there, and `up` leaves it. "
+        "A hint such as `node online node2` works in every level.",
         table(("Level", "What it is for"), ((code(name), sentence(help_)) for name, help_ in levels().items())),
         "## COMMANDS",
         "Common options, such as `--json` and `--dry-run`, are explained above. You can abbreviate command names, "

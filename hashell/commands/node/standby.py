@@ -146,6 +146,8 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
 
     The cluster does not start, stop or monitor anything on these nodes. The default is the node that the shell is
     connected to. End the maintenance with `node ready` or `off`, or limit it with `for 30min`.
+
+    In the level `node`, `maintenance off` ends the maintenance of the cluster if this node has none of its own.
     """
     asked = _read_request(session, nodes, is_all=all_)
     if nodes == ("off",) and not all_ and _means_cluster(session, asked):

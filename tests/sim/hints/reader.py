@@ -33,7 +33,13 @@ _LOOK = re.compile(r"(quorum| status|--help)$")
 """Forms of changing commands that only read."""
 _PROSE = re.compile(r"help|^history")
 """These print examples and past commands, which are no hints."""
-_JUDGED = {"--confirm": "powered off", "force-start": "powered off", "ticket grant": "other site", "double": "its data"}
+_JUDGED = {
+    "--confirm": "powered off",
+    "force-start": "powered off",
+    "ticket grant": "other site",
+    "double": "its data",
+    "resource release": "new copy of the data",
+}
 """Steps that can lose data, and what their line has to say before them."""
 
 

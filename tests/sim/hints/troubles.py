@@ -19,6 +19,7 @@ from tests.sim.hints.reader import Repairs
 from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import DISABLED, STOPPED
 from tests.sim.modes import Mode
+from tests.sim.scenarios.hold_steps import after_failover
 from tests.sim.scenarios.role_steps import say
 from tests.sim.scenarios.steps import configure
 
@@ -238,6 +239,7 @@ TROUBLES: dict[str, Trouble] = {
     "a copy is outdated": Trouble(
         _with_outdated_copy, "BEHIND,copy", {"resync": _everywhere("crm_attribute -p -v 10000")}
     ),
+    "a lost primary is held": Trouble(lambda: Scene(world=after_failover().world), "HELD,held"),
     "the old key is still there": Trouble(_after(_keys("new", "old")), "KEY,key", {"remove the old key": _keys("new")}),
     "a node is not upgraded": Trouble(
         _after(_install(FEATURES - {SELF_CHECK})), "VERSION,version", {"finish the upgrade": _install(FEATURES)}
