@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from pathlib import Path
 from typing import ClassVar
+from xml.etree import ElementTree as ET
 
 from tests.databases.connection import Connection
 from tests.databases.judge import Server
@@ -87,6 +88,13 @@ class Database(ABC):
     def prepare_full_start(self) -> None:
         """What an administrator has to do after all servers have been stopped."""
         return
+
+    def attribute(self, name: str) -> dict[str, str]:
+        """A permanent attribute on the nodes that run the cluster's daemon."""
+        running = self.stack.running()
+        cib = ET.fromstring(self.stack.shell(running[0], "configure", "show", "xml").ok().out)
+        pairs = ((node, cib.find(f".//nodes/node[@uname='{node}']//nvpair[@name='{name}']")) for node in running)
+        return {node: pair.attrib["value"] for node, pair in pairs if pair is not None}
 
     def socket_of(self, node: str) -> Path:
         """The socket of a server, as the real machine sees it."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from pathlib import Path
-from xml.etree import ElementTree as ET
 
 from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import CLONE, RESOURCE, Database, numbers
@@ -77,13 +76,6 @@ class PostgreSQL(Database):
     def rebuild(self, node: str) -> None:
         """The former primary may have commits that no standby got, so it cannot follow the new one."""
         self.stack.shell(self.stack.running()[0], "resource", "rebuild", CLONE, node, "--yes").ok()
-
-    def attribute(self, name: str) -> dict[str, str]:
-        """A permanent attribute on the nodes that run the cluster's daemon."""
-        running = self.stack.running()
-        cib = ET.fromstring(self.stack.shell(running[0], "configure", "show", "xml").ok().out)
-        pairs = ((node, cib.find(f".//nodes/node[@uname='{node}']//nvpair[@name='{name}']")) for node in running)
-        return {node: pair.attrib["value"] for node, pair in pairs if pair is not None}
 
 
 class Paf(PostgreSQL):

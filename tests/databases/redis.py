@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from tests.databases.connection import Connection, NoAnswer
-from tests.databases.database import Database, numbers
+from tests.databases.database import RESOURCE, Database, numbers
 from tests.databases.judge import Server
 from tests.databases.manual import PASSWORD
 
@@ -27,6 +27,11 @@ class Redis(Database):
     def install(self) -> None:
         for node in self.stack.names:
             self.sh(node, f"chown redis: {' '.join(self.own)} && systemctl enable --now redis-server")
+
+    def successors(self, primary: str, standbys: list[str]) -> list[str]:
+        """Pacemaker has no check of the replicas, and so no such attribute."""
+        states = self.attribute(f"{RESOURCE}-data-status")
+        return standbys if all(states.get(node, "CURRENT") == "CURRENT" for node in standbys) else []
 
     def remote_client(self, address: str) -> list[str]:
         return [*CLIENT, "-h", address]

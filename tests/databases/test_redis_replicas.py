@@ -11,8 +11,8 @@ import pytest
 from tests.databases.controls import hashell
 from tests.databases.day import Day, morning
 from tests.databases.redis import CLIENT, Redis
-from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.processes import send_signal
+from tests.labs.stacks.servers import HashelldLab
 
 
 BOUND_S = 10
@@ -20,9 +20,9 @@ BOUND_S = 10
 
 
 @pytest.mark.release
-@pytest.mark.needs("root", *Redis.needs)
+@pytest.mark.needs(*HashelldLab.needs, *Redis.needs)
 def test_a_replica_that_is_behind_is_not_promoted(tmp_path: Path) -> None:
-    with morning(Redis, Hashelld, tmp_path, deadtime_s=6) as day:
+    with morning(Redis, HashelldLab, tmp_path, deadtime_s=6) as day:
         for harm, accident in ((_lock_out, _power_cut), (_lock_out, _kill), (_freeze, _blackout)):
             primary, behind = day.primary, day.successors[0]
             harm(day, behind)

@@ -1,0 +1,45 @@
+"""PostgreSQL with PAF: a failback works, and the service waits where a promotion would lose rows."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.databases.controls import hashell
+from tests.databases.day import Day, morning
+from tests.databases.postgresql import Paf
+from tests.databases.steps import standby
+from tests.labs.hosts.netns import FLOATING
+from tests.labs.stacks.servers import HashelldLab
+
+
+@pytest.mark.release
+@pytest.mark.needs(*HashelldLab.needs, *Paf.needs)
+def test_the_only_good_standby_is_lost_with_the_primary(tmp_path: Path) -> None:
+    with morning(Paf, HashelldLab, tmp_path, deadtime_s=6) as day:
+        primary = day.primary
+        standby(day)
+        day.hashell("--yes", "failback")
+        day.settle(also=lambda: day.primary == primary)
+        day.hashell("cluster", "readiness")
+
+        behind, good = day.successors
+        day.database.sh(behind, f"ip route add blackhole {FLOATING}")
+        _await_status(day, f"resource rebuild db-ha {behind}")
+        assert "Not ready" in hashell(day.stack, "cluster", "readiness").out
+
+        day.may_be_fenced.add(primary)
+        for node in (primary, good):
+            day.stack.cut_power(node)
+        day.database.sh(behind, f"ip route delete blackhole {FLOATING}")
+        day.stack.boot(good)
+        day.wait(lambda: primary in day.stack.fenced and day.stack.is_idle(), "the primary is fenced")
+        _await_status(day, f"it may lack writes of the primary {primary}")
+        day.stack.boot(primary)
+        day.settle()
+        day.check_rows()
+
+
+def _await_status(day: Day, text: str) -> None:
+    day.wait(lambda: text in hashell(day.stack, "--json", "status").out, f"the status says: {text}")
