@@ -92,8 +92,6 @@ def own_folder(environment: Mapping[str, str], variable: str, below_home: str) -
 class Preference:
     """One preference: its environment variable, allowed values, default and help."""
 
-    __slots__ = ("default", "help", "values", "variable")
-
     def __init__(self, variable: str, help: str, values: tuple[str, ...] = (), default: str = "") -> None:  # noqa: A002
         self.variable = variable
         self.help = help

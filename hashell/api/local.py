@@ -71,8 +71,6 @@ class _Nowhere(TextIOBase):
 class _Silent(Progress):
     """Progress that nobody sees."""
 
-    __slots__ = ()
-
     def __init__(self) -> None:
         super().__init__(cast("TextIO", _Nowhere()))
 

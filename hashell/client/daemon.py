@@ -54,8 +54,6 @@ class DaemonSocket:
     importing it would slow down every command.
     """
 
-    __slots__ = ("_config", "_decoders", "owner", "path", "token")
-
     def __init__(self, path: str, *, config: str = CONFIG, token: str = "") -> None:
         self.path = path
         self.token = token

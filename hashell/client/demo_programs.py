@@ -18,8 +18,6 @@ from hashelld.model.resource import Agent
 class DemoPrograms(LocalPrograms):
     """The programs of the demo's node that a client talks to."""
 
-    __slots__ = ("_client", "_demo")
-
     def __init__(self, demo: str, client: Client) -> None:
         super().__init__(f"{demo}/{SECRETS}")
         self._demo = demo

@@ -22,8 +22,6 @@ from hashelld.wire.undecodable import UNDECODABLE
 class FileDraftStore:
     """Saves the draft for one cluster. If the disk is full or read-only, the draft is just not saved."""
 
-    __slots__ = ("_path",)
-
     def __init__(self, path: Path) -> None:
         self._path = path
 

@@ -23,8 +23,6 @@ class Follower(ABC):
     whoever shows its data would show old data as current.
     """
 
-    __slots__ = ("_connect", "_ended", "_retry_s", "_silence_ms", "_thread", "_woken")
-
     def __init__(
         self, name: str, connect: Callable[[], AbstractContextManager[Client]], *, silence_ms: int, retry_s: float
     ) -> None:

@@ -13,8 +13,6 @@ from hashelld.model.resource import Agent
 class HeldPrograms:
     """Answers what only reads. For anything else it calls `stop` with what would be done."""
 
-    __slots__ = ("_programs", "_stop")
-
     def __init__(self, programs: Programs, stop: Callable[[str], NoReturn]) -> None:
         self._programs = programs
         self._stop = stop

@@ -49,8 +49,6 @@ class OfflineClient:
     raises the file's epoch: programs compare it with the cluster's.
     """
 
-    __slots__ = ("_is_shadow", "_known", "_last", "_path", "_tell")
-
     def __init__(
         self, path: str, tell: Callable[[tuple[str, ...]], None] | None = None, *, is_shadow: bool = False
     ) -> None:

@@ -23,8 +23,6 @@ CACHED_MAX: Final = 16
 class Known:
     """The versions of one configuration that were read, to find the one that a commit is based on."""
 
-    __slots__ = ("_found",)
-
     def __init__(self) -> None:
         self._found: OrderedDict[Version, Cib] = OrderedDict()
 

@@ -18,8 +18,6 @@ from hashelld.model.secret import SecretRefused, told
 class LocalPrograms:
     """The programs of this machine."""
 
-    __slots__ = ("_secrets",)
-
     def __init__(self, secrets: str | None = None) -> None:
         self._secrets = secrets
         """The folder of the secrets, if it is not the one of this machine's hashelld."""

@@ -35,8 +35,6 @@ _PREFIX: Final = "shadow."
 class FileShadows:
     """The shadows of one cluster: its own in a folder that only their owner can read, and CIB files in another."""
 
-    __slots__ = ("_files", "folder")
-
     def __init__(self, folder: Path | None, files: Path | None = None) -> None:
         self.folder = folder
         self._files = files
@@ -134,8 +132,6 @@ def _remove(path: Path | None) -> None:
 
 class ShadowClient:
     """The client of a shadow."""
-
-    __slots__ = ("_known", "_live", "_name", "_shadows")
 
     def __init__(self, shadows: FileShadows, name: str, live: Client) -> None:
         self._shadows = shadows

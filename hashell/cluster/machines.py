@@ -60,8 +60,6 @@ def is_of_service(socket: str, toml: str) -> bool:
 class Machines:
     """The cluster of this machine: systemd runs its daemons, and ssh reaches the other nodes."""
 
-    __slots__ = ("_session",)
-
     def __init__(self, session: Session) -> None:
         self._session = session
 
@@ -183,8 +181,6 @@ class Machines:
 class OtherMachines(Machines):
     """A daemon with a socket of its own. Somebody else has started it: hashelld.service is another daemon."""
 
-    __slots__ = ()
-
     def folder(self, given: str | None, *, changes: bool = False) -> Path:
         """The folder of its socket, if hashelld.toml is there, as after `cluster init --dir`."""
         if given is not None:
@@ -221,8 +217,6 @@ class OtherMachines(Machines):
 class InstanceMachines(Machines):
     """The cluster of an arbiter that is one of several on this machine: hashelld@NAME.service runs it."""
 
-    __slots__ = ("_service",)
-
     def __init__(self, session: Session, service: Service) -> None:
         super().__init__(session)
         self._service = service
@@ -258,8 +252,6 @@ class InstanceMachines(Machines):
 class NoMachines(Machines):
     """A CIB file or a shadow has no machines."""
 
-    __slots__ = ()
-
     def folder(self, given: str | None, *, changes: bool = False) -> Path:
         """The files of this machine may be read, but not changed."""
         if given is None and changes:
@@ -280,8 +272,6 @@ class NoMachines(Machines):
 
 class DemoMachines(Machines):
     """The nodes of a demo: folders and processes that the demo supervises. Nothing else of this machine is touched."""
-
-    __slots__ = ("_demo",)
 
     def __init__(self, session: Session, demo: str) -> None:
         super().__init__(session)

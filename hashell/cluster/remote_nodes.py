@@ -172,8 +172,6 @@ def _steps_by_hand(path: Path, members: tuple[Member, ...], *, is_changed: bool)
 class _Addition:
     """Adds remote nodes to the cluster of hashelld.service."""
 
-    __slots__ = ("_members", "_names", "_plan", "_sbd", "_session", "_steps")
-
     def __init__(self, session: Session, plan: InitPlan, members: tuple[Member, ...]) -> None:
         self._session = session
         self._plan = plan

@@ -21,12 +21,8 @@ def _levels(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
     return [Candidate("..", "the level above"), *inner]
 
 
-def _subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return subjects(scope, before)
-
-
 LevelPath = Annotated[str, Kind(name="level", help="a level, .. or ../LEVEL", offer=_levels)]
-Subject = Annotated[str, Kind(name="topic", help="a command, a level, a topic, or any word", offer=_subjects)]
+Subject = Annotated[str, Kind(name="topic", help="a command, a level, a topic, or any word", offer=subjects)]
 
 
 @command(EVERYWHERE, "up", aliases=("end", "back", ".."), examples=("up",))

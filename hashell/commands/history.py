@@ -40,14 +40,6 @@ ENTRIES_ASKED = 10_000
 CLEAR = "clear"
 
 
-def _resources(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return object_candidates(scope, before)
-
-
-def _nodes(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return node_candidates(scope, before)
-
-
 def _versions(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     """The latest commits, the newest first, each with its time and command."""
     entries = scope.recent_entries()
@@ -70,9 +62,11 @@ def _moments(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
 
 # What is not there any more has a history, too: no name is refused.
 PastResource = Annotated[
-    str, Kind(name="resource", help="a resource's id, or a regular expression", offer=_resources, is_value=True)
+    str, Kind(name="resource", help="a resource's id, or a regular expression", offer=object_candidates, is_value=True)
 ]
-PastNode = Annotated[str, Kind(name="node", help="a node's name, or a regular expression", offer=_nodes, is_value=True)]
+PastNode = Annotated[
+    str, Kind(name="node", help="a node's name, or a regular expression", offer=node_candidates, is_value=True)
+]
 VersionRef = Annotated[
     str,
     Kind(name="version", help="a version or its number, as history log prints it; -1 is the newest", offer=_versions),

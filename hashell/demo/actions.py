@@ -40,8 +40,6 @@ _TRY: Final = "Try demo kill NODE, demo cut NODE, demo revive NODE, demo use NOD
 class RunningDemo:
     """The demo that a session talks to."""
 
-    __slots__ = ("_client", "_folder", "_session", "_states")
-
     def __init__(self, session: Session, doing: str) -> None:
         client = session.live_client
         if not isinstance(client, DemoClient):

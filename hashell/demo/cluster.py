@@ -39,8 +39,6 @@ def configuration(web_port: int, stickiness: int = 10) -> str:
 class Watcher:
     """A connection to the demo's cluster through the daemon of one node."""
 
-    __slots__ = ("_cluster", "_node", "session")
-
     def __init__(self, cluster: DemoCluster, node: DemoNode, progress: Progress | None = None) -> None:
         self._cluster = cluster
         self._node = node

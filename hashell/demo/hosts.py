@@ -39,8 +39,6 @@ class _Started(msgspec.Struct, frozen=True):
 class DemoHosts:
     """The `Hosts` of a demo. A method that returns a text returns why it failed, or an empty one."""
 
-    __slots__ = ("_client", "_demo", "_progress")
-
     def __init__(self, client: DemoClient, progress: Progress) -> None:
         self._client = client
         self._demo = demo_of(client.socket)

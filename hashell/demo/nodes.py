@@ -52,8 +52,6 @@ def program(module: str, *arguments: str) -> list[str]:
 class DemoNode:
     """One node: the process of its daemon, and its files."""
 
-    __slots__ = ("folder", "name", "port", "process")
-
     def __init__(self, name: NodeId, folder: Path, port: int) -> None:
         self.name = name
         self.folder = folder
@@ -77,8 +75,6 @@ class DemoNode:
 
 class DemoCluster:
     """Nodes in a temporary folder. Use it as a context manager: at its end, all is stopped and deleted."""
-
-    __slots__ = ("_sweeper", "folder", "nodes", "web_port")
 
     def __init__(self, names: tuple[NodeId, ...] = NAMES) -> None:
         ports = free_ports(len(names) + 1)

@@ -39,8 +39,6 @@ class Move(msgspec.Struct, frozen=True):
 class Poller:
     """Sends requests in its own thread. Use it as a context manager."""
 
-    __slots__ = ("_address", "_changed", "_is_ending", "_moves", "_newest", "_thread", "asked", "failed")
-
     def __init__(self, host: str, port: int) -> None:
         self._address = (host, port)
         self._changed = threading.Condition()

@@ -36,8 +36,6 @@ RENEW_S: Final = ISOLATION_MAX_MS / 1000 * 0.75
 class Supervisor:
     """Listens at the demo's control socket, in threads. Use it as a context manager, once the daemons are started."""
 
-    __slots__ = ("_cluster", "_due", "_is_ending", "_listener", "_lock", "_states", "_thread")
-
     def __init__(self, cluster: DemoCluster) -> None:
         self._cluster = cluster
         self._states: dict[str, State] = {node.name: "running" for node in cluster.nodes}

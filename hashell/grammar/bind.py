@@ -169,9 +169,6 @@ def bind(line: str, words: list[Word], target: Target, scope: Scope | None) -> C
 class _Binder:
     """Collects the arguments and mistakes of one line."""
 
-    __slots__ = ("arguments", "at", "command", "common", "line", "mistakes", "options", "rest", "scope", "texts",
-                 "wait_ms", "words")  # fmt: skip
-
     def __init__(self, line: str, command: Command, words: list[Word], used: int, scope: Scope | None) -> None:
         self.line = line
         self.command = command

@@ -61,8 +61,6 @@ class Entry:
     A block that is not marked itself has the fate of what is in it.
     """
 
-    __slots__ = ("_account", "fate", "inner", "outer", "reason", "where", "word")
-
     def __init__(self, account: Account, where: str, word: str, outer: Entry | None) -> None:
         self._account = account
         self.where, self.word, self.outer = where, word, outer
@@ -113,8 +111,6 @@ class Entry:
 
 class Account(Gaps):
     """The messages of an import, and the statements of all its files."""
-
-    __slots__ = ("_entries", "_losses")
 
     def __init__(self, *, is_trial: bool = False) -> None:
         super().__init__(is_trial=is_trial)

@@ -22,8 +22,6 @@ def attributes(pairs: Pairs) -> tuple[AttributeSet, ...]:
 class Names:
     """Creates unique ids: the second httpd becomes httpd-2. Also numbers the aliases of interfaces."""
 
-    __slots__ = ("_aliases", "_numbers", "_taken")
-
     def __init__(self) -> None:
         self._taken: set[str] = set(DEFAULT_SETS.values())
         self._numbers: dict[str, int] = {}

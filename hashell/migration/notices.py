@@ -18,8 +18,6 @@ class Remark(msgspec.Struct, frozen=True):
 class Messages:
     """Collects errors and notices, each with its file and, if known, its line."""
 
-    __slots__ = ("_errors", "_notices")
-
     def __init__(self) -> None:
         self._errors: list[str] = []
         self._notices: dict[str, Remark | None] = {}
@@ -53,8 +51,6 @@ class Messages:
 
 class Gaps(Messages):
     """What is missing is an error; in a trial, it is only told."""
-
-    __slots__ = ("_is_trial", "has_gaps", "is_elsewhere")
 
     def __init__(self, *, is_trial: bool = False) -> None:
         super().__init__()

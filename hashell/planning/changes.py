@@ -24,8 +24,6 @@ _FENCINGS: Final = {"on": "unfence", "off": "fence", "reboot": "fence"}
 class _Work:
     """The operations on one resource on one node."""
 
-    __slots__ = ("first", "last", "operations", "reasons", "starts_first")
-
     def __init__(self) -> None:
         self.operations: set[str] = set()
         self.reasons: list[str] = []

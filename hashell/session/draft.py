@@ -64,8 +64,6 @@ class Drafts:
     `applied` returns the cluster's configuration. `store` returns where drafts are saved at the moment, or None.
     """
 
-    __slots__ = ("_applied", "_current", "_is_trial", "_redo", "_store", "_undo", "places", "script_line")
-
     def __init__(self, applied: Callable[[], wire.CibIs], store: Callable[[], DraftStore | None]) -> None:
         self._applied = applied
         self._store = store

@@ -32,8 +32,6 @@ _ON_FILES: Final = frozenset(
 class Marking:
     """The marks of one session."""
 
-    __slots__ = ("_is_held", "_mark", "_needs_record", "is_automatic", "login")
-
     def __init__(self) -> None:
         name = os.environ.get("SUDO_USER", "")[:_LOGIN_LENGTH]
         self.login = "".join(letter if letter.isalnum() or letter in ".@-" else "_" for letter in name)

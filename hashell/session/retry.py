@@ -35,8 +35,6 @@ T = TypeVar("T")
 class Clock:
     """The time of a wait, and its pause between two looks. Tests pass a clock of their own."""
 
-    __slots__ = ("_rest_s",)
-
     def __init__(self, rest_s: float = REST_S) -> None:
         self._rest_s = rest_s
 
@@ -52,8 +50,6 @@ class Clock:
 class EventClock(Clock):
     """A clock whose pause ends with the next event of the cluster."""
 
-    __slots__ = ("_events",)
-
     def __init__(self, client: Client) -> None:
         super().__init__()
         self._events: Iterator[wire.Changed | None] = client.events(EVENT_MS)
@@ -66,8 +62,6 @@ class EventClock(Clock):
 class Patience(Clock):
     """How long to wait for a DC."""
 
-    __slots__ = ("limit_s",)
-
     def __init__(self, limit_s: float = LIMIT_S) -> None:
         super().__init__()
         self.limit_s = limit_s
@@ -75,8 +69,6 @@ class Patience(Clock):
 
 class NotYet:
     """What a look returns while the state is not reached, with what is missing."""
-
-    __slots__ = ("reason",)
 
     def __init__(self, reason: str = "") -> None:
         self.reason = reason

@@ -49,37 +49,6 @@ A = TypeVar("A", bound=wire.Answer)
 class Session:
     """The session of one user. Commands get it as their first argument."""
 
-    __slots__ = (
-        "_agents",
-        "_applied",
-        "_ask_user",
-        "_live",
-        "_make_progress",
-        "_planner",
-        "_programs",
-        "_progress",
-        "_seen",
-        "_status",
-        "client",
-        "command_line",
-        "draft_store",
-        "drafts",
-        "file",
-        "is_finished",
-        "is_in_procedure",
-        "lasting_options",
-        "level",
-        "marking",
-        "on_leave",
-        "options",
-        "patience",
-        "running",
-        "shadow",
-        "shadows",
-        "shows_waits",
-        "window",
-    )
-
     def __init__(
         self,
         client: Client,

@@ -35,8 +35,6 @@ _STATES: Final = {
 class Changes:
     """Give it each new report; it returns what has happened since the one before."""
 
-    __slots__ = ("_before", "_has_record", "_places", "_told")
-
     def __init__(self, report: StatusReport, *, has_record: bool) -> None:
         self._before = report
         self._places = _places(report, {})

@@ -46,8 +46,6 @@ def follow(
 class News:
     """What has happened in the cluster since it was looked at last. Routine is left out, unless it is wanted."""
 
-    __slots__ = ("_changes", "_seen", "_wants_routine")
-
     def __init__(self, session: Session, seen: Version | None = None, *, wants_routine: bool = False) -> None:
         known = _history(session, GetHistory(1, with_incidents=True))
         self._changes = Changes(_report(session), has_record=known.incidents is not None)

@@ -42,8 +42,6 @@ def progress_here(*, as_json: bool, shows_waits: bool, logs_steps: bool = False)
 class Progress:
     """Writes steps and events to `stream`, with the time since the first line. Shows waits on `terminal`, if any."""
 
-    __slots__ = ("_begun_s", "_log", "_logged", "_plain_width", "_spinner", "_spins", "_stream", "_terminal", "_theme")
-
     def __init__(
         self, stream: TextIO, terminal: TextIO | None = None, *, spins: bool = False, log: TextIO | None = None
     ) -> None:

@@ -41,8 +41,6 @@ _LOCAL_MODES: Final = 3
 class Spinner:
     """Draws a spinner, a text and the elapsed time from a thread, so that it also turns while the command blocks."""
 
-    __slots__ = ("_begun_s", "_drawn", "_ended", "_lock", "_stream", "_thread", "_unread", "steps", "text")
-
     def __init__(self, stream: TextIO, text: str) -> None:
         self.text = text
         """What is waited for; the next frame shows a change."""

@@ -55,8 +55,6 @@ _SPELLED: Final = str.maketrans({"…": "...", "·": "-", "→": "->"})
 class Theme:
     """The format of a stream: with or without colour, with Unicode or ASCII marks, and its width in columns."""
 
-    __slots__ = ("_codes", "_marks", "has_colour", "has_unicode", "width")
-
     def __init__(
         self, *, has_colour: bool = False, has_unicode: bool = True, width: int = 80, palette: str = "default"
     ) -> None:

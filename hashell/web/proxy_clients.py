@@ -49,8 +49,6 @@ def word_to_type(request: wire.Request, here: str) -> str:
 class ProxyClient:
     """Passes everything on to the cluster. The kinds below change what they have to."""
 
-    __slots__ = ("client", "user")
-
     def __init__(self, client: Client, user: str = "") -> None:
         self.client = client
         self.user: str = client.user if isinstance(client, ProxyClient) else user
@@ -109,8 +107,6 @@ class ProxyClient:
 class ReadOnlyClient(ProxyClient):
     """Lets a command read, and stops it before it changes anything."""
 
-    __slots__ = ()
-
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         """The answer to a question; a change raises `Stopped`."""
         if isinstance(request, wire.RecordCommand):
@@ -126,8 +122,6 @@ class ChangingClient(ProxyClient):
     `seen` is the version that the user saw: if one of the changed objects is newer, nothing is done. `confirmed` is
     what the user typed to agree (None: not asked). With `key`, a repeated request is recognized by the cluster.
     """
-
-    __slots__ = ("_confirmed", "_key", "_seen", "committed", "refused")
 
     def __init__(
         self, client: Client, *, seen: Version | None = None, confirmed: str | None = None, key: str = ""
@@ -175,8 +169,6 @@ class ChangingClient(ProxyClient):
 
 class CollectingClient(ProxyClient):
     """Collects the commits of several commands in memory, so that they become one."""
-
-    __slots__ = ("cib", "original", "serial")
 
     def __init__(self, client: Client, original: wire.CibIs) -> None:
         super().__init__(client)

@@ -80,8 +80,6 @@ def _size() -> tuple[int, int]:
 class Console:
     """Serves one command that has begun."""
 
-    __slots__ = ("_as_json", "_asked", "_interrupts", "_link", "_needs", "_sends_keys", "goes_on")
-
     def __init__(self, link: Link, needs: Needs, screen: Screen, *, as_json: bool) -> None:
         self._as_json = as_json
         self._link = link

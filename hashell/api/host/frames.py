@@ -151,8 +151,6 @@ class Closed(Exception):
 class Channel:
     """Frames on two descriptors: each is its length, and then MessagePack."""
 
-    __slots__ = ("_decoder", "_frames", "_sink", "_unread", "source")
-
     def __init__(self, source: int, sink: int) -> None:
         self.source = source
         self._sink = sink

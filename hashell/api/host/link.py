@@ -104,8 +104,6 @@ def request_for(argv: Sequence[str], needs: Needs, screen: Screen, more: Mapping
 class Link:
     """One run of ssh. After `close`, the host interrupts a command that still runs."""
 
-    __slots__ = ("_errors", "_process", "_said", "boot", "channel", "host")
-
     def __init__(self, host: str, manner: Manner, connect_s: int) -> None:
         ssh = shutil.which(SSH)
         if ssh is None:

@@ -116,8 +116,6 @@ def _trouble(chosen: Callable[[], BackEnd]) -> str:
 class _Relay:
     """Starts the command, and carries all between it and the caller."""
 
-    __slots__ = ("_caller", "_child", "_keys", "_outputs", "_screen", "_sinks")
-
     def __init__(self, caller: Channel, screen: Screen) -> None:
         self._caller = caller
         self._screen = screen
@@ -268,8 +266,6 @@ def _text_stream(descriptor: int, encoding: str, errors: str | None) -> io.TextI
 
 class _Caller:
     """The `hashell.caller.Caller` of the command."""
-
-    __slots__ = ("_names_file", "_number", "_paths", "_relay")
 
     def __init__(self, relay: Channel, request: Request) -> None:
         self._relay = relay

@@ -28,8 +28,6 @@ NO_DIGEST: Final = ""
 class PacemakerClient:
     """The client of the Pacemaker on this node. Do not share it between threads."""
 
-    __slots__ = ("_archive", "_commits", "_events", "_reader", "_status_reader")
-
     def __init__(self) -> None:
         self._reader = Reader()
         self._archive: Archive | None = None

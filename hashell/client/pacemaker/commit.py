@@ -54,8 +54,6 @@ WARNING: Final = (
 class Commits:
     """Makes commits, and remembers them in case that an answer is lost."""
 
-    __slots__ = ("_reader", "_sent")
-
     def __init__(self, reader: Reader) -> None:
         self._reader = reader
         self._sent: OrderedDict[str, Sent] = OrderedDict()

@@ -26,8 +26,6 @@ _VERSION: Final = re.compile(r'\b(epoch|num_updates|admin_epoch)="(\d+)"')
 class Events:
     """Follows the changes of one cluster."""
 
-    __slots__ = ("_listener", "_seen", "_tried_s")
-
     def __init__(self) -> None:
         self._listener: Listener | None = None
         self._tried_s = 0.0

@@ -47,8 +47,6 @@ class Copy(msgspec.Struct, frozen=True):
 class Archive:
     """The copies on this node. A copy is read only once."""
 
-    __slots__ = ("_folder", "_read")
-
     def __init__(self, folder: Path = FOLDER) -> None:
         self._folder = folder
         self._read: dict[tuple[str, int], Copy | None] = {}

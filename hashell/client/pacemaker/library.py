@@ -24,8 +24,6 @@ class Deaf(Exception):
 class Listener:
     """A connection that receives a message for every change. It belongs to one thread."""
 
-    __slots__ = ("_ipc", "_library")
-
     def __init__(self) -> None:
         self._ipc: int | None = None
         try:

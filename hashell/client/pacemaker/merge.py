@@ -57,8 +57,6 @@ def filled(element: Element, contents: Sequence[Content]) -> Element:
 class Merge:
     """Merges the change between two outputs of the writer into the cluster's tree."""
 
-    __slots__ = ("_old", "_real")
-
     def __init__(self, old: Element, real: Element) -> None:
         self._old = _resources(old)
         self._real = _resources(real)

@@ -19,8 +19,6 @@ CONFIGURATION: Final = "/cib/configuration"
 class Patch:
     """Collects the changes of one commit."""
 
-    __slots__ = ("_added", "_first")
-
     def __init__(self, before: Element, after: Element) -> None:
         self._first: list[Element] = []
         self._added: list[Element] = []

@@ -40,8 +40,6 @@ class Snapshot(msgspec.Struct, frozen=True):
 class Reader:
     """Reads the CIB, and parses its configuration only when that has changed."""
 
-    __slots__ = ("_last", "_used_s", "known")
-
     def __init__(self) -> None:
         self.known = Known()
         """The configurations that were read: a commit is based on one of them."""

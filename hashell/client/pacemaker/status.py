@@ -43,8 +43,6 @@ _AT_REST: Final = ("S_IDLE", "S_NOT_DC")
 class StatusReader:
     """Reports the status. It remembers the name of this node."""
 
-    __slots__ = ("_here",)
-
     def __init__(self) -> None:
         self._here: NodeId | None = None
 

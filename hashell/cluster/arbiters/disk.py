@@ -28,8 +28,6 @@ _HERE: Final = ""
 class NewDisk:
     """What is at a path of this node."""
 
-    __slots__ = ("_content", "_path", "_session", "image")
-
     def __init__(self, session: Session, path: str) -> None:
         """`Refused` if it cannot be read."""
         self._session, self._path = session, path

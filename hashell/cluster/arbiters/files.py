@@ -45,8 +45,6 @@ def await_restarts(session: Session) -> None:
 class Files:
     """The files and daemons of the nodes, without those of the arbiter."""
 
-    __slots__ = ("_here", "_session", "before", "nodes", "others")
-
     def __init__(self, session: Session) -> None:
         """`Refused` says why this shell cannot change them."""
         machines = machines_of(session)

@@ -39,8 +39,6 @@ _RENAME: Final = Script.beside(__file__, "rename.sh")
 class ArbiterHost:
     """The machine at the addresses of an arbiter, as this cluster sees it."""
 
-    __slots__ = ("_host", "_machines", "_ours", "_session", "_toml", "_way")
-
     def __init__(self, session: Session, member: Member, *, is_new: bool) -> None:
         """`Refused` says why ssh does not reach it."""
         self._session, self._machines = session, machines_of(session)

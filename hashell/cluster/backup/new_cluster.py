@@ -41,8 +41,6 @@ CHANGE_MS: Final = 60_000
 class NewCluster:
     """The cluster whose daemons a restore has started."""
 
-    __slots__ = ("_backup", "_layout", "_run", "_session")
-
     def __init__(self, session: Session, backup: Backup, layout: Layout, run: Recording) -> None:
         self._run = run
         self._session = session

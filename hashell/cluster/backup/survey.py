@@ -95,8 +95,6 @@ def arbiter_service(backup: Backup, layout: Layout, runner: Runner) -> Service:
 class Surveyor:
     """Looks at the machines for one backup."""
 
-    __slots__ = ("_arbiters", "_backup", "_here", "_layout", "_read")
-
     def __init__(self, backup: Backup, layout: Layout, runner: Runner) -> None:
         self._backup = backup
         self._layout = layout

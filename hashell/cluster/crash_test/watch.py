@@ -33,8 +33,6 @@ class NotSeen(Exception):
 class Watch:
     """The progress of one crash test."""
 
-    __slots__ = ("_begun", "_clock", "_progress", "session", "steps", "within_ms", "wrong")
-
     def __init__(self, session: Session, clock: Clock, within_ms: int) -> None:
         self.session = session
         self.within_ms = within_ms

@@ -87,8 +87,6 @@ class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
 class Steps:
     """The steps for one plan."""
 
-    __slots__ = ("_plan", "_progress", "_runner", "_session", "_wanted")
-
     def __init__(self, session: Session, plan: InitPlan, *, checks_files: bool = True) -> None:
         """Without `checks_files`, the caller judges the hashelld.toml that a machine has."""
         self._session = session

@@ -51,8 +51,6 @@ class Unmet(Exception):
 class Facts:
     """The answers of one node. Its questions raise `Unknown` if the node could not tell."""
 
-    __slots__ = ("_answers", "_open", "node")
-
     def __init__(self, node: str) -> None:
         self.node = node
         self._answers: dict[tuple[Topic, str], tuple[bool, bytes]] = {}

@@ -64,19 +64,6 @@ _STOPPED: Final = (HashellError, Unplannable, OSError, KeyboardInterrupt)
 class Change:
     """One change, with the way back."""
 
-    __slots__ = (
-        "_before",
-        "_has_lapses",
-        "_is_touched",
-        "_nodes",
-        "_plan",
-        "_session",
-        "_sockets",
-        "_within_s",
-        "is_undone",
-        "warnings",
-    )
-
     def __init__(self, session: Session, nodes: Nodes, plan: ReconfigurePlan, within_s: float) -> None:
         self._session = session
         self._nodes = nodes

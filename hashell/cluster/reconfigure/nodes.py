@@ -87,8 +87,6 @@ class _Report(msgspec.Struct):
 class Nodes:
     """The machines of the cluster. ssh goes to whichever name or address of a node has answered first."""
 
-    __slots__ = ("_runner", "routes", "services")
-
     def __init__(self, runner: Runner) -> None:
         self._runner = runner
         self.routes: dict[str, str] = {}

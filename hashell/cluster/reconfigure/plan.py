@@ -86,8 +86,6 @@ class ReconfigurePlan(msgspec.Struct, frozen=True, kw_only=True):
 class Planner:
     """Examines the cluster and its machines for one change."""
 
-    __slots__ = ("_cib", "_nodes", "_notes", "_request", "_session", "_status", "_surveys")
-
     def __init__(self, session: Session, nodes: Nodes, request: ReconfigureRequest) -> None:
         self._session = session
         self._nodes = nodes

@@ -33,8 +33,6 @@ class Displaced(Failed):
 class RecordStore:
     """Each change of the record is made only if nobody else has changed it: so only one shell carries a run out."""
 
-    __slots__ = ("_version", "clock", "session", "stored", "within_ms")
-
     def __init__(self, session: Session, clock: Clock, within_ms: int) -> None:
         self.session = session
         self.clock = clock

@@ -71,8 +71,6 @@ class RollingPlan(msgspec.Struct, frozen=True, kw_only=True):
 class Run:
     """One call of the command."""
 
-    __slots__ = ("_hosts", "_request", "_session", "_store")
-
     def __init__(self, session: Session, hosts: Hosts, request: RollingRequest, clock: Clock) -> None:
         self._session = session
         self._hosts = hosts

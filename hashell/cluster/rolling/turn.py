@@ -42,8 +42,6 @@ class Rebooting(Exception):
 class Turns:
     """Takes the nodes through their stages. A failure raises `Failed` or `TimedOut`."""
 
-    __slots__ = ("_excused", "_hosts", "_is_forced", "_line", "_progress", "_store")
-
     def __init__(self, store: RecordStore, hosts: Hosts, line: str, excused: Iterable[Obstacle]) -> None:
         self._store = store
         self._hosts = hosts

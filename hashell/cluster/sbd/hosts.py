@@ -30,8 +30,6 @@ def as_configured(_node: str, machine: Machine) -> tuple[Sequence[str], str]:
 class Hosts:
     """Some nodes. `ways` has the names and addresses by which ssh may reach each; none means this machine."""
 
-    __slots__ = ("_runner", "_session", "_ways")
-
     def __init__(self, session: Session, ways: Mapping[str, Iterable[str]]) -> None:
         self._session = session
         self._runner = machines_of(session).runner()

@@ -70,8 +70,6 @@ def _is_steering(item: Object) -> bool:
 class _Keeper:
     """Goes through the objects that there are, and notes what it keeps."""
 
-    __slots__ = ("_before", "_named", "_wanted", "kept")
-
     def __init__(self, before: Cib, wanted: Cib, given: Sequence[Object]) -> None:
         self._before = before
         self._wanted = wanted

@@ -31,8 +31,6 @@ WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is n
 class Gate:
     """Sees the changes of one command."""
 
-    __slots__ = ("_agreed", "_forecast", "_implies_goals", "_is_told", "_seen", "_unforeseen", "settings")
-
     def __init__(self, *, implies_goals: bool = False) -> None:
         self._implies_goals = implies_goals
         """The command states no goals: they follow from its edits."""

@@ -62,8 +62,6 @@ class _Watch(msgspec.Struct, frozen=True, kw_only=True):
 class Checks:
     """Finds the checks, and takes those that a VRRP instance uses."""
 
-    __slots__ = ("_cib", "_inventory", "_messages", "_watches")
-
     def __init__(self, cib: Cib, inventory: Inventory, messages: Messages) -> None:
         self._messages = messages
         self._cib = cib

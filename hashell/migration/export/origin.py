@@ -46,8 +46,6 @@ class File(msgspec.Struct, frozen=True, kw_only=True):
 class OwnFile:
     """What is written in hashelld.toml, and where."""
 
-    __slots__ = ("_keys", "_name")
-
     def __init__(self, text: str, name: str) -> None:
         self._name = name
         self._keys: dict[str, int] = {}

@@ -62,8 +62,6 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
 class Inventory:
     """The configuration, and which of its objects are carried over. All others are named at the end."""
 
-    __slots__ = ("_attributes", "_cib", "_messages", "_properties", "_taken")
-
     def __init__(self, cib: Cib, messages: Messages) -> None:
         self._cib = cib
         self._messages = messages

@@ -78,8 +78,6 @@ class HaCf(msgspec.Struct, frozen=True, kw_only=True):
 class _Reading:
     """Looks up the statements of the file by name."""
 
-    __slots__ = ("account", "entries", "statements")
-
     def __init__(self, statements: tuple[Statement, ...], account: Account) -> None:
         self.statements = statements
         self.account = account

@@ -72,8 +72,6 @@ class MoveSnapshot(msgspec.Struct, frozen=True, kw_only=True):
 class Nodes:
     """All nodes of the cluster, this one among them."""
 
-    __slots__ = ("_session", "members", "own")
-
     def __init__(self, session: Session, members: tuple[Member, ...], own: str) -> None:
         self._session = session
         self.members = members

@@ -50,8 +50,6 @@ class Step(msgspec.Struct, frozen=True, kw_only=True):
 class Move:
     """One move, from the old software to the new one."""
 
-    __slots__ = ("_new", "_nodes", "_old", "_progress", "_record", "_session", "_target")
-
     def __init__(self, session: Session, nodes: Nodes, record: MoveRecord, old: Stack, target: Target) -> None:
         self._session = session
         self._nodes = nodes

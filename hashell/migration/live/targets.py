@@ -95,8 +95,6 @@ def bound_resources(cib: Cib) -> Iterator[str]:
 class ToHashelld:
     """Nodes, links and quorum come from corosync.conf."""
 
-    __slots__ = ("_found", "_sbd", "_session", "notes", "notices")
-
     def __init__(self, session: Session, servers: Mapping[str, str]) -> None:
         """`servers` are the remote nodes, each with its host name or address."""
         if not COROSYNC.exists():
@@ -184,8 +182,6 @@ def _address(name: str, server: str) -> str:
 
 class ToPacemaker:
     """corosync.conf is written, unless it already names the same nodes."""
-
-    __slots__ = ("_conf", "_is_kept", "_session", "members", "notes", "notices")
 
     def __init__(self, session: Session, named: Collection[str]) -> None:
         """Of the remote nodes in hashelld.toml, only those that are `named` belong to the cluster."""

@@ -50,8 +50,6 @@ Tell = Callable[[Told], None]
 class Worker(Follower):
     """Runs the threads, which all call `tell`. While they run, nothing else may use the session."""
 
-    __slots__ = ("_answers", "_asked_s", "_changing", "_looked_s", "_news", "_report", "_session", "_tell")
-
     def __init__(self, session: Session, tell: Tell) -> None:
         super().__init__("hashell-mon", lambda: nullcontext(session.client), silence_ms=EVENT_MS, retry_s=RETRY_S)
         self._session = session
@@ -209,8 +207,6 @@ class _Stream(io.StringIO):
 
 class _Telling(Progress):
     """The progress of a job, which goes to the screen."""
-
-    __slots__ = ("_tell", "_ticket")
 
     def __init__(self, ticket: int, tell: Tell) -> None:
         super().__init__(_Stream(lambda text: tell(Said(ticket, text))))

@@ -18,17 +18,6 @@ if TYPE_CHECKING:
 class LiveCheck:
     """Keeps the remarks of the last check. If several lines wait for a check, only the newest is checked."""
 
-    __slots__ = (
-        "_changed",
-        "_checked",
-        "_is_ended",
-        "_remarks",
-        "_scope",
-        "_thread",
-        "_wanted",
-        "_woken",
-    )
-
     def __init__(self, scope: Scope, changed: Callable[[], None]) -> None:
         self._scope = scope
         self._changed = changed

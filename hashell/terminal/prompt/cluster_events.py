@@ -41,8 +41,6 @@ class Watch(Follower):
     Other threads may read its attributes at any time: their values are replaced, never modified.
     """
 
-    __slots__ = ("_changed", "_looked", "_make_client", "_silences", "cib", "report", "status", "trouble")
-
     def __init__(self, make_client: Callable[[], Client], changed: Callable[[], None]) -> None:
         super().__init__("hashell-watch", lambda: closing(make_client()), silence_ms=REFRESH_MS, retry_s=RETRY_S)
         self._changed = changed
@@ -116,8 +114,6 @@ def _timeless(status: StatusIs) -> StatusIs:
 class CachedAgents:
     """Caches the installed agents for a minute: a search at every key press would be too slow."""
 
-    __slots__ = ("_found", "_looked_s", "_source")
-
     def __init__(self, source: AgentSource) -> None:
         self._source = source
         self._found: tuple[tuple[str, str], ...] = ()
@@ -141,8 +137,6 @@ class CachedAgents:
 
 class WatchedScope:
     """The scope of completion at the prompt: the session's level and draft, and the watch's newest configuration."""
-
-    __slots__ = ("_agents", "_entries", "_session", "_watch")
 
     def __init__(self, session: Session, watch: Watch) -> None:
         self._session = session

@@ -21,8 +21,6 @@ from hashell.views.theme import Theme
 class DumbReader:
     """Reads lines from one stream, and writes prompts and lists to another."""
 
-    __slots__ = ("_history", "_input", "_output", "_scope", "_theme")
-
     def __init__(self, scope: Scope, history: History, theme: Theme, streams: tuple[TextIO, TextIO]) -> None:
         self._scope = scope
         self._history = history

@@ -69,19 +69,6 @@ def run_prompt(session: Session, make_client: Callable[[], Client], run_line: Ru
 class Prompt:
     """The prompt on one terminal."""
 
-    __slots__ = (
-        "_check",
-        "_dumb",
-        "_left",
-        "_lexers",
-        "_prompt",
-        "_run_line",
-        "_scope",
-        "_session",
-        "_settings",
-        "_watch",
-    )
-
     def __init__(
         self, session: Session, make_client: Callable[[], Client], run_line: RunLine, settings: Settings
     ) -> None:

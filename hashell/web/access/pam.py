@@ -48,8 +48,6 @@ class Pam:
     Modules of PAM need not be safe with threads: use one at a time.
     """
 
-    __slots__ = ("_folder", "_libc", "_library", "_service")
-
     def __init__(self, service: str, folder: str = "") -> None:
         self._service = service.encode()
         self._folder = folder.encode()

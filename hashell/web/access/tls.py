@@ -12,8 +12,6 @@ from hashell.errors import Refused
 class Certificate:
     """A certificate with its chain, and its private key. `context` is for the server."""
 
-    __slots__ = ("_files", "context")
-
     def __init__(self, certificate: str, key: str) -> None:
         self._files = (certificate, key)
         self.context = _empty_context()

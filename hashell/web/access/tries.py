@@ -37,8 +37,6 @@ class Tries:
     They do not count by user alone: then anybody could keep an administrator out by typing wrong passwords.
     """
 
-    __slots__ = ("_failures",)
-
     def __init__(self) -> None:
         self._failures: OrderedDict[tuple[str, str], _Failures] = OrderedDict()
 

@@ -48,8 +48,6 @@ class Wanted(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class Answers:
     """The first answers to requests with an Idempotency-Key, also to those that are still running."""
 
-    __slots__ = ("_known",)
-
     def __init__(self) -> None:
         self._known: OrderedDict[tuple[str, str], tuple[Wanted, asyncio.Future[Ran]]] = OrderedDict()
 

@@ -16,8 +16,6 @@ EVENT_QUEUE_MAX: Final = 1_000
 class EventQueue:
     """Of each piece of a page only the newest content waits, so that a slow reader costs little."""
 
-    __slots__ = ("_events", "_pieces", "_ready", "_told", "is_closed")
-
     def __init__(self) -> None:
         self._ready = asyncio.Event()
         self._pieces: dict[str, str] = {}

@@ -35,8 +35,6 @@ A = TypeVar("A")
 class Topic:
     """One address as one user sees it, and the open pages that show it."""
 
-    __slots__ = ("pieces", "queues")
-
     def __init__(self) -> None:
         self.pieces: dict[str, str] = {}
         self.queues: set[EventQueue] = set()
@@ -44,8 +42,6 @@ class Topic:
 
 class Audience:
     """Everything that one user has open. Its methods wait for the cluster."""
-
-    __slots__ = ("followers", "news", "topics", "user_client")
 
     def __init__(self, user_client: UserClient) -> None:
         self.user_client = user_client

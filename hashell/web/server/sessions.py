@@ -53,8 +53,6 @@ class SignInMethod(Protocol):
 class OwnSignIn:
     """Signs in whoever has one of the keys that this process printed, as the user of this process."""
 
-    __slots__ = ("_keys", "_person", "takes_passwords", "used")
-
     def __init__(self, person: Person) -> None:
         self.takes_passwords = False
         self._person = person
@@ -102,8 +100,6 @@ class SignedIn(msgspec.Struct, frozen=True):
 
 class Sessions:
     """The sessions of all browsers, by the hash of the id in their cookie. Times are monotonic seconds."""
-
-    __slots__ = ("_known", "_secret")
 
     def __init__(self, secret: bytes) -> None:
         self._secret = secret

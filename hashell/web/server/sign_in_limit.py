@@ -20,8 +20,6 @@ A = TypeVar("A")
 class SignInLimit:
     """Runs sign-ins in threads. If there are too many, the next one is refused for now."""
 
-    __slots__ = ("_taken", "_threads")
-
     def __init__(self, threads: Executor) -> None:
         self._threads = threads
         self._taken: list[str] = []

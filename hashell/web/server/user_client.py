@@ -36,8 +36,6 @@ A = TypeVar("A")
 class CachingClient(ProxyClient):
     """Asks the cluster once for what several pages show, until something changes: `changes` counts that."""
 
-    __slots__ = ("_answers", "_changes", "_cib", "_read_s", "_seen")
-
     def __init__(self, client: Client, changes: Callable[[], int]) -> None:
         super().__init__(client)
         self._changes = changes
@@ -78,8 +76,6 @@ class CachingClient(ProxyClient):
 
 class UserClient:
     """Reads and acts for one user. Nothing that it returns or raises for a browser has a secret."""
-
-    __slots__ = ("_acting", "_agents", "_lock", "_reader", "_session", "_used_s", "person")
 
     def __init__(self, person: Person, agents: AgentSource | None, changes: Callable[[], int]) -> None:
         self.person = person

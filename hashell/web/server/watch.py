@@ -22,8 +22,6 @@ LOG: Final = logging.getLogger("hashell.web")
 class Watch(Follower):
     """Calls `changed` when something may have changed, and `lost` while the cluster does not answer; in its thread."""
 
-    __slots__ = ("_changed", "_lost", "_pid")
-
     def __init__(
         self, connect: Callable[[], Client], changed: Callable[[], object], lost: Callable[[], object]
     ) -> None:

@@ -104,8 +104,6 @@ class Hosts(Protocol):
 class SshHosts:
     """The machines as ssh reaches them. Scripts run with the rights of the login, as the user's command has to."""
 
-    __slots__ = ("_cluster", "_common", "_runner", "_service")
-
     def __init__(self, session: Session, folder: str = FOLDER) -> None:
         machines = machines_of(session)
         machines.require_system("cluster rolling")

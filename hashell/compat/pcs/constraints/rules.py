@@ -38,8 +38,6 @@ def parse(words: Iterable[str]) -> Rule:
 class _Reader:
     """Reads from left to right; `and` and `or` are equally strong, as in pcs."""
 
-    __slots__ = ("rest", "text")
-
     def __init__(self, words: list[str]) -> None:
         self.text = " ".join(words)
         self.rest = [piece for word in words for piece in (_PIECES.findall(word) if _has_syntax(word) else [word])]
