@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import Callable, Iterator
-from functools import cache
+from functools import cache, cached_property
 from types import FunctionType
 from typing import Final, ParamSpec, TypeVar, cast
 
@@ -27,114 +27,26 @@ R = TypeVar("R")
 
 
 class Level(msgspec.Struct, frozen=True, kw_only=True):
-    """A level of the prompt, and the modules that define its commands."""
+    """A level of the prompt."""
 
     help: str
-    modules: tuple[str, ...]
     aliases: tuple[str, ...] = ()
 
 
 LEVELS: Final[dict[str, Level]] = {
-    "": Level(
-        help="the top",
-        modules=(
-            "hashell.commands.apply.command",
-            "hashell.commands.verify",
-            "hashell.commands.status",
-            "hashell.commands.describe",
-            "hashell.commands.check",
-            "hashell.commands.acknowledge",
-            "hashell.commands.metrics",
-            "hashell.commands.mon",
-            "hashell.commands.failback",
-            "hashell.commands.undo.command",
-            "hashell.commands.events",
-            "hashell.web.command",
-            "hashell.commands.simulate",
-            "hashell.commands.demo",
-            "hashell.commands.report",
-            "hashell.commands.pcs",
-            "hashell.commands.schema",
-            "hashell.commands.completion",
-        ),
-    ),
-    "resource": Level(
-        help="start, stop and move what the cluster runs",
-        modules=(
-            "hashell.commands.resource.start_stop",
-            "hashell.commands.resource.rebuild",
-            "hashell.commands.resource.restart",
-            "hashell.commands.resource.show",
-            "hashell.commands.resource.tree",
-            "hashell.commands.resource.move",
-            "hashell.commands.resource.failback",
-            "hashell.commands.resource.failures",
-            "hashell.commands.resource.release",
-            "hashell.commands.resource.parameters",
-            "hashell.commands.resource.trace",
-            "hashell.commands.resource.secret",
-        ),
-        aliases=("rsc",),
-    ),
-    "node": Level(
-        help="standby, fencing and attributes of the machines",
-        modules=(
-            "hashell.commands.node.standby",
-            "hashell.commands.node.show",
-            "hashell.commands.node.fence",
-            "hashell.commands.node.power",
-            "hashell.commands.node.attributes",
-            "hashell.commands.node.delete",
-        ),
-    ),
-    "configure": Level(
-        help="edit the configuration in a draft, and commit it",
-        modules=(
-            "hashell.commands.configure.show",
-            "hashell.commands.configure.commit",
-            "hashell.commands.configure.statements",
-            "hashell.commands.configure.objects",
-            "hashell.commands.configure.draft",
-            "hashell.commands.configure.edit",
-            "hashell.commands.configure.files",
-            "hashell.commands.configure.agents",
-            "hashell.commands.configure.upgrade",
-            "hashell.commands.configure.rollback",
-        ),
-        aliases=("cf", "cfg"),
-    ),
-    "cluster": Level(
-        help="setup, daemons, quorum, patching and backup",
-        modules=(
-            "hashell.commands.cluster.status",
-            "hashell.commands.cluster.health",
-            "hashell.commands.cluster.readiness",
-            "hashell.commands.cluster.daemon",
-            "hashell.commands.cluster.run",
-            "hashell.commands.cluster.rolling",
-            "hashell.commands.cluster.init",
-            "hashell.commands.cluster.exports",
-            "hashell.commands.cluster.imports",
-            "hashell.commands.cluster.nodes",
-            "hashell.commands.cluster.quorum",
-            "hashell.commands.cluster.qdisk",
-            "hashell.commands.cluster.sbd",
-            "hashell.commands.cluster.ticket",
-            "hashell.commands.cluster.crash_test",
-            "hashell.commands.cluster.backup",
-            "hashell.commands.cluster.reconfigure",
-        ),
-    ),
-    "cib": Level(help="shadow configurations, to try changes", modules=("hashell.commands.cib",)),
-    "maintenance": Level(help="suspend the management of resources", modules=("hashell.commands.maintenance",)),
-    "history": Level(
-        help="changes and their effects", modules=("hashell.commands.history", "hashell.commands.incidents")
-    ),
-    "ra": Level(help="resource agents and their parameters", modules=("hashell.commands.ra",)),
-    "script": Level(help="recipes for services, addresses and fencing", modules=("hashell.commands.script",)),
-    "tools": Level(help="compatibility commands, such as crm_mon", modules=("hashell.commands.tools",)),
-    "options": Level(help="preferences of this user", modules=("hashell.commands.options",)),
-    EVERYWHERE: Level(help="in every level", modules=("hashell.commands.everywhere",)),
+    "": Level(help="the top"),
+    "resource": Level(help="start, stop and move what the cluster runs", aliases=("rsc",)),
+    "node": Level(help="standby, fencing and attributes of the machines"),
+    "configure": Level(help="edit the configuration in a draft, and commit it", aliases=("cf", "cfg")),
+    "cluster": Level(help="setup, daemons, quorum, patching and backup"),
+    "cib": Level(help="shadow configurations, to try changes"),
+    "maintenance": Level(help="suspend the management of resources"),
+    "history": Level(help="changes and their effects"),
+    "ra": Level(help="resource agents and their parameters"),
+    "script": Level(help="recipes for services, addresses and fencing"),
+    "tools": Level(help="compatibility commands, such as crm_mon"),
+    "options": Level(help="preferences of this user"),
+    EVERYWHERE: Level(help="in every level"),
 }
 
 
@@ -213,33 +125,18 @@ class Parameter(msgspec.Struct, frozen=True, kw_only=True):
 _DRY_RUN: Final = Parameter(name="dry-run", variable="dry_run", kind=DRY_RUN, is_optional=True, is_option=True)
 
 
-class Command:
+class Command(msgspec.Struct, eq=False, dict=True):
     """One command: its level, names and function."""
 
-    __slots__ = ("_parameters", "aliases", "changes", "examples", "function", "in_web", "is_exact", "level", "name")
-
-    def __init__(
-        self,
-        level: str,
-        name: str,
-        function: FunctionType,
-        *,
-        aliases: tuple[str, ...],
-        examples: tuple[str, ...],
-        is_exact: bool,
-        in_web: bool = False,
-        changes: bool = False,
-    ) -> None:
-        self.level = level
-        self.name = name
-        self.function = function
-        self.aliases = aliases
-        self.examples = examples
-        self.is_exact = is_exact
-        self.in_web = in_web
-        self.changes = changes
-        """Can it change the cluster, the draft, a file or a machine? Then it takes --dry-run."""
-        self._parameters: tuple[Parameter, ...] | None = None
+    level: str
+    name: str
+    function: FunctionType
+    aliases: tuple[str, ...]
+    examples: tuple[str, ...]
+    is_exact: bool
+    in_web: bool = False
+    changes: bool = False
+    """Can it change the cluster, the draft, a file or a machine? Then it takes --dry-run."""
 
     @property
     def path(self) -> str:
@@ -257,14 +154,11 @@ class Command:
         lines = (self.function.__doc__ or "").strip().splitlines()[1:]
         return "\n".join(line.strip() for line in lines).strip()
 
-    @property
+    @cached_property
     def parameters(self) -> tuple[Parameter, ...]:
         """The parameters, read from the function's signature at first use."""
-        if self._parameters is None:
-            self._parameters = tuple(_parameters(self.function))
-            if self.changes and not self.has_own_dry_run:
-                self._parameters += (_DRY_RUN,)
-        return self._parameters
+        own = tuple(_parameters(self.function))
+        return (*own, _DRY_RUN) if self.changes and not self.has_own_dry_run else own
 
     @property
     def has_own_dry_run(self) -> bool:
@@ -293,7 +187,7 @@ class Command:
 
 
 REGISTRY: Final[dict[str, dict[str, Command]]] = {}
-"""Level -> name -> command. Importing the modules of `LEVELS` fills it."""
+"""Level -> name -> command. Importing the modules of the commands fills it."""
 
 
 def command(
@@ -338,7 +232,7 @@ def command(
 
 def commands_of(level: str) -> dict[str, Command]:
     """Import the modules of a level, and return its commands by name, including those of every level."""
-    for module in (*LEVELS[level].modules, *LEVELS[EVERYWHERE].modules):
+    for module in dict.fromkeys(row[0] for place in (level, EVERYWHERE) for row in _rows(place).values()):
         importlib.import_module(module)
     return {**REGISTRY.get(EVERYWHERE, {}), **REGISTRY.get(level, {})}
 
@@ -367,23 +261,18 @@ def summary_of(path: str) -> str:
 @cache
 def _rows(level: str) -> dict[str, tuple[str, str]]:
     """Name -> module and summary, from the generated index of commands."""
-    found: dict[str, tuple[str, str]] = {}
-    name = ""
-    for line in ROWS.splitlines():
-        if not line.startswith("  "):
-            place, name, module = line.split() if line else ("", "", "")
-            name = name if place == (level or "-") else ""
-            if name:
-                found[name] = (module, "")
-        elif name:
-            found[name] = (found[name][0], f"{found[name][1]} {line.strip()}".lstrip())
-    return found
+    rows = (line.split(maxsplit=3) for line in ROWS.splitlines() if line.startswith(f"{level or '-'} "))
+    return {name: (f"hashell.{module}", summary) for _level, name, module, summary in rows}
 
 
 def all_commands() -> Iterator[Command]:
-    """All commands, by level and name."""
+    """All commands, by level and name. The index is made from this, so it is not used here."""
+    import pkgutil
+
+    for found in pkgutil.walk_packages(importlib.import_module("hashell.commands").__path__, "hashell.commands."):
+        importlib.import_module(found.name)
+    importlib.import_module("hashell.web.command")
     for level in LEVELS:
-        commands_of(level)
         for name in sorted(REGISTRY.get(level, {})):
             yield REGISTRY[level][name]
 

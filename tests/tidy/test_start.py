@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from hashell.grammar.registry import LEVELS
+from hashell.grammar.registry import all_commands
 from tests.labs.loopback import SHELL_LIMIT_S, Daemon, LoopbackCluster, environment
 from tests.tidy.layers import ONLY_FOR_THE_SHELL
 from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules, nodes_of
@@ -161,7 +161,7 @@ def test_a_command_that_may_outlast_an_update_loads_all_its_code_before_it_begin
     assert refusal in done.stderr
     loaded = set(done.stdout.split())
     by_tables = ("hashell.commands", "hashell.views", "hashell.compat")
-    needed = {name for level in LEVELS.values() for name in level.modules}
+    needed = {one.function.__module__ for one in all_commands()}
     needed |= {
         module.name for module in modules() if module.name.startswith(by_tables) and "__main__" not in module.name
     }
