@@ -60,11 +60,10 @@ def run_at_prompt(session: Session, line: str) -> Ran:
     if not (row.answers or path == "status") or path == "cluster ticket":
         return _as_ran(_carried_out(session, row, path, words))
     # hashell's own answer says that it is of a shadow, takes patterns and options, and explains a mistake.
-    if session.client.has_cluster and not any(word.startswith("--") for word in words):
+    if row.function and session.client.has_cluster and not any(word.startswith("--") for word in words):
         with suppress(Refused, Usage):
-            if row.function and isinstance(
-                answer := _answer_of(session, row.function, path, divided(row, path, words)[0]), Answer
-            ):
+            answer = _answer_of(session, row.function, path, divided(row, path, words)[0])
+            if isinstance(answer, Answer):
                 return _as_ran(answer)
     return run_line(session, line)
 

@@ -71,7 +71,8 @@ def delete(session: Session, call: Call) -> Reply:
     """With force, an object that is gone already is no error: scripts delete before they create."""
     if not call.names or not (call.keywords or session.options.force):
         return ["configure", "delete", *call.names, "--cascade"] if crmsh_cascades(session, call.names) else None
-    names = [name for name in call.names if set(name) & set("*?[") or session.cib().find(name) is not None]
+    signs = set("" if session.options.is_script else "*?[")  # crmsh has no patterns here, but the prompt has.
+    names = [name for name in call.names if signs & set(name) or session.cib().find(name) is not None]
     return ["configure", "delete", *names, "--force"] if names else Answer()
 
 
