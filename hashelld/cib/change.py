@@ -102,7 +102,8 @@ def delete(cib: Cib, ids: Iterable[str], *, cascade: bool = False) -> Edits:
         if found is None:
             raise EditRefused(missing(cib, object_id, "object"))
         doomed[key_of(found)] = found
-    named = dict(doomed)
+    if not cascade:
+        _refuse_references(cib, doomed)
     objects = {key_of(o): o for o in cib.objects}
     changed: dict[str, Object] = {}
     while (victim := _victim(objects, doomed)) is not None:
@@ -112,8 +113,6 @@ def delete(cib: Cib, ids: Iterable[str], *, cascade: bool = False) -> Edits:
             doomed[key] = victim
         else:
             changed[key] = objects[key] = left
-    if not cascade:
-        _refuse_references(cib, named, doomed, changed)
     puts: list[Edit] = [Put(o) for key, o in changed.items() if key not in doomed]
     # Delete containers and constraints before the objects to which they refer, so that each step leaves a valid
     # configuration.
@@ -137,26 +136,28 @@ def _left(victim: Object, doomed: Mapping[str, Object]) -> Object | None:
     return kept if kept is None or not names_any(kept, doomed) else without(kept, doomed)
 
 
-def _refuse_references(
-    cib: Cib, named: Mapping[str, Object], doomed: Mapping[str, Object], changed: Mapping[str, Object]
-) -> None:
-    """`doomed` and `changed` are what a cascade would delete and change."""
+def _refuse_references(cib: Cib, doomed: Mapping[str, Object]) -> None:
     listed = [
         f"{found.id} is used by " + ", ".join(f"'{o.id}'" for o in users)
-        for key, found in named.items()
-        if (users := [o for o in referrers(cib, key) if key_of(o) not in named])
+        for key, found in doomed.items()
+        if (users := [o for o in referrers(cib, key) if key_of(o) not in doomed])
     ]
     if listed:
-        kept = ", ".join(f"'{o.id}'" for key, o in changed.items() if key not in doomed)
-        gone = ", ".join(f"'{o.id}'" for key, o in doomed.items() if key not in named)
-        effects = (
-            kept and f"keeps {kept} without {', '.join(o.id for o in named.values())}",
-            gone and f"deletes {gone}",
-        )
-        effect = " and ".join(filter(None, effects))
-        raise EditRefused(
-            f"{'; '.join(listed)}: delete those as well, or use --cascade{effect and f', which {effect}'}"
-        )
+        raise EditRefused(f"{'; '.join(listed)}: delete those as well{_or_cascade(cib, doomed)}")
+
+
+def _or_cascade(cib: Cib, doomed: Mapping[str, Object]) -> str:
+    """What a cascade would do; empty if it would be refused, too."""
+    names = names_for_edits(cib)
+    ids = [names[key] for key in doomed]
+    try:
+        edits = delete(cib, ids, cascade=True)
+    except EditRefused:
+        return ""
+    kept = ", ".join(f"'{one.object.id}'" for one in edits if isinstance(one, Put))
+    gone = ", ".join(f"'{one.id}'" for one in edits if isinstance(one, Delete) and one.id not in ids)
+    effects = filter(None, (kept and f"keeps {kept} without {', '.join(ids)}", gone and f"deletes {gone}"))
+    return f", or use --cascade, which {' and '.join(effects)}" if kept or gone else ""
 
 
 def rename(cib: Cib, old: str, new: str) -> Edits:
