@@ -26,11 +26,13 @@ class Hold(msgspec.Struct, frozen=True):
     node: NodeId
     command: str
     """What ends the hold."""
+    is_copied_by_hand: bool
 
     @property
     def text(self) -> str:
-        """What is wrong."""
-        return f"{self.clone} is held on {self.node}, which was lost as the primary and needs a new copy of the data"
+        """What is wrong, and what has to be done before the command."""
+        text = f"{self.clone} is held on {self.node}, which was lost as the primary and needs a new copy of the data"
+        return text + ". First replace its data by hand" * self.is_copied_by_hand
 
 
 def is_postgresql(cib: Cib, primitive: str) -> bool:
@@ -44,7 +46,7 @@ def holds_in(cib: Cib) -> Iterator[Hold]:
     for (name, node), value in marks_of(cib).items():
         if value == LOST and cib.find(name) is not None:
             clone, verb = placed_as(cib, name), "rebuild" if is_postgresql(cib, name) else "release"
-            yield Hold(clone, node, f"resource {verb} {clone} {node}")
+            yield Hold(clone, node, f"resource {verb} {clone} {node}", is_copied_by_hand=verb == "release")
 
 
 def release_edits(cib: Cib, clone: str, node: NodeId) -> tuple[Edit, ...]:

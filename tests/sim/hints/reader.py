@@ -33,12 +33,14 @@ _LOOK = re.compile(r"(quorum| status|--help)$")
 """Forms of changing commands that only read."""
 _PROSE = re.compile(r"help|^history")
 """These print examples and past commands, which are no hints."""
+_TRIES = {"acknowledge": 9, "maintenance off": 2}
+"""Other hints have to work at once. In the level `node`, `maintenance off` first ends that of the node."""
 _JUDGED = {
     "--confirm": "powered off",
     "force-start": "powered off",
     "ticket grant": "other site",
     "double": "its data",
-    "resource release": "new copy of the data",
+    "resource release": "replace its data",
 }
 """Steps that can lose data, and what their line has to say before them."""
 
@@ -75,7 +77,7 @@ class Reader:
         self.transcript: list[str] = []
         self.repairs = dict(repairs or {})
         self._scene = scene
-        self._tried: set[str] = set()
+        self._tried: list[str] = []
 
     def type(self, line: str) -> str:
         """What a line prints. It may be refused, but must be understood."""
@@ -97,7 +99,7 @@ class Reader:
                 for hint, call in hints:
                     if not call.command.changes or _LOOK.search(hint):
                         looks += [hint] * (hint not in looks and not _PROSE.search(hint))
-                    elif hint not in self._tried or hint == "acknowledge":
+                    elif self._tried.count(hint) < _TRIES.get(hint, 1):
                         self._change(hint)
                         return True
         return False
@@ -112,7 +114,7 @@ class Reader:
         return True
 
     def _change(self, hint: str) -> None:
-        self._tried.add(hint)
+        self._tried.append(hint)
         self._scene.world.is_unsafe |= "force-start" in hint
         self.type(hint)
         if self.session.is_dirty and "add --force" in self.type("commit") and "--force" in hint:

@@ -239,7 +239,11 @@ TROUBLES: dict[str, Trouble] = {
     "a copy is outdated": Trouble(
         _with_outdated_copy, "BEHIND,copy", {"resync": _everywhere("crm_attribute -p -v 10000")}
     ),
-    "a lost primary is held": Trouble(lambda: Scene(world=after_failover().world), "HELD,held"),
+    "a lost primary is held": Trouble(
+        lambda: Scene(world=after_failover().world),
+        "HELD,held",
+        {"replace its data": lambda scene: scene.world.host("n2").agents.crashed.clear()},
+    ),
     "the old key is still there": Trouble(_after(_keys("new", "old")), "KEY,key", {"remove the old key": _keys("new")}),
     "a node is not upgraded": Trouble(
         _after(_install(FEATURES - {SELF_CHECK})), "VERSION,version", {"finish the upgrade": _install(FEATURES)}
