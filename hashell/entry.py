@@ -56,7 +56,7 @@ def _give_way(daemon: str) -> None:
             niceness = 0
             own.recv(1)
         except ConnectionResetError:
-            own.close()
+            continue
         except OSError as failure:
             if failure.errno != errno.EADDRINUSE:
                 return
