@@ -108,7 +108,7 @@ def unchecked(view: ClusterView) -> Iterator[str]:
 
 def blocked_writes(view: ClusterView) -> dict[str, BlockedWrites]:
     """The clones that have fewer current standbys than their `sync-standbys`."""
-    found = {}
+    found: dict[str, BlockedWrites] = {}
     for copies in _all(view.cib, view.nodes, view.now_ms):
         needed = sync_standbys_of(view.cib, copies.clone)
         stale = tuple(copies.stale()) if needed else ()
@@ -122,7 +122,7 @@ def blocked_writes(view: ClusterView) -> dict[str, BlockedWrites]:
 
 def blocked_by_loss(view: ClusterView, lost: Collection[NodeId]) -> dict[str, BlockedWrites]:
     """The clones that stop working with the loss of these nodes, although a plan would leave an instance promoted."""
-    found = {}
+    found: dict[str, BlockedWrites] = {}
     for copies in _all(view.cib, view.nodes) if lost else ():
         # A pair is taken to have Galera's arbitrator.
         if copies.agent == GALERA and promoted_max_of(view.cib, copies.clone) > 2:
