@@ -61,4 +61,4 @@ def new_holds(before: Cib, after: Cib) -> Iterator[str]:
     known = set(holds_in(before))
     for one in holds_in(after):
         if one not in known and marks_of(before) != marks_of(after):
-            yield f"{one.clone} then stays stopped on {one.node}, its lost primary, until you run: {one.command}"
+            yield f"{one.clone} stays stopped on {one.node} as a lost primary until you run: {one.command}"

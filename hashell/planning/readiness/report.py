@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
-from hashell.outcomes.readiness import Loss, LossKind, Survival
-from hashell.planning.holds import holds_in
+from hashell.outcomes.readiness import FateKind, Loss, LossKind, Survival
+from hashell.planning.holds import holds_in, new_holds
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.services import running_in
 from hashell.planning.readiness.takeover import Cluster
@@ -18,9 +18,11 @@ from hashell.planning.stale_copies import blocked_writes, unchecked
 from hashell.planning.tickets import depending, ticket_lines
 from hashell.planning.uncontrolled import uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
+from hashelld.cib.holds import holding, last_primaries
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
+from hashelld.policy.primaries import before_promotion
 from hashelld.policy.prospects import Prospects, located
 from hashelld.takeover.unfenced import failing
 from hashelld.takeover.unpromised import held_takeover
@@ -73,7 +75,7 @@ def examine(
             (one.resource, one.node, one.role) for all_ in cluster.running.services.values() for one in all_
         ),
         assumed=tuple(cluster.durations.assumed) if any(loss.after_ms is not None for loss in losses) else (),
-        notes=(*_missing(cluster), *_lacking(cluster, losses), *_unknown(cluster, losses)),
+        notes=(*_missing(cluster), *_held_after(view, losses), *_lacking(cluster, losses), *_unknown(cluster, losses)),
         is_detailed=bool(names),
     )
     return _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
@@ -168,6 +170,15 @@ def _missing(cluster: Cluster) -> Iterator[str]:
             yield f"{status.node} does not have its address {link.address}"
         elif link.silent:
             yield stated(link.silent, f"is not heard over link {link.address}")
+
+
+def _held_after(view: ClusterView, losses: tuple[Loss, ...]) -> Iterator[str]:
+    """The holds that the loss of a primary would begin."""
+    for name, clone in holding(view.cib).items() if view.is_of_hashelld else ():
+        fates = (fate for loss in losses if loss.name in last_primaries(view.cib, clone) for fate in loss.services)
+        for fate in (one for one in fates if one.service == clone and one.kind is FateKind.PROMOTED):
+            after = before_promotion(view.cib, name, fate.nodes[0])
+            yield from (f"if the primary is replaced, {text}" for text in new_holds(view.cib, after))
 
 
 def _lacking(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:

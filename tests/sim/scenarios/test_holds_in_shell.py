@@ -75,7 +75,7 @@ def test_a_held_node_can_be_deleted() -> None:
 
 def test_the_shell_foresees_the_hold_and_names_the_way_out() -> None:
     cluster = Database()
-    for line in ("node fence n2 --dry-run", "simulate --node-fail n2"):
+    for line in ("node fence n2 --dry-run", "simulate --node-fail n2", "cluster readiness"):
         assert "until you run: resource release dbs n2" in repr(cluster.run(line))
     assert "resource release" not in repr(cluster.run("node standby n2 --dry-run"))
     cluster = after_failover()
