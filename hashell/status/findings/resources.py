@@ -274,7 +274,7 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
 def _is_paused(facts: Facts, one: Instance) -> bool:
     """Does the DC tell that it waits for its next attempt?"""
     paused = (count.resource for view in facts.status.nodes for count in view.status.failures if count.pause_ms)
-    return one.resource in facts.blocked and one.resource in map(without_number, paused)
+    return one.resource in facts.blocked and any(without_number(name) == one.resource for name in paused)
 
 
 def _awaited_fencing(facts: Facts) -> str:
