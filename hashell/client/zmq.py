@@ -115,6 +115,7 @@ class ZmqClient:
         try:
             connection = Connection(self.socket)
         except ConnectionError:
+            self.daemon.probe()  # It may have ended just now.
             raise self.daemon.unreachable("does not answer") from None
         try:
             if self.daemon.token:

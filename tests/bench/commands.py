@@ -78,7 +78,7 @@ def ms_when_quiet(cluster: OnLoopback) -> float:
     def is_quiet() -> bool:
         before_ms = used_ms()
         let_pass(LOOK_S)
-        return all(family_of(pid) == [pid] for pid in pids) and used_ms() - before_ms < QUIET_MS
+        return used_ms() - before_ms < QUIET_MS and all(family_of(pid) == [pid] for pid in pids)
 
     wait_until(is_quiet, LIMIT_S, "the daemons are quiet")
     return used_ms()
