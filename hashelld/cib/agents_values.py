@@ -13,7 +13,7 @@ import msgspec
 
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Delete, Edit, Put, apply
-from hashelld.cib.moves import placed_as
+from hashelld.cib.moves import is_rebuild_ban, placed_as
 from hashelld.cib.resources import members_of
 from hashelld.cib.values import Name, changed_values, values_of, with_values
 from hashelld.model.constraint import Location
@@ -110,7 +110,7 @@ def keeping(now: Cib, wanted: Cib, by_agents: Mapping[str, bool], *, is_earlier:
 
 
 def without_bans(cib: Cib) -> Cib:
-    """The configuration without DRBD's bans and without holds. An old one may rule out the only current copy."""
+    """The configuration without holds and the bans of DRBD and rebuilds. An old one may rule out the current copy."""
     from hashelld.cib.holds import with_marks  # A shell of 0.1 imports this module late, and cannot load that one.
 
     return with_marks(Cib(tuple(one for one in cib.objects if not _is_ban(one))), {})
@@ -135,7 +135,8 @@ def _with_kept(item: Object, other: Object, values: dict[Name, str | None]) -> O
 
 
 def _is_ban(item: Object) -> TypeGuard[Location]:
-    return isinstance(item, Location) and item.id.startswith(DRBD_BAN)
+    """The constraint of a rebuild is a fact about data, too."""
+    return (isinstance(item, Location) and item.id.startswith(DRBD_BAN)) or is_rebuild_ban(item)
 
 
 def _lifted_bans(now: Cib, wanted: Cib) -> list[str]:

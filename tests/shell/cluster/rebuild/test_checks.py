@@ -7,6 +7,7 @@ import pytest
 from hashell.cluster.rebuild.checks import bans_of, defects, is_other_database, layout_on
 from hashell.cluster.ssh.answer import Answer
 from hashell.errors import Refused
+from hashelld.cib.agents_values import keeping
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId
 from tests.build import cluster
@@ -70,3 +71,9 @@ def test_the_room_of_an_interrupted_copy_counts_as_free() -> None:
 
 def test_missing_data_is_no_other_database() -> None:
     assert [is_other_database(told(), told(identifier=one)) for one in ("7", "", "8")] == [False, False, True]
+
+
+def test_a_rollback_neither_begins_nor_ends_a_rebuild() -> None:
+    during, after = view_with("location rebuild-db-ha-on-n2 db-ha -inf: n2").cib, view_with().cib
+    assert keeping(after, during, {}, is_earlier=True).cib == after
+    assert keeping(during, after, {}, is_earlier=True).cib == during
