@@ -29,7 +29,7 @@ class Damage(msgspec.Struct, frozen=True, kw_only=True):
     end: Callable[[], object] = lambda: None
     """Ends the cause, but repairs nothing."""
     unpowered: tuple[str, ...] = ()
-    """These hosts stay off until the cause ends."""
+    """Once these hosts are off, they stay off until the cause ends."""
     may_be_fenced: tuple[str, ...] = ()
 
 
@@ -80,6 +80,7 @@ def hang(day: Day, node: str) -> Damage:
     return Damage(
         has_played_out=lambda: is_primary or time.monotonic() > until,
         end=lambda: send(signal.SIGCONT),
+        unpowered=(node,),
         may_be_fenced=(node,),
     )
 

@@ -32,6 +32,7 @@ PATIENCE_S = 30.0
 """How long a cluster that has not promised to survive is watched."""
 HELP_AFTER_S = 8.0
 """The administrator types a command when `status` has shown it for so long."""
+ONLY_EXPLAIN = ("resource why", "cluster quorum", "cluster readiness")
 FENCINGS_MAX = 2
 """Of one node in one event, which has up to two accidents."""
 REDIS_LOSS_S = 10.0
@@ -119,6 +120,7 @@ class RandomRun:
             is_served = self._is_served(began - STEADY_S) and self._check_primary()
             now, findings = time.monotonic(), self._look_at_status()
             commands = [command for one in findings if one["state"] != "ok" and (command := one.get("command"))]
+            commands = [command for command in commands if not command.startswith(ONLY_EXPLAIN)]
             shown_since = {command: shown_since.get(command, now) for command in commands}
             if not self.stack.is_idle(*self.stack.names):
                 return False

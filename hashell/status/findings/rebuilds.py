@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Collection, Iterator
 
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts
+from hashelld.cib.document import Cib
+from hashelld.cib.holds import last_primaries
 from hashelld.cib.moves import is_rebuild_ban, placed_as
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
+from hashelld.model.resource import value_of
 
 
 def unfinished(facts: Facts) -> Iterator[Finding]:
@@ -26,8 +30,21 @@ def locked(facts: Facts) -> Iterator[Finding]:
         for result in (one for one in view.status.operations if "PGSQL.lock" in one.reason):
             name = without_number(result.resource)
             roles = {node: one.role for one in facts.instances if one.resource == name for node in one.nodes}
-            if Role.PROMOTED.value in roles.values() and view.node not in roles:
-                clone = placed_as(facts.cib, name)
+            if view.node in roles:
+                continue
+            clone, lock = placed_as(facts.cib, name), re.search(r" (/[\w./-]+/PGSQL\.lock) ", result.reason)
+            if Role.PROMOTED.value in roles.values():
                 text = f"{clone} does not start on {view.node}, which was its primary and needs a new copy of the data"
                 command = f"resource rebuild {clone} {view.node}"
                 yield Finding(WARNING, "copy", "BEHIND", text, clone, view.node, command=command)
+            elif lock and _has_only_copy(facts.cib, name, view.node, roles):
+                text = f"only {view.node} has the latest data of {clone}, but the agent's lock file keeps it stopped"
+                command = f"cluster run 'rm -f {lock[1]} && hashell resource cleanup {name} {view.node}' {view.node}"
+                yield Finding(WARNING, "blocked", "BLOCKED", text, clone, view.node, command=command)
+
+
+def _has_only_copy(cib: Cib, name: str, node: str, running: Collection[str]) -> bool:
+    """Was it the last primary, and does no standby run that the agent would promote?"""
+    states: dict[str, str | None] = {one.id: value_of(one.attributes, f"{name}-data-status") for one in cib.nodes}
+    last = last_primaries(cib, name) or tuple(one for one, state in states.items() if state == "LATEST")
+    return last == (node,) and all(states.get(one) != "STREAMING|SYNC" for one in running)
