@@ -27,9 +27,9 @@ class Connection:
 
     def __init__(self, path: str) -> None:
         self._pid = os.getpid()
-        context = zmq.Context.instance()
+        context: zmq.Context[zmq.Socket[bytes]] = zmq.Context.instance()
         context.set(zmq.MAX_SOCKETS, 4096)  # Each connection takes three, and the web service has hundreds.
-        self._socket: zmq.Socket[bytes] = context.socket(zmq.DEALER)
+        self._socket = context.socket(zmq.DEALER)
         self._socket.set(zmq.LINGER, 0)
         self._socket.set(zmq.RECONNECT_IVL, _NEVER_MS)
         self._socket.set(zmq.MAXMSGSIZE, 2 * MESSAGE_BYTES_MAX)  # It would hang up without naming our limit.

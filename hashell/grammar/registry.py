@@ -130,7 +130,7 @@ class Command(msgspec.Struct, eq=False, dict=True):
 
     level: str
     name: str
-    function: FunctionType
+    function: Callable[..., object]
     aliases: tuple[str, ...]
     examples: tuple[str, ...]
     is_exact: bool
@@ -157,7 +157,7 @@ class Command(msgspec.Struct, eq=False, dict=True):
     @cached_property
     def parameters(self) -> tuple[Parameter, ...]:
         """The parameters, read from the function's signature at first use."""
-        own = tuple(_parameters(self.function))
+        own = tuple(_parameters(cast("FunctionType", self.function)))
         return (*own, _DRY_RUN) if self.changes and not self.has_own_dry_run else own
 
     @property
@@ -218,7 +218,7 @@ def command(
         of_level[name] = Command(
             level,
             name,
-            cast("FunctionType", function),
+            function,
             aliases=aliases,
             examples=examples,
             is_exact=stops or destroys,

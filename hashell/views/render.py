@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import locale
 import os
 import sys
 from collections import Counter
@@ -144,8 +143,11 @@ def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
 def theme_of(stream: TextIO, *, is_tty: bool, environment: Mapping[str, str] = os.environ) -> Theme:
     """The theme for a stream: no colours with NO_COLOR, on a dumb terminal or in a pipe."""
     has_unicode = (getattr(stream, "encoding", None) or "utf-8").lower().replace("-", "") in ("utf8", "utf16", "utf32")
-    # Python writes UTF-8 even in the locale C, so the stream's encoding alone does not tell what a terminal shows.
-    has_unicode &= not is_tty or locale.getencoding().lower().replace("-", "") == "utf8"
+    if is_tty:
+        import locale
+
+        # Python writes UTF-8 even in the locale C, so the stream's encoding alone does not tell what a terminal shows.
+        has_unicode &= locale.getencoding().lower().replace("-", "") == "utf8"
     is_dumb = bool(environment.get("NO_COLOR")) or environment.get("TERM") == "dumb"
     width = _terminal_width(stream) if is_tty else WIDTH_PIPE
     palette = environment.get("HASHELL_THEME", "").lower()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashlib import blake2b
+from _blake2 import blake2b  # The same as in `hashlib`, whose OpenSSL would cost every `status` 5 % more.
 
 import msgspec
 

@@ -1,4 +1,4 @@
-"""Tab in bash, zsh and fish."""
+"""Tab in bash, zsh and fish. Other command lines do not load the grammar of completion."""
 
 from __future__ import annotations
 
@@ -12,10 +12,8 @@ from hashell.api.cli.hosts import hosts_of
 from hashell.api.cli.options import TAB, TAB_LIMIT_S, parse
 from hashell.api.cli.sessions import back_end_of, open_session
 from hashell.errors import HashellError, TimedOut
-from hashell.grammar.complete import complete, matching
 from hashell.grammar.kinds import resource_candidates
 from hashell.grammar.scope import Scope
-from hashell.grammar.shells import answer, program_choice
 from hashell.session.session import Session
 from hashell.settings import prefer
 from hashell.views.redaction.streams import say
@@ -27,6 +25,8 @@ if TYPE_CHECKING:
 
 def print_completions(session: Session, line: str, *, wants_names: bool) -> int:
     """Print the completions for a line, one on each line, with a tab before its description."""
+    from hashell.grammar.complete import complete, matching
+
     if wants_names:  # This asks only for the configuration.
         *before, partial = line.split(" ")
         found = []
@@ -40,6 +40,8 @@ def print_completions(session: Session, line: str, *, wants_names: bool) -> int:
 
 def answer_tab(shell: str, line: str, details: list[str]) -> int:
     """Print what fits at the end of a command line of another shell."""
+    from hashell.grammar.shells import answer, program_choice
+
     environment = dict(os.environ)
     wanted: list[Hosts] = []
 

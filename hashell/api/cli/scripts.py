@@ -1,4 +1,4 @@
-"""Run the commands of a file, or of standard input."""
+"""Run the commands of a file, or of standard input. A single command does not load the grammar of scripts."""
 
 from __future__ import annotations
 
@@ -6,12 +6,9 @@ import sys
 
 from hashell.errors import HashellError, Refused, Usage
 from hashell.files import name_of, read_file
-from hashell.grammar.lines import first_step
-from hashell.grammar.pasted import script
 from hashell.outcomes import Message
 from hashell.run import Ran, run_line
 from hashell.session.session import Session
-from hashell.terminal.pager import show_in_file
 from hashell.views.render import show
 from hashelld.model.text import COMMANDS
 
@@ -21,6 +18,8 @@ def run_script(session: Session, path: str, *, commits: bool = False) -> int:
 
     Uncommitted changes at its end are an error; with `commits` (`hashell configure <FILE`) they are committed.
     """
+    from hashell.grammar.pasted import script
+
     name = name_of(path)
     session.options.is_script = True
     for number, statement in script(name, read_file(path, COMMANDS)):
@@ -43,6 +42,9 @@ def run_script(session: Session, path: str, *, commits: bool = False) -> int:
 
 def _script_line(session: Session, line: str) -> None:
     """Run the commands of a line of a script. It starts no programs: scripts are also taken from other people."""
+    from hashell.grammar.lines import first_step
+    from hashell.terminal.pager import show_in_file
+
     while line and not session.is_finished:
         if line.lstrip().startswith("!"):
             raise Usage("! runs a program only at the prompt. To mix commands and programs, call hashell from sh.")
