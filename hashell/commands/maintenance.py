@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.agents import CHECKS, made_of, meaning_of, perform
 from hashell.configuration.objects import carry_out, check_runnable, with_meta
 from hashell.errors import Refused
-from hashell.grammar.kinds import ResourceRef, Wait, choice
+from hashell.grammar.kinds import PrimitiveRef, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.goals import Goal, Want

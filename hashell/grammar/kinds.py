@@ -324,3 +324,14 @@ Wait = Annotated[
     bool,
     Kind(name="flag", help="wait until the cluster is idle (default: at most 10min)", is_flag=True, may_take="TIME"),
 ]
+
+
+def _primitives(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    names = {r.id for r in scope.cib().resources if isinstance(r, Primitive)}
+    return [one for one in resource_candidates(scope, before) if one.text in names]
+
+
+PrimitiveRef = Annotated[
+    ResourceId,
+    Kind(name="primitive", help="a primitive's id", offer=_primitives, is_known_only=True, takes_patterns=True),
+]

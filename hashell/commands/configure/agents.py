@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Annotated
 
 from msgspec.structs import replace
 
@@ -11,33 +10,21 @@ from hashell.configuration.agents import DONE, NOT_RUNNING, PROMOTED, made_of, m
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.objects import check_runnable, resource_of
 from hashell.errors import NEXT_ERROR, Refused
-from hashell.grammar.kinds import Kind, resource_candidates
+from hashell.grammar.kinds import PrimitiveRef
 from hashell.grammar.registry import command
-from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Message, Outcome, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.problems import Problem
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.resources import is_promotable
 from hashelld.model.duration import parse_duration
-from hashelld.model.ids import ResourceId, without_number
+from hashelld.model.ids import without_number
 from hashelld.model.metadata import Metadata
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import newer_role
 from hashelld.model.resource import NvPair, Operation, Primitive, value_of
 from hashelld.policy.history.report import active
-
-
-def _primitives(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    names = {r.id for r in scope.cib().resources if isinstance(r, Primitive)}
-    return [one for one in resource_candidates(scope, before) if one.text in names]
-
-
-PrimitiveRef = Annotated[
-    ResourceId,
-    Kind(name="primitive", help="a primitive's id", offer=_primitives, is_known_only=True, takes_patterns=True),
-]
 
 
 @command(

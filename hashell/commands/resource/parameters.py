@@ -7,12 +7,11 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
 from hashell.configuration.values import OnlyValue, change_text, chosen, name_to_change, show_values
 from hashell.errors import Refused
-from hashell.grammar.kinds import ResourceRef, SetVerb
+from hashell.grammar.kinds import PrimitiveRef, ResourceRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import MetaName, MetaValue, NeedName, NeedValue, ParameterName, ParameterValue
 from hashell.outcomes import Outcome

@@ -9,12 +9,11 @@ from msgspec.structs import replace
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.cluster.secrets import secrets_folder, send_secrets
-from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
 from hashell.configuration.secret_references import flaws, references
 from hashell.errors import Incomplete, Refused
-from hashell.grammar.kinds import choice
+from hashell.grammar.kinds import PrimitiveRef, choice
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import ParameterName
 from hashell.outcomes import Message, Outcome, Table

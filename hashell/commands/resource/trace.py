@@ -6,11 +6,10 @@ from typing import Annotated, Final
 
 from msgspec.structs import replace
 
-from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import TRACE, resource_of
 from hashell.errors import Refused
-from hashell.grammar.kinds import word
+from hashell.grammar.kinds import PrimitiveRef, word
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import intervals, operations
 from hashell.outcomes import Outcome
