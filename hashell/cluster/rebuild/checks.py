@@ -63,7 +63,6 @@ def layout_on(view: ClusterView, name: str, node: NodeId, *, is_target: bool) ->
     obstacles = (
         (place.is_unclean, f"{node} has to be fenced first. See: status"),
         (place.is_pending or place.is_leaving, f"{node} is joining or leaving the cluster. Try again after that."),
-        (place.is_standby, f"{node} is in standby. First run: node online {node}"),
         (place.is_maintenance, f"{node} is in maintenance. First run: node ready {node}"),
         (not item.top.is_managed or item.is_disabled, f"{clone} is stopped or not managed. See: resource why {clone}"),
         (
@@ -74,6 +73,11 @@ def layout_on(view: ClusterView, name: str, node: NodeId, *, is_target: bool) ->
     if is_target and (why := next((text for applies, text in obstacles if applies), "")):
         raise Refused(why)
     return layout_of(item.agent.type, parameters(situation, item, place.index))
+
+
+def in_standby(view: ClusterView) -> set[NodeId]:
+    """These nodes get a copy, but do not start it. A rolling run keeps a node so until its database is repaired."""
+    return {one.id for one in observed(view).nodes if one.is_standby}
 
 
 def _has_failed(view: ClusterView, primitive: str, node: NodeId) -> bool:

@@ -50,6 +50,7 @@ class Rebuild:
             raise Refused(f"{session.client.name} is not a cluster: it has no data that could be copied.")
         self._machines = machines_of(session)
         self._machines.require_login("resource rebuild")
+        self._resting = checks.in_standby(session.applied_view())
 
     def carry_out(self) -> Message:
         """Check all nodes, ask the user, and rebuild those that do not replicate."""
@@ -65,20 +66,26 @@ class Rebuild:
         question = (
             f"Replace the data of {self._clone} on {listed(due)} with a copy from {source}? The old data is kept."
         )
-        session.intend(*deeds, f"wait for the replication to {listed(targets)}", question=question if due else "")
+        started = [node for node in targets if node not in self._resting]
+        deeds += [f"wait for the replication to {listed(started)}"] if started else []
+        session.intend(*deeds, question=question if due else "")
         kept = {}
         for node, target in targets.items():
             try:
                 if node in due and not self._replicates(node, primary.as_primary()):
                     kept[node] = self._replace_data(node, target, primary, seen)
                     self._admit(node, target)
-                self._await_replication(node, primary)
-                self._await_rating(node)
+                if node not in self._resting:
+                    self._await_replication(node, primary)
+                    self._await_rating(node)
             except (Refused, Failed, TimedOut) as failure:
                 again = f"resource rebuild {self._clone} {' '.join(self._nodes)}"
                 kind = TimedOut if isinstance(failure, TimedOut) else Failed
                 raise kind(f"{failure}\n  No data was deleted. To continue: {again}") from failure
-        lines = [f"{node} {'now' if node in kept else 'already'} replicates from {source}." for node in targets]
+        lines = [f"{node} {'now' if node in kept else 'already'} replicates from {source}." for node in started]
+        lines += [
+            f"{node} has a new copy, and starts it when its standby ends." for node in kept if node not in started
+        ]
         lines += [f"The old data of {node} is kept in {listed(old)}." for node, old in kept.items() if old]
         data = {"changed": bool(kept), "resource": self._clone, "primary": source, "nodes": self._nodes, "kept": kept}
         return Message(text="\n".join(lines), data=data)
@@ -135,7 +142,8 @@ class Rebuild:
             *[f"stop {self._clone} on {node}"] * is_active,
             f"copy the primary's data to {data} on {node}, and keep the old data beside it",
             *[f"start {self._session.client.software} on {node}"] * (not _is_online(self._session.status(), node)),
-            f"remove the hold, bans and failures of {self._clone} on {node}, and start it there",
+            f"remove the hold, bans and failures of {self._clone} on {node}"
+            + ", and start it there" * (node not in self._resting),
         ]
 
     def _replace_data(self, node: NodeId, target: Server, primary: Server, seen: Answer) -> list[str]:
@@ -184,7 +192,7 @@ class Rebuild:
         session.forget()
         bans = checks.bans_of(session.applied().cib, self._clone, node)
         settle(session, session.commit(tuple(map(Delete, bans))).version)
-        if node not in self._active():
+        if node not in (*self._active(), *self._resting):
             raise Failed(f"{self._clone} has not started on {node}. See: resource why {self._clone}")
 
     def _await_replication(self, node: NodeId, primary: Server) -> None:

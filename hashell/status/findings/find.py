@@ -76,7 +76,6 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.held_back,
     tickets.tickets,
     rebuilds.unfinished,
-    rebuilds.locked,
     _holds,
     copies.stale,
     self_checks.lacks,
@@ -116,7 +115,7 @@ def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
             found += source(facts) if has_plans or source not in _PLANNING else ()
         except Unplannable as failure:
             facts.failure = failure
-    found = copies.without_settling(facts, found)
+    found = rebuilds.with_locked(facts, copies.without_settling(facts, found))
     return in_order(_with_procedures(facts, (*self_checks.without_repeats(facts, found), *cluster.unexamined(facts))))
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator
 
+from msgspec.structs import replace
+
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts
 from hashelld.cib.document import Cib
@@ -24,7 +26,21 @@ def unfinished(facts: Facts) -> Iterator[Finding]:
         yield Finding(WARNING, "procedure", "ONGOING", text, clone, node, command=command, advice=advice)
 
 
-def locked(facts: Facts) -> Iterator[Finding]:
+def with_locked(facts: Facts, found: list[Finding]) -> list[Finding]:
+    """Add the former primaries of pgsql. The findings about their failed starts get the command that helps."""
+    locked = list(_locked(facts))
+
+    def helpful(one: Finding) -> Finding:
+        if one.label not in ("FAILED", "LIMIT") or "PGSQL.lock" not in one.text:
+            return one
+        clone = placed_as(facts.cib, one.resource)
+        commands = (lock.command for lock in locked if lock.resource == clone and one.node in ("", lock.node))
+        return replace(one, command=next(commands, one.command))
+
+    return [*map(helpful, found), *locked]
+
+
+def _locked(facts: Facts) -> Iterator[Finding]:
     """The agent pgsql does not start a former primary, not even after a switchover. No cleanup changes that."""
     for view in (one for one in facts.status.nodes if one.online):
         for result in (one for one in view.status.operations if "PGSQL.lock" in one.reason):

@@ -37,3 +37,4 @@ def test_only_the_last_primary_is_unlocked(states: tuple[str, ...], expected: li
     shell.client.views = view.nodes
     findings = shell.run("status").findings
     assert [one.command for one in findings if one.node == "node1" and one.label in ("BEHIND", "BLOCKED")] == expected
+    assert not expected or "resource cleanup db" not in [one.command for one in findings]

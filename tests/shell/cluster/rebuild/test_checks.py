@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.cluster.rebuild.checks import bans_of, defects, is_other_database, layout_on
+from hashell.cluster.rebuild.checks import bans_of, defects, in_standby, is_other_database, layout_on
 from hashell.cluster.ssh.answer import Answer
 from hashell.errors import Refused
 from hashelld.cib.agents_values import keeping
@@ -29,7 +29,6 @@ def told(**facts: str) -> Answer:
 @pytest.mark.parametrize(
     ("line", "why"),
     [
-        ("node n2 attributes standby=on", "node online n2"),
         ("node n2 attributes maintenance=on", "node ready n2"),
         ("property maintenance-mode=true", "not managed"),
         ("rsc_defaults target-role=Stopped", "is stopped"),
@@ -77,3 +76,9 @@ def test_a_rollback_neither_begins_nor_ends_a_rebuild() -> None:
     during, after = view_with("location rebuild-db-ha-on-n2 db-ha -inf: n2").cib, view_with().cib
     assert keeping(after, during, {}, is_earlier=True).cib == after
     assert keeping(during, after, {}, is_earlier=True).cib == during
+
+
+def test_a_node_in_standby_gets_a_copy() -> None:
+    view = view_with("node n2 attributes standby=on")
+    assert layout_on(view, "db-ha", N2, is_target=True).datadir == "/data"
+    assert in_standby(view) == {N2}
