@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, is_planned, service_of
@@ -17,6 +19,7 @@ from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
+from hashelld.model.score import INFINITY
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
@@ -311,7 +314,19 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
             continue
         why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first) or _awaited_fencing(facts)
         text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"
-        yield _about(name, running, CRITICAL, "stopped", "DOWN", text)
+        yield replace(_about(name, running, CRITICAL, "stopped", "DOWN", text), advice=_last_resort(first, why))
+
+
+def _last_resort(primitive: str, why: str) -> str:
+    """How to get a copy promoted that may be behind. That can lose writes, so it is never the finding's command."""
+    from hashelld.policy.placing.succession import MAY_LACK
+
+    changes = {
+        MAY_LACK: f"set master-{primitive} {INFINITY}",
+        f"{primitive}-only-current": f"delete {primitive}-data-status",
+    }
+    advice = "if the newest data is gone for good, choose a node (man hashell-databases) and accept the loss"
+    return next((f"{advice}: node attribute NODE {change}" for sign, change in changes.items() if sign in why), "")
 
 
 def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:

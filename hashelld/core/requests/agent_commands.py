@@ -32,6 +32,7 @@ from hashelld.core.properties import counts_on_watchdogs
 from hashelld.core.requests.unknown import nodes_of
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secrecy.texts import masked_words
+from hashelld.policy.placing.succession import is_paf
 from hashelld.takeover.at_risk import is_any_at_risk
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
 from hashelld.wire.log import BY_TOOL, FOR_RESOURCE
@@ -51,6 +52,8 @@ class AgentCommands:
     def __init__(self, machines: Machines) -> None:
         self._machines = machines
         self._commits = 0
+        self._unread: dict[str, Set] = {}
+        """The score that each instance of PAF has written, and not read again yet."""
 
     def resolve(self, ask: AgentAsk) -> AgentTold | MakeCommit | Get | Set:
         """The answer, the commit to make instead, or what is wanted of a transient attribute."""
@@ -77,7 +80,16 @@ class AgentCommands:
             return AgentTold(ERROR, err=f"{ask.words[0]}: {refusal}\n")
         if slot.place is Place.STATUS:
             return wish
-        return self._get(ask.words[0], wish) if isinstance(wish, Get) else self._set(ask, wish)
+        # PAF reads a score until it finds what it has written. If the DC or a person has changed it meanwhile, or the
+        # commit was lost with its DC, the monitor of a healthy primary would time out. The next one writes it again.
+        unread = self._unread.pop(ask.resource, None)
+        if isinstance(wish, Set):
+            if is_paf(self._cib, without_number(ask.resource)):
+                self._unread[ask.resource] = wish
+            return self._set(ask, wish)
+        if unread is not None and unread.slot == wish.slot:
+            return _told(printed(ask.words[0], wish, unread.value, self._own))
+        return self._get(ask.words[0], wish)
 
     def _node_named(self, name: str) -> NodeId | None:
         """Like Pacemaker, this ignores the case: pgsql writes the names of nodes in lower case."""

@@ -15,11 +15,11 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.holds import held_nodes, holding, last_primaries, primitives_with
 from hashelld.cib.moves import is_move
-from hashelld.cib.resources import copies_of, sync_standbys_of
+from hashelld.cib.resources import copies_of, effective_agent, inherited_meta, sync_standbys_of
 from hashelld.cib.values import with_values
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.resource import value_of
+from hashelld.model.resource import Primitive, value_of
 from hashelld.model.score import INFINITY, Score, parse_score
 from hashelld.model.wording import listed
 from hashelld.policy.state.items import Item
@@ -30,17 +30,23 @@ from hashelld.policy.state.stages import Stage
 MAY_LACK: Final = "it may lack writes"
 """How each reason begins."""
 _UNRATED: Final = -1
+_OUTDONE: Final = 1
+"""The score that PAF gives itself when another standby has received more."""
 
 
 def why_no_successor(situation: Situation, clone: Item, home: int) -> str:
     """Why the instance on this node must not be promoted, whatever constraints prefer; empty if it may be."""
     cib, node = situation.cib, situation.node_id(home)
-    needed = sync_standbys_of(cib, clone.id)
-    if not needed or not situation.view.is_of_hashelld or clone.id not in holding(cib).values():
+    needed = _confirming(cib, clone.id)
+    if not needed or not situation.view.is_of_hashelld:
         return ""
     scores, running = _scores(cib, clone.id), _running(situation, clone)
     newest = _newest(cib, clone.id)
-    if node in newest or running.get(node) is Stage.PROMOTED or node not in scores:
+    if running.get(node) is Stage.PROMOTED or node not in scores or scores[node] >= INFINITY:
+        return ""  # Only a person gives such a score, to accept a loss.
+    if elected := _elected(situation, clone.id, scores):
+        return "" if node in elected else f"{MAY_LACK} that {elected[0]} has"
+    if node in newest:
         return ""
     of_primary = f" of the primary {listed(newest)}" if newest else ""
     if scores[node] < 0 or (node not in running and len(scores) > 2):
@@ -69,13 +75,43 @@ def after_starts(cib: Cib, name: str, actions: Iterable[Action]) -> Cib:
 
 def with_unrated(cib: Cib, name: str, nodes: Collection[NodeId]) -> Cib:
     """The configuration in which no standby of a primitive on these nodes has a score that allows its promotion."""
-    if not sync_standbys_of(cib, holding(cib).get(name, "")):
+    if not _confirming(cib, holding(cib).get(name, "")):
         return cib
     rated = {node for node, score in _scores(cib, name).items() if score >= 0 and node in nodes} - {*_newest(cib, name)}
     values = {("attributes", f"master-{name}"): str(_UNRATED)}
     return (
         apply(cib, tuple(Put(with_values(one, {**values})) for one in cib.nodes if one.id in rated)) if rated else cib
     )
+
+
+def is_paf(cib: Cib, primitive: str) -> bool:
+    """Does it have the agent of PAF?"""
+    agent = effective_agent(cib, cib.find(primitive))
+    return agent is not None and agent.type == "pgsqlms"
+
+
+def _confirming(cib: Cib, clone: str) -> int:
+    """How many standbys confirm a write. PAF's recipe of 0.2.0 advised one, and had no option that says so."""
+    first = next((cib.find(name) for name, one in holding(cib).items() if one == clone), None)
+    if not isinstance(first, Primitive):
+        return 0
+    is_implied = is_paf(cib, first.id) and "sync-standbys" not in inherited_meta(cib, first)
+    return 1 if is_implied else sync_standbys_of(cib, clone)
+
+
+def _elected(situation: Situation, clone: str, scores: dict[NodeId, Score]) -> list[NodeId]:
+    """The best standbys, in whose favour another has just failed its promotion, and lowered its own score.
+
+    If a plan demoted that other one and promoted it again, PAF would take that for a recovery, and compare nothing.
+    """
+    cib = situation.cib
+    for view in situation.view.nodes:
+        if view.node in last_primaries(cib, clone) and scores.get(view.node) == _OUTDONE < max(scores.values()):
+            results = (one for one in view.status.operations if one.resource in primitives_with(cib, clone))
+            last = max((one for one in results if one.operation == "promote"), key=lambda one: one.call, default=None)
+            if last is not None and last.is_failed:
+                return [node for node in scores if scores[node] == max(scores.values())]
+    return []
 
 
 def _scores(cib: Cib, clone: str) -> dict[NodeId, Score]:

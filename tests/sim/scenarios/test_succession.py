@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.outcomes import StatusReport
 from hashell.views.as_json import to_json
+from hashelld.wire.client import AgentTold
 from tests.sim.options.trial import outcomes
-from tests.sim.scenarios.hold_steps import Database
+from tests.sim.scenarios.hold_steps import MONITORS, Database
+from tests.sim.scenarios.role_steps import say
 
 
 pytestmark = pytest.mark.gate
 
 META = "hold-lost-primary=true sync-standbys=1"
+PAF = f"primitive db ocf:heartbeat:pgsqlms {MONITORS}"
 
 
 def assert_waits_for(cluster: Database, primary: str, why: str = "it may lack writes") -> None:
@@ -20,6 +24,12 @@ def assert_waits_for(cluster: Database, primary: str, why: str = "it may lack wr
     assert why in to_json(cluster.run("status")).decode()
     cluster.boot(primary)
     cluster.await_primary(primary)
+
+
+def accept_the_loss(cluster: Database, node: str) -> None:
+    status = cluster.run("status")
+    assert isinstance(status, StatusReport)
+    cluster.run(status.findings[0].advice.rpartition(": ")[2].replace("NODE", node))
 
 
 @outcomes("meta", {"sync-standbys=0": "n1", "sync-standbys=1": ""})
@@ -79,3 +89,61 @@ def test_a_switchover_needs_no_other_standby() -> None:
     cluster = Database(meta=META)
     cluster.run("node standby n3", "node standby n2")
     cluster.await_primary("n1")
+
+
+@pytest.mark.parametrize(("nodes", "preference"), [(4, 0), (3, 5000)])
+def test_a_standby_that_has_lost_the_election_is_not_recovered_as_the_primary(nodes: int, preference: int) -> None:
+    """PAF would skip its election, because the same instance is demoted and promoted."""
+    cluster = Database(nodes=nodes, meta=META)
+    cluster.agents("n1").broken.add(("db", "promote"))
+    cluster.agents("n1").slow_ms["db", "promote"] = 2_000
+    cluster.cut("n2")
+    cluster.world.until(lambda: cluster.agents("n1").is_promoted("db"))
+    cluster.configure(f"location prefer dbs role=Promoted {preference}: n1", 0)
+    cluster.score("n1", 1)
+    cluster.score("n3", 1000)
+    cluster.await_primary("n3")
+    assert cluster.changes("db").partition("promote n3")[0].count("promote n1") == 1
+    assert cluster.held() == "n2"
+
+
+def test_paf_reads_the_score_that_it_has_written() -> None:
+    """It reads until it does. So its monitor would time out, and the healthy primary would be fenced."""
+    cluster = Database(meta=META)
+    cluster.configure(PAF)
+    line = "crm_master --lifetime forever --node n3 --quiet"
+    say(cluster.world, "n2", f"{line} --update 990")
+    cluster.crash("db", "n3")
+    answers = [say(cluster.world, "n2", f"{line} --get-value") for _ in range(2)]
+    assert answers == [AgentTold(out="990\n"), AgentTold(out="-1\n")]
+
+
+def test_paf_counts_as_synchronous_unless_the_clone_says_otherwise() -> None:
+    cluster = Database()
+    cluster.configure(PAF)
+    cluster.score("n1", 1000)
+    cluster.run("node standby n3")
+    assert "that only n3 confirmed" in to_json(cluster.run("cluster readiness")).decode()
+    cluster.cut("n2")
+    cluster.world.run(6_000)
+    assert cluster.promoted() == []
+    cluster.run("resource meta dbs set sync-standbys 0")
+    cluster.await_primary("n1")
+
+
+def test_the_status_says_how_to_give_up_the_last_primary() -> None:
+    cluster = Database(meta=META)
+    cluster.cut("n1", "n2", "n3")
+    cluster.boot("n1", "n3")
+    cluster.world.run(30_000)
+    accept_the_loss(cluster, "n3")
+    assert (cluster.promoted(), cluster.held()) == (["n3"], "n2")
+
+
+def test_the_status_says_how_to_promote_a_replica_that_is_behind() -> None:
+    cluster = Database(nodes=2, meta="\nlocation db-only-current dbs rule role=Promoted -inf: db-data-status eq BEHIND")
+    cluster.run("node attribute n1 set db-data-status BEHIND")
+    cluster.cut("n2")
+    cluster.world.run(6_000)
+    accept_the_loss(cluster, "n1")
+    assert cluster.promoted() == ["n1"]
