@@ -16,6 +16,7 @@ _CONSEQUENCES = {
     "monitor-retries": "the first failure of a monitor counts",
     "hold-lost-primary": "a lost primary can return with old data: do not start the cluster at boot, and replace that"
     " data before you start it",
+    "sync-standbys": "a failover can lose the writes that only a stopped or restarted standby has",
 }
 
 

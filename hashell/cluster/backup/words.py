@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, SavedNode
 from hashell.cluster.config_files import CONFIG_NAME
+from hashell.planning.holds import holds_in
 from hashell.views.times import local_time
 from hashelld.cib.properties import properties
 from hashelld.model.wording import counted, shortened
@@ -61,9 +62,12 @@ def contents_data(backup: Backup) -> dict[str, object]:
 
 def about_agents(backup: Backup) -> str:
     """The warning that facts about data may be out of date; empty if the backup has none."""
-    if not backup.by_agents:
-        return ""
-    return (
+    holds = [
+        f"{one.clone} was held on {one.node}, which is not restored: replace any old data there first."
+        for one in holds_in(backup.configuration)
+    ]
+    values = (
         f"The backup has what agents knew of the data at {made_text(backup)}: {shortened(backup.by_agents, 6)}. "
         "If another copy has become the newest since, old data would be promoted."
     )
+    return " ".join([values, *holds] if backup.by_agents else holds)

@@ -11,6 +11,7 @@ import msgspec
 from hashell.migration.export.addresses import with_ipaddr2
 from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
+from hashelld.cib.holds import OPTION, holding
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
@@ -35,7 +36,15 @@ def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, m
         if isinstance(found, Primitive | Template | Group | Clone | Bundle):
             _check(found, messages)
         objects.append(found)
+    name_holding_clones(cib, messages)
     return Cib(tuple(objects))
+
+
+def name_holding_clones(cib: Cib, messages: Messages) -> None:
+    """Name the databases that lose their protection against a former primary."""
+    for clone in holding(cib).values():
+        loss = "a lost primary can return with old data, so do not start Pacemaker at boot"
+        messages.notice(clone, f"{OPTION} has no effect: {loss}")
 
 
 def own_agents(cib: Cib) -> tuple[str, ...]:

@@ -74,7 +74,7 @@ def test_daemons_that_ignore_monitor_retries_are_named(older: tuple[str, ...] | 
     assert [f"hashelld on {named} ignores monitor-retries" in one for one in warnings] == [True] * bool(named)
 
 
-@pytest.mark.parametrize("name", ["monitor-retries", "hold-lost-primary"])
+@pytest.mark.parametrize("name", ["monitor-retries", "hold-lost-primary", "sync-standbys"])
 def test_pacemaker_is_said_to_ignore_our_own_options(name: str) -> None:
     class Pacemaker(MemoryClient):
         software = "Pacemaker"

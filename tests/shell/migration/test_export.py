@@ -86,6 +86,7 @@ def test_pacemaker_accepts_the_configuration(tmp_path: Path):
 def test_what_corosync_does_not_know_is_named_with_its_line(tmp_path: Path):
     more = '[quorum.ping]\naddresses = ["10.0.0.254"]\n[watchdog]\nmode = "device"\ntimeout = "9s"\n'
     crm = f"{NODES}primitive db ocf:test:Dummy params password=secret:db meta fencing-device=f\n"
+    crm += "primitive pg ocf:test:Dummy\nclone pgs pg meta promotable=true hold-lost-primary=true\n"
     said = export(tmp_path, "corosync", cluster("two_node = true", more=more, timers='initdead = "40s"'), crm)
     told = "\n".join(said.warnings)
     lines = (tmp_path / "etc" / "hashelld.toml").read_text().splitlines()
@@ -93,6 +94,7 @@ def test_what_corosync_does_not_know_is_named_with_its_line(tmp_path: Path):
         assert f"hashelld.toml:{lines.index(header) + 1}: {key}: " in told
     assert "db: password=secret:db: on one node, run cibsecret set db password" in told
     assert "db: fencing-device=f has no effect" in told
+    assert "pgs: hold-lost-primary has no effect" in told
 
 
 def test_a_quorum_disk_and_short_timers_have_no_counterpart_in_corosync(tmp_path: Path):
