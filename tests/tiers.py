@@ -1,4 +1,14 @@
-"""A pytest plug-in that selects a tier of tests (hashell-development(7), Tiers), and says what it left out."""
+"""A pytest plug-in that selects a tier of tests (hashell-development(7), Tiers), and says what it left out.
+
+Markers decide the tier of a test:
+
+- `needs` (root or a system package): gate.
+- `slow` (real daemons, namespaces or terminals): gate, or release if it needs root.
+- `timed` (a slow test that measures time or needs short timers): release.
+- `default`, `gate` and `release` beat the others, and a test's marker beats that of its file.
+
+A test that hangs fails after 5, 15 or 60 minutes, according to its tier.
+"""
 
 from __future__ import annotations
 
