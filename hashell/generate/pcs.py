@@ -85,7 +85,7 @@ def pcs_page() -> str:
     for row in rows():
         title = _TITLES.get(row.path.split()[0], _REST)
         own = "; ".join(code(part) for part in row.own.split("; ")) if row.function else row.own
-        by_title.setdefault(title, []).append((code(row.synopsis), own))
+        by_title.setdefault(title, []).append((code(row.usage), own))
     parts = (
         "## SYNOPSIS",
         "`hashell pcs [-f FILE] COMMAND …`",
@@ -101,7 +101,7 @@ def pcs_page() -> str:
         "`hashell pcs resource help` prints the commands for resources, and so on. A command without a counterpart is\n"
         "refused, with a suggestion of what to do instead.",
         "## OPTIONS",
-        "A command supports the options that are shown with it below. It refuses other options and extra arguments\n"
+        "With `--help`, a command lists the options that it supports. It refuses other options and extra arguments\n"
         "before anything changes. Only these are ignored:",
         table(("Option", "Where", "Why"), [(code(name), _where(name), why) for name, why in HARMLESS.items()]),
         "## OUTPUT",

@@ -1,4 +1,8 @@
-"""How long resources did not work while a plan was carried out, from incidents or from records of operations."""
+"""How long resources did not work while a plan was carried out, from incidents or from records of operations.
+
+Downtime lasts from the beginning of a stop or demotion to the end of the start or promotion. Pacemaker has no
+incidents, and its records are exact to about a second; in a rolling run there, a promoted role counts from the standby.
+"""
 
 from __future__ import annotations
 

@@ -1,7 +1,19 @@
 """Marks what an agent starts, so that this daemon or a later one can tell to which resource a process belongs.
 
 A process inherits the mark twice, because servers drop one or the other: as a variable, and as the name of an empty
-file in memory that it has open. hashelld-architecture(7) says why this is no control group, subreaper or pid file.
+file in memory that it has open.
+
+The mark needs no privilege, no record for the next daemon, and no cleaning up. PostgreSQL, MariaDB, Redis, nginx,
+Apache and HAProxy all keep it. The other means fall short:
+
+- A control group: MariaDB's agents use `runuser -`, whose `pam_systemd` can move the server into another group. It also
+  needs root, and delegation by systemd.
+- A subreaper: It loses the processes when the daemon restarts, and does not tell from which agent an orphan comes.
+- The pid file: Often only the agent or the server's configuration knows its path. It is used where a parameter names
+  it.
+- The session: `pg_ctl` and servers that detach themselves begin a new one.
+- The variable alone: `runuser -` clears the environment, and Redis and nginx overwrite it with their titles.
+- The open file alone: Some programs close all files when they detach themselves.
 """
 
 from __future__ import annotations

@@ -125,9 +125,11 @@ def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascad
 def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade: Cascade = False) -> Outcome:
     """Delete resources, constraints and other objects.
 
-    The cluster stops running resources first. The command is refused if other objects refer to them; --cascade or
-    --force changes or deletes those objects too. A stopped primitive takes its locations along. At a terminal, that
-    holds for all that refers to a stopped primitive, a group or a clone; outside a draft, you are asked first.
+    The cluster stops running resources first. In maintenance they keep running, and stay in `status`.
+
+    The command is refused if other objects refer to them; --cascade or --force changes or deletes those objects too. A
+    stopped primitive takes its locations along. At a terminal, that holds for all that refers to a stopped primitive,
+    a group or a clone; outside a draft, you are asked first.
     """
     cascade = cascade or session.options.force or agree_on_cascade(session, (id_, *more))
     edits = attempt(lambda: change.delete(session.draft.cib, (id_, *more), cascade=cascade))

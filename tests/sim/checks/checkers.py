@@ -1,4 +1,4 @@
-"""The numbered invariants of hashelld-safety(7), INVARIANTS, checked at every step from outside the nodes."""
+"""The numbered invariants that `tests.sim.checks` lists, checked at every step from outside the nodes."""
 
 from __future__ import annotations
 

@@ -26,7 +26,7 @@
 | L2 | after healing: no node is fenced again and again | `Promises.after_healing` |
 | L3 | packet loss and delays alone do not fence a node or move a resource | scenarios: packet_loss_and_delays_… |
 
-`checkers` prints numbers; `violation.NAMES` translates them into these names (hashelld-safety(7), INVARIANTS).
+`checkers` prints numbers; `violation.NAMES` translates them into these names (see `tests.sim.checks`).
 """
 
 from __future__ import annotations

@@ -10,7 +10,7 @@ NAMES: Final = {1: "S7 S8", 2: "S2 S4 S6", 3: "S3", 4: "S1 S7", 5: "S6", 6: "L3"
 
 
 class Violation(Exception):
-    """`invariant` is as in hashelld-safety(7), INVARIANTS; 0 for a failed assertion or an exception in the core."""
+    """`invariant` is as in `tests.sim.checks`; 0 for a failed assertion or an exception in the core."""
 
     def __init__(self, invariant: int | str, text: str) -> None:
         names = f" ({NAMES[invariant]})" if isinstance(invariant, int) and invariant in NAMES else ""
