@@ -10,17 +10,14 @@ import os
 import re
 import shlex
 import shutil
-import socket
 import sys
-import time
 from collections.abc import Callable
-from contextlib import closing, suppress
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
 import msgspec
 
-from hashell.client import zmtp
 from hashell.client.daemon import DaemonSocket
 from hashell.client.pacemaker.corosync import votes_here
 from hashell.client.shadow import FileShadows
@@ -360,31 +357,18 @@ def _metadata(data: bytes, _sample: Sample) -> bool:
     return True
 
 
-def _streams() -> list[Sample]:
-    """What a daemon sends: its greeting, a command, and an answer in a short and a long frame."""
-    greeting = (b"\xff\0\0\0\0\0\0\0\1\x7f\3\1NULL").ljust(64, b"\0") + b"\4\x06\5READY\4\x05\4PING"
-    cluster = MemoryClient()
-    answers = [msgspec.msgpack.encode(wire.Tell(wire.PROTOCOL, 1, cluster.ask(ask))) for ask in _ASKED]
-    streams = [greeting + b"\1\2" + one[:2] + b"\2" + (len(one) - 2).to_bytes(8) + one[2:] for one in answers]
-    return [Sample(stream.decode(errors="surrogateescape")) for stream in streams]
+def _answers() -> list[Sample]:
+    """What a daemon sends."""
+    answers = map(MemoryClient().ask, (wire.GetCib(), wire.GetStatus(), wire.GetHistory()))
+    frames = (msgspec.msgpack.encode(wire.Tell(wire.PROTOCOL, 1, one)) for one in answers)
+    return [Sample(frame.decode(errors="surrogateescape")) for frame in frames]
 
 
-_ASKED = (wire.GetCib(), wire.GetStatus(), wire.GetHistory())
-
-
-def _zmtp(data: bytes, _sample: Sample) -> bool:
-    Path("socket").unlink(missing_ok=True)
-    with socket.socket(socket.AF_UNIX) as listener:
-        listener.bind("socket")
-        listener.listen()
-        with closing(zmtp.Connection("socket", 60)) as connection, listener.accept()[0] as daemon:
-            daemon.send(data, socket.MSG_DONTWAIT)
-            daemon.shutdown(socket.SHUT_WR)
-            try:
-                connection.greet(time.monotonic() + 600)
-                DaemonSocket("socket").decoded(connection.receive(time.monotonic() + 600))
-            except (ConnectionResetError, zmtp.NotZmtp, zmtp.TooLong, Refused):
-                return False
+def _answer(data: bytes, _sample: Sample) -> bool:
+    try:
+        DaemonSocket("socket").decoded(data)
+    except Refused:
+        return False
     return True
 
 
@@ -441,6 +425,6 @@ PARSERS = {
     "settings": Parser(lambda: samples.SETTINGS, _settings, 60),
     "recipes": Parser(samples.recipes, _recipe, 60),
     "meta-data": Parser(lambda: files("cases/parsers/meta-data.xml"), _metadata),
-    "zmtp": Parser(_streams, _zmtp),
+    "answers": Parser(_answers, _answer),
     "api": Parser(lambda: samples.REQUESTS, _request),
 }
