@@ -18,8 +18,7 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     """The reason in one sentence, then for each part its scores, and the scores for the promoted role."""
     found = why.explanation
     lines = paragraph(theme, one_line(f"{found.resource} {found.summary}"))
-    obstacles = (str(one) for one in why.obstacles if one.kind != "ticket" and one.command not in found.summary)
-    for text in (*map(ticket_sentence, why.tickets), *map(_rule_sentence, why.rules), *obstacles):
+    for text in hindrance_sentences(why):
         lines += paragraph(theme, one_line(text))
     if found.parts:
         lines += ["", theme.paint("Parts", Style.HEADING), *columns(theme, (_part(p, theme) for p in found.parts))]
@@ -32,6 +31,13 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     if why.said:
         lines += ["", theme.paint("Last output of the agents", Style.HEADING), *output_lines(why.said, theme)]
     return lines
+
+
+def hindrance_sentences(why: Why) -> tuple[str, ...]:
+    """The tickets, the rules, and the obstacles that the summary does not name."""
+    summary = why.explanation.summary
+    obstacles = (str(one) for one in why.obstacles if one.kind != "ticket" and one.command not in summary)
+    return (*map(_ticket_sentence, why.tickets), *map(_rule_sentence, why.rules), *obstacles)
 
 
 def output_lines(said: Iterable[Said], theme: Theme) -> list[str]:
@@ -52,7 +58,7 @@ def _rule_sentence(rule: RuleTested) -> str:
     return f"The location {rule.location} has the {rule.text}.{each}"
 
 
-def ticket_sentence(one: TicketLine) -> str:
+def _ticket_sentence(one: TicketLine) -> str:
     """The state of a ticket, and what to do about it."""
     return f"The ticket {one.ticket} {one.told}. {one.advice[:1].upper()}{one.advice[1:]}".strip()
 

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from hashell.configuration.objects import resource_of
+from hashell.outcomes import Why
+from hashell.planning.hindrances import with_hindrances
 from hashell.planning.preview import explain_placement
 from hashell.planning.tickets import tickets_of
 from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.views.theme import Style
-from hashell.views.why import outputs, ticket_sentence
+from hashell.views.why import hindrance_sentences, outputs
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, grid, node_link, object_link, resource_link, section, state, view_of
 from hashell.web.values import Page, Viewer
@@ -27,10 +29,11 @@ def why_page(session: Session, _viewer: Viewer, _query: Query, name: str) -> Pag
     resource_of(cib, name)
     found = explanation_of(session, name)
     back = tag("p", tag("a", f"← {name}", href=path("resource", name)))
-    tickets = [tag("p", ticket_sentence(one)) for one in tickets_of(session.view(), name)]
+    why = with_hindrances(session, Why(found, tickets=tickets_of(session.view(), name)))
+    hindrances = [tag("p", text) for text in hindrance_sentences(why)]
     pieces = {
         "view": view_of(session.status()),
-        "summary": joined(tag("p", sentence(found), class_="lead"), *tickets, back),
+        "summary": joined(tag("p", sentence(found), class_="lead"), *hindrances, back),
         "parts": _parts(found),
         "scores": section("Scores", _scores(found, found.scores, set(found.planned_on), cib)),
         "promotion": _promotion(found, cib),

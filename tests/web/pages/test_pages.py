@@ -110,6 +110,12 @@ def test_the_configuration_can_be_searched():
     assert "location web-prefers-node1 web 100: node1" in found.text
 
 
+def test_why_shows_what_a_rule_has_seen():
+    shell = Shell()
+    shell.run("configure location connected web rule -inf: not_defined pingd --force")
+    assert "pingd is not set" in read(shell, "/resource/web/why").text
+
+
 def test_why_links_each_constraint():
     found = read(Shell(), "/resource/web/why")
     assert "/configuration#object-web-prefers-node1" in found.links
