@@ -40,6 +40,10 @@ class HeldPrograms:
         """Not done."""
         self._stop(f"kill the process {pid}")
 
+    def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
+        """Which of these host names have no address on this machine."""
+        return self._programs.unresolved(names)
+
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used here."""
         return self._programs.secret_flaw(name)

@@ -129,6 +129,9 @@ class Programs(Protocol):
     def run_agent(self, call: AgentCall) -> Ended:
         """Run an agent with the secrets that it needs; they are removed from its output."""
 
+    def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
+        """Which of these host names have no address on this machine."""
+
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used here; empty if it can, or if this user may not read it."""
 

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import os
+import socket
 from collections.abc import Callable, Mapping, Sequence
+from time import monotonic
+from typing import Final
 
 from hashell.client.agents import InstalledAgents
 from hashell.client.output import output_of
@@ -13,6 +16,10 @@ from hashell.client.secret_files import keep_secret, read_secret, secret_flaw
 from hashelld.agents.classes import interpret
 from hashelld.model.resource import Agent
 from hashelld.model.secret import SecretRefused, told
+
+
+RESOLVE_S: Final = 1.0
+"""No further name is asked for after this time: a resolver that cannot be reached takes its time for each."""
 
 
 class LocalPrograms:
@@ -48,6 +55,19 @@ class LocalPrograms:
             return Ended(code=ended.code, out=out, err=err)
         code, reason = interpret(call.action, ended.code, out, err, os.path.exists)
         return Ended(code=code, out=out, err=reason)
+
+    def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
+        """Which of these host names have no address here. A resolver that is slow to answer is asked no further."""
+        found = []
+        end = monotonic() + RESOLVE_S
+        for name in names:
+            try:
+                socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)
+            except (OSError, UnicodeError):
+                found.append(name)
+            if monotonic() >= end:
+                break
+        return tuple(found)
 
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used on this machine; else empty."""

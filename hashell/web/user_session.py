@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NoReturn
 
 from hashell.client.port import AgentCall, Client, Ended
+from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
 from hashell.grammar.scope import AgentSource
 from hashell.session.options import Options
@@ -31,6 +32,10 @@ class NoPrograms:
     def run_agent(self, call: AgentCall) -> Ended:
         """Refused."""
         self._refuse()
+
+    def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
+        """Which of these host names have no address on this machine."""
+        return LocalPrograms().unresolved(names)
 
     def secret_flaw(self, name: str) -> str:
         """Not known here: the secrets of the nodes count."""

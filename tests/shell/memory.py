@@ -345,6 +345,9 @@ class TestPrograms:
     def run_agent(self, call: AgentCall) -> Ended:
         return self.run(call.command, text=call.text, environment=call.environment)
 
+    def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
+        return ()
+
     def secret_flaw(self, name: str) -> str:
         return self.flaws.get(name, "")
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Annotated
 
 from hashell.cluster.machines import machines_of
-from hashell.commands.cluster.quorum import unresolved
 from hashell.errors import Usage
 from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
@@ -43,7 +42,7 @@ def cluster_health(session: Session, *, fencing: Fencing = False, local: Local =
     shown = report(session, is_thorough=True)
     names = sorted({*shown.status.quorum.voters, *(one.node for one in shown.nodes)})
     of_sbd = sbd_findings(session)
-    nameless = without_address(() if machines_of(session).demo else unresolved(names))
+    nameless = without_address(() if machines_of(session).demo else session.programs.unresolved(names))
     found = in_order((*shown.findings, *of_sbd, *nameless))
     verdict = "" if shown.readiness is None else with_sbd(shown.readiness, of_sbd).verdict
     if not found:

@@ -3,9 +3,6 @@
 from __future__ import annotations
 
 import os
-import socket
-from collections.abc import Sequence
-from time import monotonic
 from typing import Annotated, Final
 
 import msgspec
@@ -25,10 +22,6 @@ from hashelld.model.number import is_number
 from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum, Done, ForceStart, QuorumStatus, StatusIs, WatchdogStatus
 from hashelld.wire.log import HIGHEST, LOWEST
-
-
-RESOLVE_S = 1.0
-"""No further name is asked for after this time: a resolver that cannot be reached takes its time for each."""
 
 
 def quorum_text(status: StatusIs) -> str:
@@ -105,20 +98,6 @@ def quorum_data(status: StatusIs) -> dict[str, object]:
         "unsafe": list(quorum.unsafe),
         "watchdog": None if status.watchdog is None else msgspec.structs.asdict(status.watchdog),
     }
-
-
-def unresolved(names: Sequence[str]) -> tuple[str, ...]:
-    """Which of these host names have no address here. A resolver that is slow to answer is asked no further."""
-    found = []
-    end = monotonic() + RESOLVE_S
-    for name in names:
-        try:
-            socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)
-        except (OSError, UnicodeError):
-            found.append(name)
-        if monotonic() >= end:
-            break
-    return tuple(found)
 
 
 CHANGE_MS: Final = 20_000

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.commands.cluster.quorum import unresolved
+from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
 from hashell.outcomes import Listing, Message, Table
 from hashell.status.findings.risks import without_address
@@ -230,7 +230,7 @@ def test_health_warns_of_ties_and_of_a_node_with_most_votes() -> None:
 def test_health_warns_of_names_without_an_address() -> None:
     assert not list(without_address(()))
     assert "for the names of node2, node3" in next(without_address(("node2", "node3"))).text
-    assert unresolved(["localhost", "a..b"]) == ("a..b",)
+    assert LocalPrograms().unresolved(["localhost", "a..b"]) == ("a..b",)
 
 
 def test_health_warns_of_a_cluster_without_fencing() -> None:
