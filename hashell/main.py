@@ -51,10 +51,11 @@ def _run(argv: list[str]) -> int:
     if hosts is not None and (code := run_on_host(hosts, argv, arguments)) is not None:
         return code
     os.environ.pop(HOST, None)  # What this shell starts, such as the shells of a demo, stays here, too.
-    follow_variables(arguments)
+    is_warned = follow_variables(arguments)
     back_end = back_end_of(arguments)
     session = open_session(arguments, back_end)
     session.options.is_crm = is_crm
+    session.options.notes_source = not is_warned
     try:
         if "complete" in arguments.values:
             return print_completions(session, arguments.values["complete"], wants_names=arguments.wants_names)

@@ -14,7 +14,7 @@ from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation
 from hashell.session.options import Options
 from hashell.session.session import Session
-from hashell.session.source import with_source
+from hashell.session.source import note_shadow_of_error, with_source
 from hashell.views.redaction.typed import without_secrets
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import secrets_of_command
@@ -80,6 +80,7 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
         return _run(session, call_of(line, session))
     except HashellError as error:
         mask_error(session, error)
+        note_shadow_of_error(session)
         raise
     except Unplannable as failure:
         raise (Refused if running.committed is None and not running.has_waited else Failed)(

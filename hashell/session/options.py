@@ -20,7 +20,9 @@ class Options(msgspec.Struct, kw_only=True):
     dry_run: bool = False
     """Change nothing, and tell what would happen."""
     names_source: bool = False
-    """Answers name the shadow or file. Programs that imitate other tools leave this off."""
+    """Answers name the shadow or file. pcs and Pacemaker's tools leave this off."""
+    notes_source: bool = True
+    """Data and errors get a note for that. Not after the warning about CIB_shadow, nor in scripts for crmsh."""
     is_script: bool = False
     """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
     is_crm: bool = False

@@ -12,6 +12,7 @@ from hashell.session.session import Session
 from hashell.views.render import tell
 
 
+_NOTE: Final = "this works on the {}, not on the cluster."
 _UNRELATED: Final = frozenset(
     {EVERYWHERE, "ra", "options", "tools", "script list", "script show", "schema", "completion", "version", "demo"}
 )
@@ -34,16 +35,29 @@ def with_source(session: Session, command: Command, outcome: Outcome | None) -> 
         return outcome
     if session.options.json:
         return replace(outcome, data={**outcome.data, "source": source}) if isinstance(outcome, Message) else outcome
-    note = f"this works on the {source}, not on the cluster."
     has_committed = session.running.committed is not None
     if isinstance(outcome, Message):
         if outcome.text and (has_committed or "changed" in outcome.data):
-            warnings = (*outcome.warnings, note) if session.options.wait else outcome.warnings
+            is_warned = session.options.wait and session.options.notes_source
+            warnings = (*outcome.warnings, _NOTE.format(source)) if is_warned else outcome.warnings
             return replace(outcome, text=f"In the {source}: {outcome.text}", warnings=warnings)
         if not outcome.text and not has_committed:
             return outcome
-    tell(f"note: {note}")
+    _note(session)
     return outcome
+
+
+def note_shadow_of_error(session: Session) -> None:
+    """An error such as "no resource 'web'" need not be true of the cluster."""
+    is_json = session.options.json or "--json" in session.command_line
+    is_exempt = not {"cib", "pcs"}.isdisjoint((session.level, *session.command_line.split()[:2]))  # As for answers.
+    if session.shadow and session.options.names_source and not (is_json or is_exempt):
+        _note(session)
+
+
+def _note(session: Session) -> None:
+    if session.options.notes_source:
+        tell(f"note: {_NOTE.format(source_of(session))}")
 
 
 def _needs_source(session: Session, command: Command, outcome: Outcome | None) -> bool:

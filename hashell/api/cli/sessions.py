@@ -16,21 +16,22 @@ from hashell.views.redaction.streams import complain
 from hashell.views.render import warn
 
 
-def follow_variables(arguments: Arguments) -> None:
-    """CIB_shadow stands for --shadow, and CIB_file for --cib, unless options say what to work on."""
+def follow_variables(arguments: Arguments) -> bool:
+    """CIB_shadow stands for --shadow, and CIB_file for --cib, unless options say what to work on. True if one does."""
     values, is_pcs = arguments.values, arguments.words[:1] == ["pcs"]
     if is_pcs:
         refuse_others(os.environ)
     if values.keys() & {"cib", "shadow"}:
-        return
+        return False
     if shadow := shadow_named(os.environ):
         values["shadow"], told = shadow, f"{SHADOW} is set: this works on the shadow {shadow}"
     elif not values.keys() & {"socket", "cluster"} and (file := file_named(os.environ)):
         values["cib"], told = file, f"{CIB_FILE} is set: this works on the file {file}"
     else:
-        return
+        return False
     if not (is_pcs or "complete" in values or "--json" in arguments.words or "json" in arguments.flags):
         warn((f"{told}, not on the cluster.",))
+    return True
 
 
 def back_end_of(arguments: Arguments) -> BackEnd:

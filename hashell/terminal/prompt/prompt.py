@@ -88,7 +88,7 @@ class Prompt:
             self._dumb = DumbReader(self._scope, history, self._theme(), (sys.stdin, sys.stdout))
         else:
             self._prompt = self._make(history)
-        session.options.names_source = True
+        session.options.names_source = session.options.notes_source = True
         session.on_leave = self._leave_draft
 
     def run(self) -> int:

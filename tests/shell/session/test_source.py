@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import subprocess
 import sys
 
 import pytest
@@ -74,6 +76,24 @@ def test_a_change_and_the_status_name_the_shadow(run):
     assert run("-c", "test", "status")[1].startswith("shadow test, not the cluster")
     waited = run("-c", "test", "--wait", "resource", "stop", "web")
     assert waited[2] == "warning: this works on the shadow test, not on the cluster.\n"
+
+
+def test_an_error_names_the_shadow(run):
+    run("cib", "new", "test", "--force")
+    assert "on the shadow test" in run("-c", "test", "resource", "stop", "nothing")[2]
+    assert json.loads(run("-c", "test", "resource", "stop", "nothing", "--json")[2])
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize(
+    ("line", "times"),
+    [("hashell configure show", 1), ("hashell.compat crm resource stop web", 1), ("hashell.compat crm node server", 0)],
+)
+def test_the_file_of_a_variable_is_named_once_but_not_beside_the_data_of_crm(line, times, run, tmp_path):
+    run("configure", "save", path := str(tmp_path / "cib.xml"))
+    command, environment = [sys.executable, "-m", *line.split()], {**os.environ, "CIB_file": path}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=True, timeout=60)
+    assert done.stderr.count("cib.xml") == times
 
 
 def test_scripts_get_their_data_as_it_is(run):
