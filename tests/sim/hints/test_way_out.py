@@ -16,8 +16,12 @@ CASES = [
     pytest.param(name, level, marks=pytest.mark.gate if level in PLACES[at : at + 1] else pytest.mark.release)
     for at, name in enumerate(TROUBLES)
     for level in PLACES
+    if level in (PLACES[at % len(PLACES)], "configure") or name == "everything is paused"
 ]
-"""The gate has one of the first troubles for each level. Every case checks that all levels read its hints alike."""
+"""Every case checks that all levels read its hints alike, so the troubles take turns among the levels.
+
+Only `configure`, with its draft, and the hints about maintenance act differently. The gate has one case for each level.
+"""
 
 
 @pytest.mark.parametrize(("name", "level"), CASES)
