@@ -6,7 +6,7 @@ from typing import Annotated
 
 from hashell.configuration.agents import CHECKS, made_of, meaning_of, perform
 from hashell.configuration.objects import carry_out, check_runnable, with_meta
-from hashell.errors import Refused
+from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import PrimitiveRef, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -47,6 +47,7 @@ def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", "true"))
         session.running.goals = tuple(Goal(Want.UNMANAGED, name) for name in resources)
     else:
+        _refuse_missing_name(session)
         edits = () if properties(cib).values.given(MAINTENANCE) == "true" else set_property(cib, MAINTENANCE, "true")
     return _done(session, edits, resources, "in maintenance", wait=wait)
 
@@ -59,6 +60,7 @@ def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = Fals
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", None))
         session.running.goals = tuple(Goal(Want.MANAGED, name) for name in resources)
     else:
+        _refuse_missing_name(session)
         edits = unset_property(cib, MAINTENANCE) if is_set(cib, MAINTENANCE) else ()
         session.running.goals = (Goal(Want.NO_MAINTENANCE, is_optional=properties(cib).is_in_maintenance),)
     return _done(session, edits, resources, "out of maintenance", wait=wait)
@@ -93,6 +95,13 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     if code != 0 and not (action == "monitor" and code is not None):
         raise Refused(text)
     return Message(text=text, data={"resource": primitive, "operation": action, "code": code, "said": said})
+
+
+def _refuse_missing_name(session: Session) -> None:
+    """In a script, `maintenance $name off` with an empty variable must not reach the whole cluster."""
+    line = session.command_line
+    if session.options.is_script and session.level == "resource" and line.split()[0] == "maintenance":
+        raise Usage(f"resource maintenance needs a resource. For the whole cluster, write: hashell {line}")
 
 
 def _done(

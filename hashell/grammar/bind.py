@@ -30,7 +30,7 @@ WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
 DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
-_NEWER: Final = frozenset({"apply", "failback", "discard", "release", "tree", "undo"})
+_NEWER: Final = frozenset({"apply", "completion", "failback", "discard", "release", "tree", "undo"})
 """These commands do not take away the abbreviations of older ones: `resource fail` stays `resource failcount`."""
 _NEWER_AT_TOP: Final = frozenset({"describe", "undo"})
 """The same for commands of the top whose names a level had before: `describe` in `script` stays `script show`."""

@@ -31,7 +31,7 @@ def agree_on_cascade(session: Session, names: Collection[str]) -> bool:
         return False
     if all(isinstance(one, Location) and isinstance(cib.find(one.resource or ""), Primitive) for one in users.values()):
         return True
-    if not session.is_interactive or session.options.is_script:
+    if not session.is_interactive or session.options.is_script or session.options.yes:
         return False
     if session.level != CONFIGURE:  # In a draft, the user reads the answer before the commit.
         session.confirm(f"This also changes or deletes {listed(users)}. Go on?")

@@ -147,12 +147,13 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
     The cluster does not start, stop or monitor anything on these nodes. The default is the node that the shell is
     connected to. End the maintenance with `node ready` or `off`, or limit it with `for 30min`.
 
-    In the level `node`, `maintenance off` ends the maintenance of the cluster if this node has none of its own.
+    At the prompt of the level `node`, `maintenance off` offers to end the cluster's maintenance if the node has none.
     """
     asked = _read_request(session, nodes, is_all=all_)
     if nodes == ("off",) and not all_ and _means_cluster(session, asked):
         from hashell.commands.maintenance import maintenance_off
 
+        session.confirm(f"The whole cluster is in maintenance, not only {asked.nodes[0]}. End that?")
         return maintenance_off(session, wait=wait)
     told = "managed again" if asked.is_on is False else "in maintenance"
     return _switch(session, asked, "maintenance", "true", told, wait=wait)
@@ -160,6 +161,8 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
 
 def _means_cluster(session: Session, asked: LifetimeRequest) -> bool:
     """Was `maintenance off` typed in the level `node` as `status` advises: only the cluster is in maintenance?"""
+    if session.options.is_script or not session.is_interactive:
+        return False
     cib = session.applied().cib
     is_own = is_in_maintenance(cib, asked.nodes[0]) or _passing(session, asked, "maintenance")
     return session.command_line.startswith("maintenance ") and properties(cib).is_in_maintenance and not is_own

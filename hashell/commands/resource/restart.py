@@ -19,7 +19,6 @@ from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
-from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.moves import ban, until
 from hashelld.cib.resources import containers_of, members_of
@@ -56,7 +55,7 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
 
     The target-role is restored afterwards, even after a failure. An unmanaged resource cannot be restarted. The exit
     code is 1 if the node is fenced during the restart, for example after a failed stop. Several resources all stop
-    before any starts again, and those among them that were stopped start, too.
+    before any starts again.
 
     With a node, only the clone instance on that node restarts. It is stopped by a temporary ban, so its promoted role
     may move to another node. If the shell is killed, the ban expires after the time limit of the wait; `resource clear`
@@ -69,8 +68,9 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
     names = (resource,) if node else (resource, *map(ResourceId, more))
     if blocked := [text for name in names for text in obstacles_to(session, cib, name)]:
         raise Refused("\n".join(blocked))
-    if len(names) == 1 and value_of(resource_of(cib, resource).meta, _ROLE) == "Stopped":
-        raise Refused(f"{resource} is stopped: resource start {resource}")
+    for name in names:
+        if value_of(resource_of(cib, name).meta, _ROLE) == "Stopped":
+            raise Refused(f"{name} is stopped: resource start {name}")
     if node is not None:
         if node not in active_nodes(session, resource):
             raise Refused(f"{resource} does not run on {node}; it runs {whereabouts(session, resource)}.")
@@ -114,18 +114,7 @@ def _intend(
     session.intend(
         *(f"stop {name}{where}, wait until it is stopped, and start it again" for name in names),
         edits=tuple(Put(resource_of(cib, name)) for name in names),
-        events=(
-            lambda view: replace(view, cib=apply(cib, stop)),
-            lambda view: replace(view, cib=apply(cib, _starts(cib, cib, names))),
-        ),
-    )
-
-
-def _starts(before: Cib, now: Cib, names: tuple[ResourceId, ...]) -> tuple[Edit, ...]:
-    """The edits that restore the target-roles, except for Stopped."""
-    roles = ((name, value_of(resource_of(before, name).meta, _ROLE)) for name in names)
-    return tuple(
-        edit for one, role in roles for edit in with_meta(now, one, _ROLE, "Started" if role == "Stopped" else role)
+        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
     )
 
 
@@ -133,6 +122,7 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
     from hashell.status.unmet_changes import troubles
 
     cib = session.applied().cib
+    roles = {name: value_of(resource_of(cib, name).meta, _ROLE) for name in names}
     stop = tuple(edit for name in names for edit in with_meta(cib, name, _ROLE, "Stopped"))
     _intend(session, names, stop)
     status, nodes = session.status(), {name: active_nodes(session, name) for name in names}
@@ -141,7 +131,8 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
         if found := troubles(session):
             raise Failed("\n".join((f"{listed(names)} {'were' if names[1:] else 'was'} not restarted:", *found)))
     finally:
-        session.commit(_starts(cib, session.applied().cib, names))
+        now = session.applied().cib
+        session.commit(tuple(edit for name in names for edit in with_meta(now, name, _ROLE, roles[name])))
     settle(session)
     for name in names:
         _tell_fencing(session, name, nodes[name], status)

@@ -157,13 +157,15 @@ def resource_value(field: str) -> Callable[[Session, Call], Answer | None]:
 
 
 def node_value(field: str, scope: str) -> Callable[[Session, Call], Answer | None]:
-    """`attribute node1 show standby`: in the form of crm_attribute."""
+    """`attribute node1 show standby`: in the form of crm_attribute. To delete a value that is not set is no error."""
 
     def show(session: Session, call: Call) -> Answer | None:
-        if len(call.names) != 3 or call.names[1] not in ("show", "get"):
+        if len(call.names) != 3 or call.names[1] not in ("show", "get", "delete"):
             return None
-        name, _, wanted = call.names
+        name, verb, wanted = call.names
         value = _of_node(session, name, field, wanted)
+        if verb == "delete":
+            return Answer() if value is None and name in session.node_names() else None
         if value is None:
             return Answer(err="crm_attribute: Error performing operation: No such device or address\n", code=ERROR)
         value = value if session.options.shows_secrets else masked_value(wanted, value)

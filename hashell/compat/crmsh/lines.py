@@ -57,7 +57,7 @@ def run_at_prompt(session: Session, line: str) -> Ran:
     if row is None or row.is_for_scripts or line.split()[0] == "hashell":
         return run_line(session, line)
     session.begin(line.strip())
-    if not (row.answers or path == "status") or path == "cluster ticket":
+    if not (row.answers or path == "status") or path == "cluster ticket" or words[1:2] == ["delete"]:
         return _as_ran(_carried_out(session, row, path, words))
     # hashell's own answer says that it is of a shadow, takes patterns and options, and explains a mistake.
     if row.function and session.client.has_cluster and not any(word.startswith("--") for word in words):

@@ -60,6 +60,7 @@ ROWS: Final[dict[str, Row]] = {
     "resource move": Row(translation.move),
     "resource operations": Row(answers.operations, 2, answers=True),
     "resource param": Row(answers.resource_value("params"), answers=True),
+    "resource restart": Row(translation.restart, answers=True, is_for_scripts=True),
     "resource scores": Row(answers.scores, answers=True),
     "resource status": Row(answers.places, answers=True),
     "resource utilization": Row(answers.resource_value("utilization"), answers=True),

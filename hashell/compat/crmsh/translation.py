@@ -42,6 +42,14 @@ def move(session: Session, call: Call) -> Reply:
     return ["resource", "move", *call.names, "--keep"]
 
 
+def restart(session: Session, call: Call) -> Reply:
+    """Several resources end with the target-role Started, also those that were stopped. Nothing waits for the start."""
+    if len(call.names) < 2:
+        return None
+    run_line(session, join(["hashell", "resource", "stop", *call.names, "--wait"]))
+    return ["resource", "start", *call.names]
+
+
 def remove(session: Session, call: Call) -> Reply:
     """`cluster remove --qdevice` removes the arbiter."""
     if "--qdevice" not in call.keywords:

@@ -26,6 +26,7 @@ SAME_CALL = {
     "configure delete -f web": "configure delete web --force",
     "configure ptest nograph vv actions": "configure preview",
     "configure cib new trial withstatus empty": "cib new trial --empty",
+    "co show": "configure show",
     "conf ra classes": "ra classes",
     "cluster wait-for-startup": "cluster wait_for_startup",
     "cluster init -q -n shop": "cluster init --name shop",
@@ -90,6 +91,18 @@ def test_several_resources_stop_before_one_starts_again():
     shell.run("resource restart web apps")
     assert {value_of(shell.client.earlier[2].find(name).meta, "target-role") for name in ("web", "apps")} == {"Stopped"}
     assert shell.client.cib == before
+
+
+def test_a_restart_of_several_starts_none_that_was_stopped():
+    shell = Shell()
+    shell.run("resource stop apps")
+    with pytest.raises(Refused, match="apps is stopped"):
+        shell.run("resource restart web apps")
+
+
+def test_yes_does_not_stand_for_cascade():
+    with pytest.raises(Refused, match="--cascade"):
+        Shell(f"{WEB}order first Mandatory: apps web\n", answers=True).run("configure delete apps --yes")
 
 
 def test_a_stopped_resource_is_deleted_with_its_locations():

@@ -71,7 +71,12 @@ class Reader:
     def __init__(self, scene: Scene, level: str = "", repairs: Repairs | None = None) -> None:
         client = SimClient(scene.world, NodeId(scene.viewer))
         self.session = Session(
-            client, Options(yes=True), agents=TestAgents(), programs=Machines(scene), patience=Hasty()
+            client,
+            Options(yes=True),
+            ask_user=lambda _question: True,
+            agents=TestAgents(),
+            programs=Machines(scene),
+            patience=Hasty(),
         )
         self.session.enter(level)
         self.transcript: list[str] = []

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 import pytest
 
-from hashell.errors import Refused
+from hashell.errors import Refused, Usage
 from hashell.grammar.bind import call_at
+from hashell.session.options import Options
 from hashell.terminal.prompt.mistakes import remarks
 from hashell.web.pages.quorum import spare_nodes
 from hashelld.cib.properties import properties
@@ -103,13 +106,26 @@ def test_a_line_of_the_top_runs_in_a_level_unless_it_has_a_meaning_there(level: 
 
 
 def test_among_nodes_maintenance_off_ends_that_of_the_node_and_only_then_that_of_the_cluster() -> None:
-    shell = Shell()
+    shell = Shell(answers=True)
     shell.run("maintenance on")
     shell.session.enter("node")
     for line in ("maintenance on", "maintenance off", "node maintenance off"):
         shell.run(line)
         assert properties(shell.client.cib).is_in_maintenance
     shell.run("maintenance off")
+    assert not properties(shell.client.cib).is_in_maintenance
+    assert shell.questions == ["The whole cluster is in maintenance, not only node1. End that?"]
+
+
+@pytest.mark.parametrize("level", ["node", "resource"])
+def test_a_script_in_another_level_does_not_end_the_maintenance_of_the_cluster(level: str) -> None:
+    shell = Shell(answers=True, options=Options(yes=True, is_script=True))
+    shell.run("maintenance on")
+    shell.enter(level)
+    with suppress(Usage):
+        shell.run("maintenance off")
+    assert properties(shell.client.cib).is_in_maintenance
+    shell.run("hashell maintenance off")
     assert not properties(shell.client.cib).is_in_maintenance
 
 

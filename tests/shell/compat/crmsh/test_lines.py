@@ -14,6 +14,7 @@ from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.model.constraint import Location
+from hashelld.model.resource import value_of
 from tests.shell.memory import MemoryClient, Shell, TestAgents
 
 
@@ -59,6 +60,7 @@ ANSWERS = {
     "resource param web show port": "80\n",
     "resource param web show nothing": "",
     "resource param web delete nothing": "",
+    "node attribute node1 delete nothing": "",
     "resource failcount web show node1": "scope=status  name=fail-count-web value=0\n",
     "configure get_property stonith-enabled": "false\n",
     "configure get-property -t nonsense": "false\n",
@@ -135,6 +137,7 @@ def test_the_prompt_takes_what_only_hashell_knows(line: str):
 
 
 UNCHANGED = {
+    "resource restart web node1": "no resource 'node1'",
     "configure erase nodes": "use node delete",
     "resource move web node2 reboot": "followed by a time",
     "resource operations web node1 node2": "too many arguments",
@@ -228,3 +231,9 @@ def test_the_options():
     for words in (["-D", "loud"], ["-f"], ["--nonsense"], ["-H", "x"]):
         with pytest.raises(Usage):
             read_arguments(words)
+
+
+def test_several_resources_stop_before_all_are_started(cluster: MemoryClient):
+    assert all(call(cluster, "resource restart web apps"))
+    for cib, role in ((cluster.earlier[2], "Stopped"), (cluster.cib, "Started")):
+        assert {value_of(cib.find(name).meta, "target-role") for name in ("web", "apps")} == {role}
