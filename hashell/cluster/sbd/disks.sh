@@ -3,13 +3,20 @@
 : "${disks?}" "${watchdog?}" "${limit_s?}" "${bytes_max?}"
 
 briefly() { timeout -s KILL "$limit_s" "$@" 2>/dev/null; }
-beginning() { briefly dd if="$(readlink -f "$disk")" bs=1M count=1 iflag=direct status=none "$@"; }
+beginning() { briefly dd if="$(readlink -f "$disk")" bs=1M count=1 iflag="$how" status=none "$@"; }
 tell() { say "$number.$1" "$2"; }
+
+# Sets `how`. The dd of uutils cannot read directly; nocache drops what it has read, so the next read reaches the disk.
+# A disk that hangs is not tried again.
+is_readable() {
+    how=direct
+    beginning of=/dev/null || { [ $? = 1 ] && how=nocache && beginning of=/dev/null && beginning of=/dev/null; }
+}
 
 look() {
     [ -e "$disk" ] || { tell flaw 'does not exist'; return; }
     [ -b "$disk" ] || { tell flaw 'is not a block device'; return; }
-    beginning of=/dev/null || { tell flaw 'cannot be read'; return; }
+    is_readable || { tell flaw 'cannot be read'; return; }
     tell number "$(stat -L -c %t:%T "$disk")"
     tell size "$(blockdev --getsize64 "$disk")"
     if dump=$(briefly sbd -d "$disk" dump); then

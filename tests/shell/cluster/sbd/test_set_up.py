@@ -59,6 +59,17 @@ def test_what_the_real_sbd_prints_is_read(tmp_path: Path):
     assert found.slot_of("node2") == Slot(number=1, name="Node2", message="off", sender="node1")
 
 
+@pytest.mark.needs("root", "losetup")
+def test_a_disk_is_read_with_a_dd_that_cannot_read_directly(tmp_path: Path):
+    (tmp_path / "dd").write_text('#!/bin/sh\ncase "$*" in *iflag=direct*) exit 1 ;; esac\nexec /bin/dd "$@"\n')
+    (tmp_path / "dd").chmod(0o755)
+    with loop_devices(tmp_path, 2) as paths:
+        sh(f"printf x | dd of={paths[0]} bs=1 seek=900000 conv=fsync")
+        answer = sh(Script("path", f"PATH={tmp_path}:$PATH\n") + asking_disks(paths, ""))
+    found = with_disks(Machine(), paths, answer).disks.values()
+    assert [(one.flaw, one.content) for one in found] == [("", "data"), ("", "")]
+
+
 def test_only_a_block_device_is_a_disk(tmp_path: Path):
     paths = (str(tmp_path), f"{tmp_path}/$(no such)")
     found = with_disks(Machine(), paths, sh(asking_disks(paths, "/dev/null")))
