@@ -5,6 +5,6 @@
 
 eval "set -- $programs"
 for program; do
-    command -v "$program" >/dev/null || fail "$program is missing: install it with apt-get or dnf"
+    command -v "$program" >/dev/null || fail "$program is missing, so the virtual environment cannot be copied there"
 done
 attached | tar -C / -x

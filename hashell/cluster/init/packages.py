@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.answer import Answer, error_of
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
@@ -17,6 +18,8 @@ PACKAGE_HOME: Final = "/usr/lib/hashell"
 _BUILD_PACKAGE: Final = Script.beside(__file__, "build_package.sh")
 _INSTALL_PACKAGE: Final = Script.beside(__file__, "install_package.sh")
 INSTALL_ENVIRONMENT: Final = Script.beside(__file__, "install_environment.sh")
+_PROGRESS: Final = re.compile(r"\(?Reading |Building |Solving |Get:|Selecting |Preparing |Unpacking |Setting up |\s*$")
+_REASON_LINES_MAX: Final = 30
 
 
 def can_install() -> bool:
@@ -27,6 +30,12 @@ def can_install() -> bool:
 def install(runner: Runner, way: str) -> Answer:
     """Install it at this address, if `can_install`."""
     return _install_package(runner, way) if sys.prefix == PACKAGE_HOME else _install_environment(runner, way)
+
+
+def reason_of(failed: Answer) -> str:
+    """Why `install` has failed. apt needs several lines for that, and its last one says the least."""
+    lines = [line for line in error_of(failed).splitlines() if not _PROGRESS.match(line)]
+    return "\n  ".join(lines[-_REASON_LINES_MAX:]) or failed.error
 
 
 def _install_package(runner: Runner, way: str) -> Answer:

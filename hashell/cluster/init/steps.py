@@ -15,7 +15,7 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import Defect, Wanted, defects, is_same_cluster
 from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
-from hashell.cluster.init.packages import can_install, install
+from hashell.cluster.init.packages import can_install, install, reason_of
 from hashell.cluster.init.timers import timer_settings
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import key_to_keep, write_node_files
@@ -184,7 +184,7 @@ class Steps:
         with self._progress.waiting(f"{member.name}: installing {version}"):
             answer = install(self._runner, member.addresses[0])
         if answer.code != 0:
-            raise Refused(f"{member.name}: {answer.error}\n{advice}")
+            raise Refused(f"{member.name}: {reason_of(answer)}\n{advice}")
         if (found := self.run(member, "checking the version", INSTALLED_VERSION, advice).out.strip()) != version:
             raise Refused(f"{member.name} still has {found}.\n{advice}")
         self._progress.event(f"{member.name}: {version} is installed")

@@ -152,7 +152,7 @@ def test_ssh_needs_the_usual_folder(tmp_path: Path) -> None:
 
 def test_the_environment_is_not_copied_to_a_machine_without_its_programs() -> None:
     answer = read_here(LocalPrograms(), INSTALL_ENVIRONMENT.given(programs=["/no/python3", "tar"]))
-    assert (answer.code, answer.err) == (1, "/no/python3 is missing: install it with apt-get or dnf\n")
+    assert answer.error == "/no/python3 is missing, so the virtual environment cannot be copied there"
 
 
 @pytest.mark.parametrize(
