@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import Final, Literal
 
+from hashell.cluster.distributions import OS_RELEASE
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
 
@@ -82,6 +83,13 @@ class Facts:
         if not is_known:
             raise Unknown(data.decode(errors="replace").strip() or f"{subject} cannot be read")
         return data
+
+    def os_release(self) -> str:
+        """The text that names the node's operating system; empty if it is not known."""
+        try:
+            return self.data("content", OS_RELEASE).decode(errors="replace")
+        except Unknown:
+            return ""
 
     def lines(self, topic: Topic, subject: str = "") -> list[str]:
         """The lines of an answer that are not empty."""

@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.distributions import how_to_install
 from hashell.cluster.recipes.defaults import META
 from hashell.cluster.recipes.setting_tests import Or
 from hashell.cluster.recipes.vocabulary import TERMS
@@ -47,6 +48,7 @@ FROM_CLUSTER: Final = {
 """The places that are no parameters, with their meanings."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
 _CONDITION: Final = re.compile(r" *\{if ([a-z][a-z0-9_-]*)\} (.*?)(?= \\$|$)")
+_INSTALL: Final = re.compile(r"\{install ([a-z0-9][a-z0-9+.-]*)\}")
 _PLACE: Final = re.compile(r"\{([a-z][a-z0-9_-]*|" + "|".join(map(re.escape, (*FROM_CLUSTER, THIS_NODE))) + r")\}")
 
 
@@ -82,10 +84,11 @@ class Precondition(msgspec.Struct, frozen=True, kw_only=True):
         when = f" ({' '.join(self.condition)}=)" if self.condition and not values else ""
         return TERMS[self.term].sentence(self.with_values({**values, THIS_NODE: "NODE"})) + when
 
-    def remedy(self, values: Mapping[str, str]) -> str:
-        """What to do if it does not hold."""
+    def remedy(self, values: Mapping[str, str], os_release: str) -> str:
+        """What to do if it does not hold on a machine with this operating system."""
+        advice = _INSTALL.sub(lambda found: how_to_install(os_release, found[1]), self.advice)
         own = TERMS[self.term].advice.format(*self.with_values(values))
-        return filled(self.advice, values) or own or f"see to it that {self.sentence(values)}"
+        return filled(advice, values) or own or f"see to it that {self.sentence(values)}"
 
 
 class Recipe(msgspec.Struct, frozen=True, kw_only=True):

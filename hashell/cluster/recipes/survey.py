@@ -119,7 +119,11 @@ def _visit(asked: Sequence[Precondition], given: Mapping[str, str], look: Look, 
     checks = [(one, check) for one in asked if (check := TERMS[one.term].on_node)]
     try:
         for _login in range(ROUNDS_MAX):
-            found = [_result(one, values, partial(do, facts, *one.with_values(values)), node) for one, do in checks]
+            os_release = facts.os_release() if checks else ""
+            found = [
+                _result(one, values, partial(do, facts, *one.with_values(values)), node, os_release)
+                for one, do in checks
+            ]
             if (script := facts.script()) is None:
                 return _Visit(found)
             facts.learn(look(node, script))
@@ -130,12 +134,12 @@ def _visit(asked: Sequence[Precondition], given: Mapping[str, str], look: Look, 
 
 
 def _result(
-    one: Precondition, values: Mapping[str, str], check: Callable[[], str | None], node: str = ""
+    one: Precondition, values: Mapping[str, str], check: Callable[[], str | None], node: str = "", os_release: str = ""
 ) -> tuple[Result, str | None]:
     try:
         return Result(state="met", node=node), check()
     except Unmet as unmet:
-        return Result(state="unmet", node=node, why=str(unmet), advice=one.remedy(values)), None
+        return Result(state="unmet", node=node, why=str(unmet), advice=one.remedy(values, os_release)), None
     except Unknown as unknown:
         return Result(state="unchecked", node=node, why=str(unknown)), None
 

@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
+from hashell.cluster.distributions import how_to_install
 from hashell.cluster.sbd.disks import Disk
 from hashell.cluster.sbd.survey import Machine
 from hashell.errors import Usage
@@ -48,10 +49,16 @@ def agent_of(machines: Mapping[str, Machine]) -> str:
     return next((one for one in (SBD_AGENT, SBD_PLUGIN) if all(one in it.agents for it in machines.values())), "")
 
 
+def of_agent(node: str, machine: Machine) -> Iterator[str]:
+    """What to install if the machine lacks the usual fence agent."""
+    if SBD_AGENT not in machine.agents:
+        yield f"{node}: {SBD_AGENT} is missing: {how_to_install(machine.os_release, 'fence-agents-sbd')}"
+
+
 def of_machine(node: str, machine: Machine, watchdog: str) -> Iterator[str]:
     """Why sbd cannot run there with the disks that were looked at."""
     if not machine.is_installed:
-        yield f"{node}: sbd is not installed: apt-get install sbd fence-agents, or dnf install sbd fence-agents-sbd"
+        yield f"{node}: sbd is not installed: {how_to_install(machine.os_release, 'sbd', 'fence-agents-sbd')}"
     if not machine.has_watchdog:
         yield (
             f"{node}: there is no watchdog device {watchdog}. Load the machine's driver, or else: "

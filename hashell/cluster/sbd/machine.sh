@@ -3,6 +3,7 @@
 : "${agent?}" "${plugin?}" "${files?}" "${bytes_max?}" "${outdated?}" "${sbd_unit?}" "${units?}"
 
 say host "$(uname -n)"
+[ ! -r /etc/os-release ] || say_input os_release </etc/os-release
 command -v sbd >/dev/null && say installed
 command -v "$agent" >/dev/null && say agent "$agent"
 command -v stonith >/dev/null && ls /usr/lib*/stonith/plugins/"$plugin" >/dev/null 2>&1 && say agent "$plugin"

@@ -107,7 +107,7 @@ class NewNode:
             elif disk.header and known and all(known.values()) and disk.header.uuid not in known.values():
                 yield f"{self._node}: {path} has the header {disk.header.uuid}, which no disk of the other nodes has"
         if machine.is_installed and not machine.agents:
-            yield f"{self._node}: fence_sbd is missing: apt-get install fence-agents, or dnf install fence-agents-sbd"
+            yield from checks.of_agent(self._node, machine)
 
     @property
     def deed(self) -> str:

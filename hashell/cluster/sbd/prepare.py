@@ -105,7 +105,8 @@ class Preparation:
         if not all(one.is_installed for one in self.machines.values()):
             return  # Without sbd, a header looks like any data.
         if not self.agent and not pill_devices(self._cib):
-            yield "not all nodes have fence_sbd: apt-get install fence-agents, or dnf install fence-agents-sbd"
+            for node, machine in self.machines.items():
+                yield from checks.of_agent(node, machine)
         yield from checks.of_sharing(self.machines, self.paths)
         yield from checks.of_timeouts(self._disks, self._request.watchdog_s)
         if not self._session.options.force:

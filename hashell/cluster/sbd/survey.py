@@ -51,6 +51,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     """sbd on one node."""
 
     host: str = ""
+    os_release: str = ""
     is_installed: bool = True
     agents: tuple[str, ...] = ()
     """The fence agents that write pills."""
@@ -92,6 +93,7 @@ def read_machine(answer: Answer) -> Machine:
     file, text = files[-1] if files else ("", "")
     return Machine(
         host=answer.text("host"),
+        os_release=answer.text("os_release"),
         is_installed=answer.has("installed"),
         agents=tuple(answer.texts("agent")),
         file=file if file in SBD_FILES else SBD_FILES[0],

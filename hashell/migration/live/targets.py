@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, with_values
+from hashell.cluster.distributions import how_to_install
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import is_same_cluster
@@ -223,16 +224,14 @@ class ToPacemaker:
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
         yield from name_clashes(cib, nodes.remotes)
         for name in nodes.full:
-            advice = "Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
-            if lacking := lack_on(nodes, name, ("corosync", "pacemakerd", "cibadmin"), advice):
+            if lacking := lack_on(nodes, name, ("corosync", "pacemakerd", "cibadmin"), "pacemaker"):
                 yield lacking
             yield from replacements_on(nodes, name)
 
     def prepare(self, nodes: Nodes) -> None:
         """The same corosync.conf and authkey on every full node, and the key for remote nodes on all."""
         for name in nodes.remotes:
-            advice = "Pacemaker Remote is missing: install the package pacemaker-remote there"
-            if lacking := lack_on(nodes, name, ("pacemaker-remoted",), advice):
+            if lacking := lack_on(nodes, name, ("pacemaker-remoted",), "pacemaker-remote"):
                 raise Refused(lacking)
         files = {COROSYNC: (self._conf.encode(), "644"), KEY: (_key_in(KEY), "400")}
         if nodes.remotes:
@@ -261,9 +260,10 @@ class ToPacemaker:
         return as_xml(with_connections(cib, {one.name: one.addresses[0] for one in self.members if one.is_remote}))
 
 
-def lack_on(nodes: Nodes, name: str, programs: tuple[str, ...], advice: str) -> str:
-    """The advice if a node lacks one of these programs, or why it does not tell; empty if it has them all."""
+def lack_on(nodes: Nodes, name: str, programs: tuple[str, ...], package: str) -> str:
+    """What to install if a node lacks one of these programs, or why it does not tell; empty if it has them all."""
     answer = nodes.on(name, _FIND_PROGRAMS.given(programs=programs))
+    advice = f"{answer.text('missing')} is missing: {how_to_install(answer.text('os_release'), package)}"
     reason = answer.error or (advice if answer.has("missing") else "")
     return reason and f"{name}: {reason}"
 

@@ -54,10 +54,12 @@ def test_a_node_that_runs_no_script_does_not_count_as_stopped(tmp_path: Path) ->
 
 def test_only_a_node_that_says_so_lacks_a_program(tmp_path: Path) -> None:
     nodes = node_behind(Login(tmp_path))
-    assert lack_on(nodes, "node2", ("sh", "cat"), "install it") == ""
-    assert lack_on(nodes, "node2", ("sh", "no-such-program"), "install it") == "node2: install it"
+    assert lack_on(nodes, "node2", ("sh", "cat"), "tools") == ""
+    lacking = lack_on(nodes, "node2", ("sh", "no-such-program"), "tools")
+    assert lacking.startswith("node2: no-such-program is missing: ")
+    assert lacking.endswith(" install tools")
     nodes = node_behind(Login(tmp_path), has_sudo=False)
-    assert lack_on(nodes, "node2", ("sh",), "install it").startswith("node2: ops is not root, and may not use sudo")
+    assert lack_on(nodes, "node2", ("sh",), "tools").startswith("node2: ops is not root, and may not use sudo")
 
 
 def test_programs_of_hashell_that_hide_those_of_pacemaker_are_in_the_way_back(tmp_path: Path) -> None:
