@@ -15,10 +15,12 @@ def blocks_of(text: str) -> list[str]:
 
 GUIDE = (ROOT / "man" / "hashell-guide.7.md").read_text(encoding="utf-8")
 BLOCKS = blocks_of(GUIDE)
+ON_DEBIAN_12 = {"fence-agents-ipmilan": "fence-agents"}
+"""What the guide says to write there."""
 
 
 def script(block: str, addresses: dict[str, str]) -> str:
-    """A block as a script, with other addresses."""
+    """A block as a script, with other addresses or names."""
     for written, real in addresses.items():
         block = re.sub(rf"{re.escape(written)}(?!\d)", real, block)
     return f"set -e\n{block}"

@@ -5,18 +5,20 @@ from __future__ import annotations
 import json
 import sys
 import tomllib
+import venv
 from pathlib import Path
 
 import pytest
 from hatchling.builders.wheel import WheelBuilder
 
-from hashell.packaging.debian import FILES, VENDORED
+from hashell.packaging.debian import FILES, MINORS, VENDORED
 from hashelld import __version__
 from hashelld.config.file import load
 from tests.install.debian import BUILD_LIMIT_S, Debian
 from tests.install.machines import Lan, Machine
 from tests.install.web import PACKAGES, check_web
 from tests.labs.loopback import ROOT, environment, run_to_end
+from tests.needs import is_here
 
 
 BROUGHT = (
@@ -63,6 +65,25 @@ def test_the_debian_package_has_every_dependency() -> None:
     for name, _, version in (requirement.partition(">=") for requirement in needed):
         package = "python3-zmq" if name == "pyzmq" else f"python3-{name.replace('_', '-')}"
         assert name in VENDORED or f"{package} (>= {version})" in control, name
+
+
+def test_the_debian_package_is_for_every_supported_python() -> None:
+    classifiers = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["classifiers"]
+    assert tuple(int(one.rpartition(".")[2]) for one in classifiers if "Python :: 3." in one) == MINORS
+
+
+@pytest.mark.release
+@pytest.mark.skipif(sys.base_prefix != "/usr" or not is_here("dpkg"), reason="needs Debian's Python")
+def test_an_environment_that_has_lost_its_python_says_so(tmp_path: Path) -> None:
+    (wheel,) = WheelBuilder(str(ROOT)).build(directory=str(tmp_path), versions=["standard"])
+    venv.create(place := tmp_path / "venv", symlinks=True)
+    install = f"-m pip --python {place}/bin/python3 install --no-deps --no-index --no-compile -I {wheel}"
+    run_to_end([sys.executable, *install.split()], limit_s=BUILD_LIMIT_S).ok()
+    next(place.glob("lib/python3.*")).rename(place / "lib/python3.9")
+    for program, variables, code in (("hashell", {}, 1), ("hashelld", {"HASHELL_CONFIG_EXIT_CODE": "78"}, 78)):
+        ran = run_to_end([f"{place}/bin/{program}"], limit_s=BUILD_LIMIT_S, env=variables)
+        assert ran.err.startswith(f"error: hashell in {place} was installed for another Python")
+        assert ran.code == code
 
 
 def test_the_example_of_the_debian_package_is_valid() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import subprocess
 
-from tests.install.guide import BLOCKS, script
+from tests.install.guide import BLOCKS, ON_DEBIAN_12, script
 from tests.machines.images import Kind
 from tests.machines.lab import Lab
 from tests.machines.stories.setting import Setting
@@ -14,7 +14,7 @@ from tests.machines.timeline import Power
 def as_printed(lab: Lab) -> None:
     """From the installation to the tested failover."""
     first, second = lab.machines
-    _build, *blocks, failover = (script(block, {}) for block in BLOCKS)
+    _build, *blocks, failover = (script(block, ON_DEBIAN_12) for block in BLOCKS)
     for block in blocks:
         if "curl" in block:
             assert _on_client(block) in (first.name, second.name)
