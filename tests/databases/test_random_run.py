@@ -17,14 +17,14 @@ from tests.databases.redis import Redis
 from tests.labs.stacks.servers import HashelldLab
 
 
-EVENTS = events(seed=1, count=22)
+EVENTS = events(seed=2, count=22)
 KINDS = [pytest.param(one, marks=pytest.mark.needs(*one.needs), id=one.name) for one in (Paf, Pgsql, Galera, Redis)]
 
 
 def test_the_run_has_each_accident_twice_and_further_losses() -> None:
     assert Counter(event.accident for event in EVENTS) == dict.fromkeys(ACCIDENTS, 2)
     assert {event.ends_first for event in EVENTS if event.further} == {False, True}
-    assert events(seed=1, count=5) == EVENTS[:5] != events(seed=2, count=5)
+    assert events(seed=2, count=5) == EVENTS[:5] != events(seed=1, count=5)
 
 
 @pytest.mark.slow

@@ -31,7 +31,7 @@ def with_locked(facts: Facts, found: list[Finding]) -> list[Finding]:
     locked = list(_locked(facts))
 
     def helpful(one: Finding) -> Finding:
-        if one.label not in ("FAILED", "LIMIT") or "PGSQL.lock" not in one.text:
+        if one.label not in ("FAILED", "LIMIT") or not (one.node or "PGSQL.lock" in one.text):
             return one
         clone = placed_as(facts.cib, one.resource)
         commands = (lock.command for lock in locked if lock.resource == clone and one.node in ("", lock.node))
