@@ -17,16 +17,22 @@ from hashell.generate.pandoc import PageError, PandocMissingError, man_pages
 
 
 ROOT = Path(__file__).resolve().parents[2]
+_PRINTED = "hashell/commands/completions"
+"""Copies for `hashell completion`, which runs at each login: to generate a script would load all commands."""
 
 
 def files() -> dict[str, str]:
     """The files that are generated from the registry, with their texts."""
+    scripts = {
+        "hashell.bash": bash_completion(),
+        "hashell.fish": fish_completion("hashell"),
+        "hashelld.fish": fish_completion("hashelld"),
+        "_hashell": (ROOT / "completions/_hashell").read_text(encoding="utf-8"),
+    }
     return {
         "hashell/grammar/index.py": command_index(),
-        "hashell/commands/completions/hashell.bash": bash_completion(),
-        "hashell/commands/completions/hashell.fish": fish_completion("hashell"),
-        "hashell/commands/completions/hashelld.bash": bash_daemon_completion(),
-        "hashell/commands/completions/hashelld.fish": fish_completion("hashelld"),
+        **{f"{folder}/{name}": text for folder in ("completions", _PRINTED) for name, text in scripts.items()},
+        "completions/hashelld.bash": bash_daemon_completion(),
         **{f"man/{name}": text for name, text in pages().items()},
     }
 

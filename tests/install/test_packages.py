@@ -53,7 +53,7 @@ def test_every_man_page_and_completion_is_installed() -> None:
     settings = tomllib.loads((ROOT / "pyproject.toml").read_text())
     shared = settings["tool"]["hatch"]["build"]["targets"]["wheel"]["shared-data"]
     pages = {f"man/{page.name}": f"share/man/man{page.suffix[1:]}/{page.name}" for page in ROOT.glob("man/*.[1-9]")}
-    completions = {str(path.relative_to(ROOT)) for path in ROOT.glob("hashell/commands/completions/*")}
+    completions = {str(path.relative_to(ROOT)) for path in ROOT.glob("completions/*")}
     assert {source: target for source, target in shared.items() if source.startswith("man/")} == pages
     assert completions <= shared.keys()
 

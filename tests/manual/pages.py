@@ -25,7 +25,7 @@ _TYPED = re.compile(
     r"(?P<line>.*<<'?(?P<end>\w+)'?\n(?s:.*?)^(?P=end)|(?:.*\\\n)*.*)\n",
     flags=re.MULTILINE,
 )
-_PATH = re.compile(r"`((?:hashelld?|tests|man|\.ci)/[\w./-]*)`")
+_PATH = re.compile(r"`((?:hashelld?|tests|man|completions|\.ci)/[\w./-]*)`")
 
 
 class Wrong(Exception):

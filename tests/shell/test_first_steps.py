@@ -29,7 +29,7 @@ def test_help_and_the_readme_show_how_to_switch_on_completion(line):
 def test_completion_prints_its_script_unchanged(run, shell, name):
     code, out, err = run("completion", shell)
     assert (code, err) == (0, "")
-    assert out.startswith((ROOT / "hashell/commands/completions" / name).read_text())
+    assert out.startswith((ROOT / "completions" / name).read_text())
 
 
 def test_an_old_plugin_does_not_hide_the_fence_agent():

@@ -17,7 +17,7 @@ FOLDERS_OF_THE_SHELL_MAX = 18
 LINES_IN_A_FILE_MAX = 600
 TOP_LEVEL = {
     *("pyproject.toml", "README.md", "CHANGELOG.md", "LICENSE", ".gitignore", ".ci"),
-    *("hashell", "hashelld", "man", "tests"),
+    *("hashell", "hashelld", "completions", "man", "tests"),
 }
 
 

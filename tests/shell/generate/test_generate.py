@@ -71,6 +71,6 @@ def test_pages_have_no_warnings(page):
     ],
 )
 def test_completions_have_no_syntax_errors(shell, name):
-    text = (ROOT / "hashell/commands/completions" / name).read_text()
+    text = (ROOT / "completions" / name).read_text()
     done = subprocess.run([shell, "-n"], input=text, capture_output=True, text=True, check=False)
     assert (done.returncode, done.stderr) == (0, "")

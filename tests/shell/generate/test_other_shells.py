@@ -25,7 +25,7 @@ from tests.shell.terminal.screen import Terminal
 
 
 ROOT = Path(__file__).resolve().parents[3]
-COMPLETIONS = ROOT / "hashell/commands/completions"
+COMPLETIONS = ROOT / "completions"
 SESSION = full_session()
 
 
