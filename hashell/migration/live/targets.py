@@ -28,7 +28,7 @@ from hashell.migration.corosync_syntax import parse
 from hashell.migration.export.addresses import name_watched_links
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
-from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
+from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, name_holding_clones, own_agents
 from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack, systemctl
@@ -210,6 +210,7 @@ class ToPacemaker:
         origin = read_origin(toml, path, os.uname().nodename, cib, quorum=quorum, interfaces={})
         text = corosync_conf(origin, numbers_of(origin), messages)
         name_watched_links(cib, messages)
+        name_holding_clones(cib, messages)
         if origin.arbiter is not None:
             messages.error(origin.arbiter.name, "an arbiter cannot be moved: use cluster export corosync DIR")
         if messages.errors:
