@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import time
 from collections.abc import Callable
@@ -105,7 +106,14 @@ def broken_replication(day: Day, node: str) -> Damage:
 
 def rolling(day: Day, node: str) -> Damage:
     """With an agent that cannot restart a former primary, the run stops there, and `status` has to say how to go on."""
-    ran = day.stack.shell(node, "--yes", "cluster", "rolling", "true", "--within", "3min", limit_s=900)
+    words = ("--yes", "cluster", "rolling", "true", "--within", "3min")
+    ran = day.stack.shell(node, *words, limit_s=900)
+    # It does not begin before earlier failures have expired. To clean them up only saves that wait.
+    if "Nothing was done" in ran.err and (cleanups := set(re.findall(r"resource cleanup \S+", ran.err))):
+        for command in cleanups:
+            day.hashell("--wait", *command.split())
+        ran = day.stack.shell(node, *words, limit_s=900)
+    assert "Nothing was done" not in ran.err, ran.err
     print(ran.out, ran.err, flush=True)
     if not day.database.stops_former_primary:
         ran.ok()
