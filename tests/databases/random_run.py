@@ -3,7 +3,7 @@
 A fenced host boots at once, and starts hashelld. The administrator only ends the cause of an accident, and types the
 commands that `status` prints. These promises are checked:
 
-- A primary that serves the client has every acknowledged row. Redis may lose the last ones before an accident.
+- A primary that serves the client has every acknowledged row. Redis may lose those of a few seconds.
 - If `cluster readiness` has said Ready, the client is served again after the next accident, without any help.
 - While the service waits, `status` has a critical finding, and the cluster is not Ready.
 - There are never two primaries. No node is fenced without need, or again and again.
@@ -47,11 +47,12 @@ class RandomRun:
         self.lost: set[int] = set()
         """The rows that Redis has lost within its limit."""
         self._causes: list[Damage] = []
-        self._accidents_at: list[float] = []
         self._may_be_fenced: set[str] = set()
         self._fenced_before = len(self.stack.fenced)
         self._story: list[str] = []
         self._findings: list[dict] = []
+        if isinstance(day.database, Redis):
+            day.database.confirmation = ()  # Readiness and the limit of the loss are for clients without WAIT.
 
     def live(self, event: Event) -> tuple[Result, str]:
         """Go through an event and its repair. Also returns what has happened, in words."""
@@ -86,7 +87,7 @@ class RandomRun:
         node = self.day.primary if accident.hits_primary else others[standby % len(others)]
         self._note(f"{'Ready' if is_ready else 'not Ready'}: {accident.cause.__name__} on {node}")
         self._causes.append(damage := accident.cause(self.day, node))
-        self._accidents_at.append(began := time.monotonic())
+        began = time.monotonic()
         self._may_be_fenced.update(damage.may_be_fenced)
 
         def has_survived() -> bool:
@@ -168,10 +169,10 @@ class RandomRun:
             return False
         self.day.primary = holders[0]
         if isinstance(self.day.database, Redis):
-            missing = (write for write in writes if write.row not in rows)
-            if late := {one.row for one in missing for at in self._accidents_at if 0 <= at - one.at <= REDIS_LOSS_S}:
-                self._note(f"lost {len(late)} rows")
-                self.lost |= late
+            missing = [write for write in writes if write.row not in rows]
+            if missing and (span_s := missing[-1].at - missing[0].at) <= REDIS_LOSS_S:
+                self._note(f"lost {len(missing)} rows of {span_s:.1f} s")
+                self.lost |= {write.row for write in missing}
         check_rows(writes, rows | self.lost, self.day.primary)
         return True
 

@@ -23,6 +23,7 @@ class Redis(Database):
     port = 6379
     socket = "/run/redis/redis.sock"
     failures_of_a_crash = 2  # The monitor, and the demote of a server that does not run.
+    confirmation: tuple[str, ...] = ("WAIT 1 1000",)
 
     def install(self) -> None:
         for node in self.stack.names:
@@ -40,7 +41,7 @@ class Redis(Database):
         return [*CLIENT, "-s", str(socket)]
 
     def write(self, connection: Connection, row: int) -> None:
-        for statement in (f"SADD written {row}", "WAIT 1 1000"):
+        for statement in (f"SADD written {row}", *self.confirmation):
             answer = connection.ask(statement)
             if not answer.isdigit() or answer == "0":
                 raise NoAnswer(f"{statement}: {answer}")
