@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.install.debian import Debian
-from tests.install.guide import BLOCKS, GUIDE, script
+from tests.install.guide import BLOCKS, GUIDE, ON_DEBIAN_12, script
 from tests.install.machines import Lan, trust
 from tests.labs.hosts.bmc import PASSWORD, USER, Bmcs
 from tests.labs.hosts.client import Probe
@@ -58,7 +58,7 @@ def test_the_guide(lan: Lan, memory: Path) -> None:
         assert f"user={USER} password={PASSWORD}" in GUIDE
         _build, *blocks, failover = BLOCKS  # The package was built by the first block.
         for block in blocks:
-            text = script(block, addresses)
+            text = script(block, addresses | ON_DEBIAN_12)
             if "curl" in block:
                 answer = command("ip", "netns", "exec", lan.client, "bash", "-c", text).strip()
                 assert answer in lan.hosts
