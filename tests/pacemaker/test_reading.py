@@ -70,7 +70,7 @@ def test_votes_and_modes():
     assert votes.cluster == "web"
     assert votes.voters == {"node1": 2, "10.0.0.2": 1}
     assert votes.modes == ("two_node", "wait_for_all")
-    assert (votes.device, votes.total) == ("net", 4)
+    assert (votes.device, votes.device_votes) == ("net", 1)
 
 
 @pytest.mark.parametrize("text", ["", "}}}", "nodelist {", "quorum {\n two_node\n}", "\0"])

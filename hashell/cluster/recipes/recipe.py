@@ -142,11 +142,12 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
     def statements(self, values: Mapping[str, str]) -> str:
         """The statements with all values filled in, each but the timeouts and defaults as one word."""
         words = {name: value if name == _TIMEOUTS else quote(value) for name, value in values.items()}
-        standbys = [node for node in values["cluster.nodes"].split() if node != values.get("primary")]
+        standbys = [node for node in values.get("cluster.nodes", "").split() if node != values.get("primary")]
+        shared = values.get(_DEFAULTS, "").split()
         lines: list[str] = []
         for written in self.text.splitlines():
             line = _CONDITION.sub(lambda it: it[0].replace(f"{{if {it[1]}}} ", "") if values[it[1]] else "", written)
-            defaults = " ".join(one for one in values[_DEFAULTS].split() if f" {one.partition('=')[0]}=" not in line)
+            defaults = " ".join(one for one in shared if f" {one.partition('=')[0]}=" not in line)
             if not defaults:
                 line = line.removesuffix(f" meta {{{_DEFAULTS}}}")
             if line not in ("", " \\") or not written:

@@ -191,7 +191,9 @@ def test_an_arbiter_votes_only_for_a_node_that_reaches_it(votes: Electorate) -> 
     first, told = readiness(shell), findings(shell)
     assert [one.name for one in first.losses if one.fails] == [N1]
     assert "node2 cannot reach" in first.losses[0].text
-    assert len(told) == 1
+    cause, effect = sorted(told)
+    assert cause.endswith("so it cannot count on its vote")
+    assert effect == "web would stop with the loss of its node: the other nodes would have no quorum"
     assert "no quorum" in refusal(shell, "cluster crash-test split --dry-run")
     status, notice = shell.client.status, "the quorum disk has no vote here" * (votes is WITH_DISK)
     quorum = replace(status.quorum, disk=notice)
