@@ -62,5 +62,5 @@ def _locked(facts: Facts) -> Iterator[Finding]:
 def _has_only_copy(cib: Cib, name: str, node: str, running: Collection[str]) -> bool:
     """Was it the last primary, and does no standby run that the agent would promote?"""
     states: dict[str, str | None] = {one.id: value_of(one.attributes, f"{name}-data-status") for one in cib.nodes}
-    last = last_primaries(cib, name) or tuple(one for one, state in states.items() if state == "LATEST")
+    last = last_primaries(cib, name) or tuple(one.id for one in cib.nodes if states[one.id] == "LATEST")
     return last == (node,) and all(states.get(one) != "STREAMING|SYNC" for one in running)

@@ -49,7 +49,14 @@ class CachingClient(ProxyClient):
         self._answers = {}
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
-        """The answer to a question, from memory if it is there."""
+        """The answer to a question, from memory if it is there. Once the daemon is silent, nothing is current."""
+        try:
+            return self._answer(request, timeout_ms)
+        except HashellError:
+            self.forget()
+            raise
+
+    def _answer(self, request: wire.Request, timeout_ms: int) -> wire.Answer:
         changes = self._changes()
         if changes != self._seen or time.monotonic() - self._read_s > FRESH_S:
             self._answers, self._seen = {}, changes
