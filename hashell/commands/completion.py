@@ -9,6 +9,7 @@ from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Outcome
 from hashell.session.session import Session
+from hashelld.config.reading import text_in
 
 
 _SCRIPTS: Final = {"bash": ("hashell.bash",), "zsh": ("_hashell",), "fish": ("hashell.fish", "hashelld.fish")}
@@ -29,5 +30,5 @@ def completion(session: Session, shell: Shell) -> Outcome:
     fish: `hashell completion fish | source`
     """
     folder = Path(__file__).with_name("completions")
-    text = "\n".join((folder / name).read_text(encoding="utf-8") for name in _SCRIPTS[shell])
+    text = "\n".join(text_in(folder / name) for name in _SCRIPTS[shell])
     return Listing(text=text, language="text")

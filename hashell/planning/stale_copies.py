@@ -289,7 +289,7 @@ class _Copies:
         if self.agent in (PAF, PGSQL):
             return (
                 f"resource rebuild {self.clone} {node}",
-                f"repair what the log on {node} names, or copy the data anew",
+                f"repair what the log on {node} names, or copy the data again",
             )
         if self.agent == REDIS and self.is_check_failing():
             advice = "let redis-cli reach the primary at 127.0.0.1 with the password of requirepass, and check again"

@@ -9,6 +9,7 @@ import pytest
 from tests.databases.database import Database
 from tests.databases.day import morning
 from tests.databases.galera import Galera
+from tests.databases.kinds import KINDS
 from tests.databases.manual import PASSWORD
 from tests.databases.postgresql import Paf, Pgsql
 from tests.databases.redis import Redis
@@ -20,7 +21,7 @@ LOGS = {Paf: "postgresql", Pgsql: "postgresql", Galera: "mysql", Redis: "redis"}
 
 @pytest.mark.slow
 @pytest.mark.needs(*HashelldLab.needs)
-@pytest.mark.parametrize("kind", [pytest.param(one, id=one.name, marks=pytest.mark.needs(*one.needs)) for one in LOGS])
+@pytest.mark.parametrize("kind", KINDS)
 def test_all_servers_replicate_and_have_a_log(kind: type[Database], tmp_path: Path) -> None:
     with morning(kind, HashelldLab, tmp_path, deadtime_s=8) as day:
         assert day.check_rows()

@@ -10,15 +10,12 @@ import pytest
 from tests.databases.accidents import ACCIDENTS, events
 from tests.databases.database import Database
 from tests.databases.day import morning
-from tests.databases.galera import Galera
-from tests.databases.postgresql import Paf, Pgsql
+from tests.databases.kinds import KINDS
 from tests.databases.random_run import RandomRun
-from tests.databases.redis import Redis
 from tests.labs.stacks.servers import HashelldLab
 
 
 EVENTS = events(seed=2, count=22)
-KINDS = [pytest.param(one, marks=pytest.mark.needs(*one.needs), id=one.name) for one in (Paf, Pgsql, Galera, Redis)]
 
 
 def test_the_run_has_each_accident_twice_and_further_losses() -> None:

@@ -12,7 +12,7 @@ from tests.labs.hosts.netns import FLOATING, Host
 from tests.labs.stacks.servers import HashelldLab
 from tests.labs.stacks.stack import Setup
 from tests.services.address import await_address
-from tests.services.test_haproxy import CONFIG, SETTINGS, await_answer
+from tests.services.haproxy import CONFIG, SETTINGS, await_answer
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, "curl", "nginx", "haproxy")]

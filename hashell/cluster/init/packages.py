@@ -19,7 +19,7 @@ _BUILD_PACKAGE: Final = Script.beside(__file__, "build_package.sh")
 _INSTALL_PACKAGE: Final = Script.beside(__file__, "install_package.sh")
 INSTALL_ENVIRONMENT: Final = Script.beside(__file__, "install_environment.sh")
 _PROGRESS: Final = re.compile(r"\(?Reading |Building |Solving |Get:|Selecting |Preparing |Unpacking |Setting up |\s*$")
-_REASON_LINES_MAX: Final = 30
+_LINES_SHOWN_MAX: Final = 30
 
 
 def can_install() -> bool:
@@ -35,7 +35,7 @@ def install(runner: Runner, way: str) -> Answer:
 def reason_of(failed: Answer) -> str:
     """Why `install` has failed. apt needs several lines for that, and its last one says the least."""
     lines = [line for line in error_of(failed).splitlines() if not _PROGRESS.match(line)]
-    return "\n  ".join(lines[-_REASON_LINES_MAX:]) or failed.error
+    return "\n  ".join(lines[-_LINES_SHOWN_MAX:]) or failed.error
 
 
 def _install_package(runner: Runner, way: str) -> Answer:

@@ -95,20 +95,20 @@ TERMS: Final = {
         on_node=node_checks.booth_user,
     ),
     "postgresql-off": Term(
-        "FOLDER",
+        "DIRECTORY",
         "systemd does not start the server of {0} at boot",
         "only the cluster may start it: write manual into {0}/start.conf, or disable postgresql.service",
         on_node=postgresql.not_at_boot,
     ),
     "postgresql-copies": Term(
-        "FOLDER",
+        "DIRECTORY",
         "{0} holds a copy of the same database on every node",
         "keep the data of the first primary, and replace that of the other nodes by its pg_basebackup",
         on_node=postgresql.system_identifier,
         between_nodes=postgresql.copies,
     ),
     "postgresql-primary": Term(
-        "FOLDER NODE",
+        "DIRECTORY NODE",
         "{0} holds the data of a primary on {1}",
         "name the node that has the data",
         in_cluster=postgresql.known_node,

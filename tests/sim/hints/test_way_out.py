@@ -6,7 +6,7 @@ import pytest
 
 from hashell.status.findings.labels import KINDS, LABELS
 from hashell.status.overview import report
-from tests.shell.status.findings.test_agreement import is_really_broken
+from tests.shell.status.findings.truth import is_really_broken
 from tests.sim.hints.reader import PLACES, Reader
 from tests.sim.hints.troubles import TROUBLES
 

@@ -15,11 +15,8 @@ from hashell.terminal.prompt.toolbar import prompt_state, toolbar
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashell.web.pages.routes import page
-from hashelld.cib.resources import is_promotable, stopped_by
 from tests.shell.status.findings.situations import SITUATIONS, Scene
-from tests.sim.checks.witness import runs_on
-from tests.sim.configuration import wanted
-from tests.sim.scenarios.role_steps import promoted_on
+from tests.shell.status.findings.truth import is_really_broken
 from tests.tidy.sources import ROOT
 from tests.web.pages.scene import ADMIN
 
@@ -64,14 +61,6 @@ def in_metrics(scene: Scene) -> tuple[int, Counter[tuple[str, str]]]:
         if severity != "note":
             counts[severity, label] += int(count)
     return int(state), counts
-
-
-def is_really_broken(scene: Scene) -> bool:
-    """Do the simulated machines run a wanted resource nowhere or twice, or a promotable one without that role?"""
-    cib = scene.session.applied().cib
-    names = (name for name in wanted(cib) if stopped_by(cib, name) is None)
-    places = (promoted_on(scene.world) if is_promotable(cib, name) else runs_on(scene.world, name) for name in names)
-    return any(len(nodes) != 1 for nodes in places)
 
 
 @pytest.mark.gate

@@ -1,0 +1,17 @@
+"""All databases as parameters of a test, each with the packages that it needs."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.databases.galera import Galera
+from tests.databases.postgresql import Paf, Pgsql
+from tests.databases.redis import Redis
+
+
+KINDS = [
+    pytest.param(Paf, marks=pytest.mark.needs(*Paf.needs), id=Paf.name),
+    pytest.param(Pgsql, marks=pytest.mark.needs(*Pgsql.needs), id=Pgsql.name),
+    pytest.param(Galera, marks=pytest.mark.needs(*Galera.needs), id=Galera.name),
+    pytest.param(Redis, marks=pytest.mark.needs(*Redis.needs), id=Redis.name),
+]
