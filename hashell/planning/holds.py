@@ -7,7 +7,6 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.cib.holds import LOST, marks_of, primitives_with, with_marks, without_scores
@@ -51,6 +50,8 @@ def holds_in(cib: Cib) -> Iterator[Hold]:
 
 def release_edits(cib: Cib, clone: str, node: NodeId) -> tuple[Edit, ...]:
     """The edits that delete a node's hold and its permanent promotion score."""
+    from hashelld.cib.diff import difference  # It loads the configure language.
+
     own = {(name, node) for name in primitives_with(cib, clone)}
     marks = {key: value for key, value in marks_of(cib).items() if key not in own or value != LOST}
     return difference(cib, with_marks(without_scores(cib, clone, node), marks))

@@ -25,11 +25,11 @@ from hashelld.policy.placing.location_scores import (
     apply_criteria,
     apply_locations,
     is_threshold_reached,
+    may_retry,
     threshold_text,
 )
 from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
-from hashelld.policy.retries import may_retry
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 
 from hashelld.model.floating import address_parameter
-from hashelld.policy.placing.location_scores import is_threshold_reached
+from hashelld.policy.placing.location_scores import may_retry
 from hashelld.policy.resting.reach import Links
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
@@ -37,14 +37,6 @@ def choose_retries(situation: Situation, placed: Callable[[Retries], Situation])
         if not is_optional or _displaced(trial, stranded) <= unavoidable:
             chosen |= {name: nodes for name, nodes in tried.items() if trial.by_id[name].home is not None}
     return {**stranded, **chosen}
-
-
-def may_retry(situation: Situation, item: Item, at: int) -> bool:
-    """Is the fail count all that its failures hold against this node, and may that be set aside?"""
-    if not item.keeps_trying or item.is_removed or not item.is_managed or item.target is Stage.STOPPED:
-        return False
-    is_banned = any(at in one.bans or one.banned_everywhere for one in (item, item.top))
-    return situation.nodes[at].is_usable and not is_banned and is_threshold_reached(item, at)
 
 
 def _stranded(situation: Situation) -> dict[str, list[int]]:
