@@ -13,7 +13,6 @@ from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import NodeId
 from hashelld.takeover.at_risk import is_any_at_risk
-from hashelld.takeover.coverage import Coverage
 from hashelld.wire.client import StatusIs
 
 
@@ -77,6 +76,8 @@ def _planned(view: ClusterView) -> dict[NodeId, str]:
 
 
 def _unfenceable(view: ClusterView, status: StatusIs) -> set[NodeId]:
+    from hashelld.takeover.coverage import Coverage
+
     coverage = Coverage(view.cib, status)
     bare = () if status.is_restricted else coverage.unfenceable()
     return {one.node for one in bare if not coverage.cutting(one.node)}

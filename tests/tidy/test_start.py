@@ -135,7 +135,8 @@ def test_daily_commands_load_no_policy_engine_while_the_cluster_rests(daemon: Da
     )
 
     def is_light(line: str, printed: str) -> bool:
-        return "hashelld.policy.state.situation" not in loaded_by(daemon, line, printed)
+        heavy = {"hashelld.policy.state.situation", "hashelld.takeover.coverage", "hashelld.cib.lang.format"}
+        return heavy.isdisjoint(loaded_by(daemon, line, printed))
 
     assert any(is_light("check --timeout 60s", "every service runs") for _ in range(5))
     assert any(is_light("status", "web Started") for _ in range(5))

@@ -10,7 +10,6 @@ from hashell.planning.lacks import Lacks
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.protection import unprotected
 from hashelld.model.wording import listed
-from hashelld.takeover.coverage import Coverage
 
 
 def losses(facts: Facts) -> Iterator[Finding]:
@@ -20,8 +19,7 @@ def losses(facts: Facts) -> Iterator[Finding]:
     if not failing:
         return
     told = {name for one in unprotected(facts) for name in one.resources}
-    coverage = Coverage(facts.cib, facts.status)
-    bare = {cover.node for cover in coverage.unfenceable()}.union(*(one.nodes for one in coverage.shared))
+    bare = _unfenceable(facts) if any(loss.cause == "fencing" for loss in failing) else set()
     alike: dict[tuple[str, str], tuple[list[Loss], list[str]]] = {}
     for loss in failing:
         if loss.cause == "fencing" and loss.name in bare:
@@ -49,6 +47,13 @@ def losses(facts: Facts) -> Iterator[Finding]:
             command=f"cluster readiness {lost[0].name}",
             advice=advice,
         )
+
+
+def _unfenceable(facts: Facts) -> set[str]:
+    from hashelld.takeover.coverage import Coverage
+
+    coverage = Coverage(facts.cib, facts.status)
+    return {str(cover.node) for cover in coverage.unfenceable()}.union(*(one.nodes for one in coverage.shared))
 
 
 def unexamined(facts: Facts) -> Iterator[Finding]:
