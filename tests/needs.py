@@ -82,6 +82,7 @@ PACKAGES = {
     "mariadbd": "mariadb-server",
     "/usr/lib/galera/*": "galera-4",
     "rsync": "rsync",
+    "curl": "curl",
     "ldconfig": "libc-bin",
     "redis-server": "redis-server",
     "haproxy": "haproxy",
