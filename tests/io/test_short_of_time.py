@@ -87,6 +87,8 @@ def test_single_pauses_of_a_quota_slow_down_no_agent() -> None:
     for now in range(0, 7_000, 100):
         pacing.on_beat(now, now - 100)
     assert pacing.pause_ms == 0
+    pacing.on_beat(7_100, 6_900)
+    assert pacing.pause_ms == 500
 
 
 def test_pauses_hold_no_stop_and_no_fencing_and_use_up_no_timeout() -> None:

@@ -39,7 +39,7 @@ _CLOCK_MIN_MS: Final = 150
 
 One pause of a quota lasts up to 100 ms. That is no shortage: other programs may have used the quota up."""
 _STARVED_S: Final = 30
-"""For so long after a slice was that late, work is not begun in the loop. It only sets a pace."""
+"""For so long after a slice was half as late, work is not begun in the loop. It only sets a pace."""
 _SPARE_CPU_S: Final = 10
 """So long after its bound, the kernel kills a child that is in a call which Python cannot interrupt."""
 _GARBAGE_EVERY: Final = 200_000
@@ -100,7 +100,7 @@ class BoundedPlanning:
         return Finished(outcome)
 
     def _on_late(self, late_s: float) -> None:
-        if self._clock_ms and late_s * 1000 >= self._clock_ms:
+        if self._clock_ms and late_s * 1000 >= self._clock_ms / 2:
             self._starved_until_s = time.monotonic() + _STARVED_S
 
     def _on_ended(self) -> None:
