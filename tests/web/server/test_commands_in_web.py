@@ -31,7 +31,8 @@ class Guard:
 
     def _on_event(self, name: str, arguments: tuple[object, ...]) -> None:
         if self.seen is not None and name.startswith(TOUCHES) and name not in HARMLESS and arguments[:1] != OWN_MEMORY:
-            self.seen.append(f"{name} {arguments[:1]}")
+            # Which of the two calls pathlib lists a directory with depends on the version of Python.
+            self.seen.append(f"{name.replace('scandir', 'listdir')} {arguments[:1]}")
 
     @contextmanager
     def watching(self) -> Iterator[list[str]]:
