@@ -27,9 +27,9 @@ def entry() -> None:
 
 
 def _load_and_run() -> int:
-    from hashell import main
+    from hashell.main import main
 
-    main.entry()
+    return main()
 
 
 def _give_way(daemon: str) -> None:

@@ -22,9 +22,7 @@ from hashelld import __version__
 
 
 def entry() -> NoReturn:
-    """The installed scripts of earlier releases call this, too. Text is UTF-8, also where the locale is ASCII."""
-    if sys.getfilesystemencoding() == "ascii":
-        os.execv(sys.executable, [sys.executable, "-X", "utf8", *sys.orig_argv[1:]])  # noqa: S606 - this very program
+    """The installed scripts of earlier releases call this."""
     run_program(main)
 
 

@@ -67,10 +67,12 @@ def _report_thread(ended: threading.ExceptHookArgs) -> None:
 
 
 def run_program(main: Callable[[], int]) -> NoReturn:
-    """Run a program, and end the process with its exit code.
+    """Run a program, and end the process with its exit code. Text is UTF-8, also where the locale is ASCII.
 
     `main` should import what it needs itself: then Ctrl-C shows no traceback during the imports, either.
     """
+    if sys.getfilesystemencoding() == "ascii":
+        os.execv(sys.executable, [sys.executable, "-X", "utf8", *sys.orig_argv[1:]])  # noqa: S606 - this very program
     collect_less_often()
     report_errors_of_threads()
     try:
