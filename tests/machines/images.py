@@ -15,7 +15,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.e2e.released.releases import FIRST_ROLLING
+from tests.e2e.released.releases import RELEASES
 from tests.install.debian import Debian
 from tests.labs.loopback import ROOT
 
@@ -152,11 +152,12 @@ class Images:
         return self._today
 
     def _released(self) -> Path:
-        out = self._folder / FIRST_ROLLING
+        last = RELEASES[-1]
+        out = self._folder / last
         if not any(out.glob("*.deb")):
-            self._tell(f"building the Debian package of {FIRST_ROLLING[:8]}")
+            self._tell(f"building the Debian package of {last[:8]}")
             with tempfile.TemporaryDirectory() as source:
-                _run("git", "-C", ROOT, "archive", "-o", f"{source}/tree.tar", FIRST_ROLLING)
+                _run("git", "-C", ROOT, "archive", "-o", f"{source}/tree.tar", last)
                 _run("tar", "-x", "-C", source, "-f", f"{source}/tree.tar")
                 _build(Path(source), out)
         return next(out.glob("*.deb"))
