@@ -2,6 +2,9 @@
 
 hashelld records outages itself. Pacemaker keeps only the last operation of a resource on each node, and a reboot
 deletes that. So there the run reads the operations after each move, and keeps the gaps in its own record.
+
+The same goes for a hashelld that is alone. It stores a planned outage only at its end, and forgets it in a restart
+unless another node takes over as DC.
 """
 
 from __future__ import annotations

@@ -124,13 +124,14 @@ class Run:
         if others := [name for name in request.nodes if name not in snapshot.nodes]:
             raise Refused(f"{stated(others, 'is not a full member')} of the cluster. Use cluster run for such nodes.")
         has_record = self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents is not None
+        has_next_dc = len(snapshot.members - {*snapshot.status.quorum.remotes}) > 1
         return RollingRecord(
             began_ms=snapshot.status.wall_ms,
             nodes=tuple(name for name in snapshot.nodes if name in (request.nodes or snapshot.nodes)),
             command=request.digest,
             reboots=request.reboots,
             fails_back=request.fails_back,
-            homes={} if has_record else places_of(snapshot),
+            homes={} if has_record and has_next_dc else places_of(snapshot),
         )
 
     def _resumed(self, begun: RollingRecord) -> RollingRecord:

@@ -1,4 +1,4 @@
-"""`cluster rolling` on three servers with systemd and sshd, which really reboot."""
+"""`cluster rolling` on servers with systemd and sshd, which really reboot."""
 
 from __future__ import annotations
 
@@ -28,9 +28,9 @@ op_defaults timeout=120s
 """
 
 
-def places(lab: Lab) -> dict[str, list[str]]:
+def places(lab: Lab, asked: str = "node2") -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
-    for one in json.loads(lab.shell("node2", "--json", "status").ok().out)["instances"]:
+    for one in json.loads(lab.shell(asked, "--json", "status").ok().out)["instances"]:
         if one["resource"] != "power":
             found.setdefault(f"{one['resource']} {one['role']}", []).extend(one["nodes"])
     return {name: sorted(nodes) for name, nodes in found.items()}
@@ -95,6 +95,17 @@ def test_a_run_stops_at_a_failure_outlasts_its_shell_and_reboots_each_node_once(
         lab.shell("node1", "cluster", "restart", "--all", limit_s=RUN_LIMIT_S).ok()
         lab.await_idle(*lab.names)
         assert lab.fenced == []
+
+
+@pytest.mark.needs(*HashelldLab.needs)
+def test_the_outages_of_a_single_node_are_told_although_its_daemon_restarts(tmp_path: Path) -> None:
+    with HashelldLab(tmp_path, Setup(names=("node1",))) as lab:
+        lab.configure("primitive app ocf:hashell:Dummy\n" + DATABASE.format(provider="hashell"))
+        wait_until(lambda: "db Promoted" in places(lab, "node1") and lab.is_idle(), LIMIT_S, "the services run", LOOK_S)
+        for line in ("systemctl restart hashelld", "true"):
+            ended = lab.shell("node1", "--json", "--force", "cluster", "rolling", line, limit_s=RUN_LIMIT_S).ok()
+            outages = json.loads(ended.out)["data"]["outages"]
+            assert {one["service"]: one["count"] for one in outages if one["outage_ms"]} == {"app": 1, "dbs": 1}
 
 
 @pytest.mark.needs(*PacemakerLab.needs, "nginx", "heartbeat:IPaddr2", "pacemaker:Stateful")
