@@ -47,6 +47,7 @@ _DEFAULT_SCORES: Final = (0, 10, 1000, 10000)
 """DRBD's `adjust_master_score`: only consistent, only a peer is up to date, a peer is unknown, and all is well."""
 _NOT_SEEN: Final = "the primary has not seen it replicate yet"
 _NOT_CONNECTED: Final = "it is not connected to the primary"
+_WAIT: Final = "wait: the instance is recovered if its monitor times out; see"
 
 
 class StaleCopy(msgspec.Struct, frozen=True, kw_only=True):
@@ -63,11 +64,14 @@ class StaleCopy(msgspec.Struct, frozen=True, kw_only=True):
     advice: str
     is_settling: bool = False
     """This is normal so soon after a start or a switchover. Nothing may count on the copy, but it is no alarm."""
+    may_hang: bool = False
+    """Only its monitor is late. This may also be a primary."""
 
     @property
     def text(self) -> str:
         """The fact with its reason."""
-        return f"the copy of {self.clone} on {self.node} is not up to date: {self.why}"
+        state = "may hang" if self.may_hang else "is not up to date"
+        return f"the copy of {self.clone} on {self.node} {state}: {self.why}"
 
 
 class BlockedWrites(msgspec.Struct, frozen=True):
@@ -111,7 +115,7 @@ def blocked_writes(view: ClusterView) -> dict[str, BlockedWrites]:
     found: dict[str, BlockedWrites] = {}
     for copies in _all(view.cib, view.nodes, view.now_ms):
         needed = sync_standbys_of(view.cib, copies.clone)
-        stale = tuple(copies.stale()) if needed else ()
+        stale = tuple(one for one in copies.stale() if not one.may_hang) if needed else ()
         if needed and copies.primaries and len({*copies.followers} - {one.node for one in stale}) < needed:
             lack = stale[0].text if stale else "too few run" if copies.followers else "none runs"
             why = f"writes wait for {counted(needed, 'standby')} (sync-standbys), and {lack}"
@@ -145,6 +149,7 @@ def mirrored(cib: Cib) -> frozenset[str]:
 
 def with_stale_unpromotable(view: ClusterView, stale: Sequence[StaleCopy]) -> ClusterView:
     """The view in which no plan promotes these copies, whatever a location prefers."""
+    stale = [one for one in stale if not one.may_hang]
 
     def rated(node: NodeView) -> NodeView:
         scores = {_SCORE + one.primitive: "-INFINITY" for one in stale if one.node == node.node and one.agent}
@@ -166,7 +171,7 @@ def after_catching_up(view: ClusterView) -> ClusterView:
 
 def left_with_stale_copies(before: ClusterView, after: ClusterView) -> Iterator[str]:
     """A sentence for each stale copy that a change promotes or leaves alone, and each clone whose writes it blocks."""
-    stale = stale_copies(before.cib, before.nodes)
+    stale = [one for one in stale_copies(before.cib, before.nodes) if not one.may_hang]
     for one in stale:
         was, will = (_roles(view.nodes, one.primitive) for view in (before, after))
         good = was.keys() - {other.node for other in stale if other.clone == one.clone} - _diskless(before, one)
@@ -241,17 +246,19 @@ class _Copies:
     def stale(self) -> Iterator[StaleCopy]:
         rule = _RULES.get(self.agent, _of_any)
         for node in self.roles if self.agent or any((self.score(one) or 0) < 0 for one in self._nodes) else ():
-            if (self.agent == DRBD or node not in self.primaries) and (why := rule(self, node)):
-                command, advice = self._remedy(node)
+            why = rule(self, node) if self.agent == DRBD or node not in self.primaries else ""
+            if why or self._is_late(node):
+                command, advice = self._remedy(node) if why else (f"resource why {self.clone}", _WAIT)
                 yield StaleCopy(
                     clone=self.clone,
                     primitive=self.name,
                     agent=self.agent,
                     node=node,
-                    why=why,
+                    why=why or "its monitor takes unusually long",
                     command=command,
                     advice=f"{advice}: {command}",
                     is_settling=self.is_settling(node),
+                    may_hang=not why,
                 )
 
     def unrated(self) -> set[NodeId]:
@@ -274,6 +281,10 @@ class _Copies:
             for one in self._nodes[node].status.operations
             if one.operation in operations and without_number(one.resource) == self.name
         )
+
+    def _is_late(self, node: NodeId) -> bool:
+        results = self._nodes[node].status.operations if self.agent else ()
+        return any(one.is_late and without_number(one.resource) == self.name for one in results)
 
     def _is_busy(self, node: NodeId) -> bool:
         return self.has_just_done(node, ("start", "promote", "demote", "stop"), 0)
@@ -325,8 +336,7 @@ def _of_paf(copies: _Copies, node: NodeId) -> str:
     score = copies.score(node)
     if score is None or score == -1:
         return _NOT_SEEN if copies.primaries else ""
-    lags = ", or lags by more than maxlag" if copies.params.get("maxlag", "0") != "0" else ""
-    return _NOT_CONNECTED + lags if score < 0 else ""
+    return f"{_NOT_CONNECTED}, or has not caught up" if score < 0 else ""
 
 
 def _of_pgsql(copies: _Copies, node: NodeId) -> str:

@@ -108,6 +108,8 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """From Pacemaker: the number of the transition, a colon, and the controller that ordered it."""
     is_failure_record: bool = False
     """From Pacemaker: does the entry keep the last failure? It stays when newer results replace the others."""
+    is_late: bool = False
+    """A success of a recurring monitor: a newer run takes unusually long, so the resource may hang."""
 
     @property
     def is_failed(self) -> bool:

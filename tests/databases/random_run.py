@@ -17,7 +17,7 @@ import time
 from collections import Counter
 from collections.abc import Callable
 
-from tests.databases.accidents import Accident, Damage, Event, hang
+from tests.databases.accidents import Accident, Damage, Event
 from tests.databases.day import Day, Result
 from tests.databases.judge import Broken, Write, check_rows, is_whole, longest_wait
 from tests.databases.redis import Redis
@@ -32,8 +32,6 @@ PATIENCE_S = 30.0
 """How long a cluster that has not promised to survive is watched."""
 HELP_AFTER_S = 8.0
 """The administrator types a command when `status` has shown it for so long."""
-MONITORS_S = 8.0
-"""Readiness knows of a hang only when a monitor has failed. After its end, all monitors run once in this time."""
 ONLY_EXPLAIN = ("resource why", "cluster quorum", "cluster readiness")
 FENCINGS_MAX = 2
 """Of one node in one event, which has up to two accidents."""
@@ -65,8 +63,6 @@ class RandomRun:
             if event.further is not None:
                 if event.ends_first:
                     self._end_causes()
-                    if event.accident.cause is hang:
-                        let_pass(MONITORS_S)
                     self._wait(lambda: self.stack.is_idle(*self.stack.names), "all nodes are back")
                 self._suffer(event.further, event.standby)
             self._end_causes()

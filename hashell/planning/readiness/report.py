@@ -78,6 +78,8 @@ def examine(
         notes=(*_missing(cluster), *_held_after(view, losses), *_lacking(cluster, losses), *_unknown(cluster, losses)),
         is_detailed=bool(names),
     )
+    if found.is_ready and (hung := [one for one in cluster.stale if one.may_hang]):
+        found = replace(found, is_ready=False, has_fault=True, summary=hung[0].text)
     return _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
 
 

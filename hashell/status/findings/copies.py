@@ -17,8 +17,8 @@ def stale(facts: Facts) -> Iterator[Finding]:
 
     for one in stale_copies(facts.cib, facts.view.nodes, facts.view.now_ms):
         if not one.is_settling:
-            resources = facts.within([one.clone])
-            yield Finding(WARNING, "copy", "BEHIND", one.text, one.clone, one.node, resources, one.command, one.advice)
+            label, resources = "SLOW" if one.may_hang else "BEHIND", facts.within([one.clone])
+            yield Finding(WARNING, "copy", label, one.text, one.clone, one.node, resources, one.command, one.advice)
     for name, blocked in blocked_writes(facts.view).items():
         if not any(one.is_settling for one in blocked.stale):
             text = f"{name} accepts no writes: {blocked.why}"

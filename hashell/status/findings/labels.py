@@ -30,6 +30,7 @@ LABELS: Final = {
     "HELD": "a lost primary stays stopped on its node until its data is replaced",
     "LIMIT": "a resource may not run on a node, because it failed there",
     "BEHIND": "a node's copy of a disk or database is not up to date, so that node cannot take over",
+    "SLOW": "the monitor of a replicated disk or database takes unusually long, so that instance may hang",
     "ENABLED": "systemd starts the unit of a resource at boot",
     "STRAY": "a unit runs on a node where the cluster has not started it",
     "MISSING": "a node is missing the agent, unit or interface of a resource that may run there",

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.lrm.lrm import CHANGING, Lrm
 from hashelld.core.lrm.member import is_cleanup
@@ -112,7 +114,7 @@ class Surprises:
         self._is_unfenced = any(action.kind is ActionKind.FENCE and action.operation == "on" for action in planned)
 
     def results(self) -> list[ActionResult]:
-        """The new results that nobody has ordered. A reload gives the earlier results a new digest."""
+        """The new results that nobody has ordered. A reload and a late monitor only rewrite earlier ones."""
         known = set(self._before.operations)
         calls = {(_operation(result), result.call) for result in known if result.resource in self._reloaded}
         return [
@@ -120,6 +122,7 @@ class Surprises:
             for result in self._status.operations
             if result not in known
             and _operation(result) not in self._ordered
+            and replace(result, is_late=not result.is_late) not in known
             and not (not result.interval_ms and (_operation(result), result.call) in calls)
         ]
 

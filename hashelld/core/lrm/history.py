@@ -101,6 +101,13 @@ class OperationHistory:
         before = self._failures.items.get(operation)
         self.set_failures(operation, add(0 if before is None else before.count, weight), wall_ms)
 
+    def set_late(self, operation: Operation, *, is_late: bool) -> None:
+        """Tell in the last success of a monitor whether its newer runs are late."""
+        known = self.newest(operation)
+        if known is not None and known.is_late != is_late and not known.is_failed:
+            self._results.rewrite(operation, msgspec.structs.replace(known, is_late=is_late))
+            self._changed(known.resource)
+
     def put(self, result: ActionResult) -> None:
         """Keep a result in place of the operation's last one."""
         self._results.put(operation_of(result), result)

@@ -24,6 +24,7 @@ from hashelld.core.lrm.crash_loops import CrashLoops
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.first_run import AWAITED_MAX_MS, first_delay_ms
 from hashelld.core.lrm.history import OperationHistory
+from hashelld.core.lrm.late import LateMonitors
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
@@ -104,6 +105,7 @@ class Lrm:
         self._exists = Scripts(read, self.started).exists
         self._unasked = Unasked(self._history)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
+        self._late = LateMonitors(self._history)
         self._out: list[LrmOutput] = []
         self._reported_serial = 0
         self.last_words = LastWords(settings.node)
@@ -152,6 +154,7 @@ class Lrm:
             self._runs[queue.run] = run
             return [msgspec.structs.replace(run.effect, run=queue.run)]
         queue.run, event = None, _as_one_run(now, run, event)
+        self._late.on_ended(now, run)
         self._out += said(run, event)
         if not run.is_cancelled:
             self.last_words.take(run.job.action, event, wall_ms)
@@ -189,6 +192,7 @@ class Lrm:
         """Begin the monitors that are due, set the attributes whose delay is over, and end pauses."""
         self.transient.on_time(now)
         self._loops.on_time(now)
+        self._late.on_time(now)
         for trial in self._unasked.take_trials(now):
             if not (jobs := self._queue(resource_of(trial)).jobs):
                 jobs.append(Job(trial, None, now))
@@ -209,7 +213,7 @@ class Lrm:
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
         moments = self.transient.deadline(), self._wakes.deadline(), self._loops.deadline(), self._unasked.deadline()
-        return min([at for at in moments if at is not None], default=None)
+        return min([at for at in (*moments, self._late.deadline()) if at is not None], default=None)
 
     def drop_queued(self) -> None:
         """Forget the orders that were not begun, because a new epoch was joined; recurring monitors continue."""
@@ -347,6 +351,7 @@ class Lrm:
         queue.run = self._next_run()
         self._runs[queue.run] = run
         self.started.on_begun(action)
+        self._late.on_begun(run)
         if action.operation in CHANGING:
             run.replaced = self._history.newest((resource_of(action), action.operation, 0))
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))

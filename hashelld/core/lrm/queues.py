@@ -68,6 +68,8 @@ class Recurring:
     """Its newest result that was recorded, or that of the monitor that it has replaced."""
     failures: int = 0
     """How many of its runs in a row have failed."""
+    calm_ms: Millis = 0
+    """A run that begins earlier does not end the report of a late one."""
 
     @property
     def early_ms(self) -> Millis:

@@ -19,7 +19,7 @@ from tests.sim.hints.reader import Repairs
 from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import DISABLED, STOPPED
 from tests.sim.modes import Mode
-from tests.sim.scenarios.hold_steps import after_failover
+from tests.sim.scenarios.hold_steps import after_failover, with_hung_instance
 from tests.sim.scenarios.role_steps import say
 from tests.sim.scenarios.steps import configure
 
@@ -239,6 +239,7 @@ TROUBLES: dict[str, Trouble] = {
     "a copy is outdated": Trouble(
         _with_outdated_copy, "BEHIND,copy", {"resync": _everywhere("crm_attribute -p -v 10000")}
     ),
+    "a standby hangs": Trouble(lambda: Scene(world=with_hung_instance().world), "SLOW"),
     "a lost primary is held": Trouble(
         lambda: Scene(world=after_failover().world),
         "HELD,held",

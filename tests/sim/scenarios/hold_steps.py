@@ -78,3 +78,17 @@ def after_failover() -> Database:
     cluster.await_primary("n1")
     cluster.boot("n2")
     return cluster
+
+
+def with_hung_instance(node: str = "n3", agent: str = "pgsqlms") -> Database:
+    """A monitor has run for 5 to 7 s. It ends after 15 s, and the next ones are quick again."""
+    cluster = Database()
+    cluster.configure(f"primitive db ocf:heartbeat:{agent} {MONITORS}")
+    cluster.score("n1", 1000)
+    cluster.score("n3", 990)
+    cluster.world.run(5_000)
+    cluster.watch()
+    cluster.agents(node).slow_ms["db", "monitor"] = 15_000
+    cluster.world.run(7_500)
+    cluster.agents(node).slow_ms.clear()
+    return cluster
