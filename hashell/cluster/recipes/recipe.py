@@ -19,6 +19,7 @@ from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.errors import Refused, Usage
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
+from hashell.settings import HASHELLD
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.resource import Agent
 from hashelld.model.units import UNIT_TIMEOUT
@@ -129,7 +130,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
             "cluster.nodes-with-commas": ",".join(nodes),
             "cluster.size": str(len(nodes)),
             "cluster.address-agent": str(address_agent),
-            "cluster.check-agent": _CHECK if address_agent == ADDRESS else "",
+            "cluster.check-agent": _CHECK if software == HASHELLD else "",
             "cluster.software": software,
             _DEFAULTS: " ".join(f"{name}={value}" for name, value in META.items() if name not in preset),
             _POSTGRESQL: postgresql[0] if len(postgresql) == 1 else UNKNOWN_VERSION,
