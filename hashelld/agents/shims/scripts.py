@@ -11,6 +11,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents import shims
+from hashelld.agents.shims import paf
 from hashelld.agents.shims.parse import VERSION
 
 
@@ -47,9 +48,9 @@ def body_of(name: str, installed: Installed, socket: str) -> str:
     return _LOGGER.format(prefix=shims.LOG_PREFIX) if name == "ha_logger" else _DAEMON.format(shlex.quote(VERSION))
 
 
-def known_answers(name: str, node: str) -> str:
-    """Lines that answer without the daemon. Agents of databases ask for the node's name in every operation."""
-    return _OWN_NAME.format(shlex.quote(node)) if name == "crm_node" else ""
+def first_lines(name: str, node: str) -> str:
+    """What an agent's script does before it asks the daemon. Databases ask for the node's name in every operation."""
+    return {"crm_node": _OWN_NAME.format(shlex.quote(node)), "crm_master": paf.CHECK}.get(name, "")
 
 
 def module_call(module: str, words: str, installed: Installed) -> str:

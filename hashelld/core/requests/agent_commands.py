@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from hashelld.agents.shims.paf import WITHHELD
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import (
     ERROR,
@@ -57,7 +58,7 @@ class AgentCommands:
 
     def resolve(self, ask: AgentAsk) -> AgentTold | MakeCommit | Get | Set:
         """The answer, the commit to make instead, or what is wanted of a transient attribute."""
-        match understand(ask.words, ask.resource):
+        match understand(ask.words[:-1] if _is_withheld(ask) else ask.words, ask.resource):
             case FixedAnswer(code=code, out=out, err=err):
                 return AgentTold(code, out, err)
             case ForShell():
@@ -86,7 +87,7 @@ class AgentCommands:
         if isinstance(wish, Set):
             if is_paf(self._cib, without_number(ask.resource)):
                 self._unread[ask.resource] = wish
-            return self._set(ask, wish)
+            return AgentTold() if _is_withheld(ask) else self._set(ask, wish)
         if unread is not None and unread.slot == wish.slot:
             return _told(printed(ask.words[0], wish, unread.value, self._own))
         return self._get(ask.words[0], wish)
@@ -190,6 +191,10 @@ class AgentCommands:
             command=masked_words(ask.words),
             force=True,
         )
+
+
+def _is_withheld(ask: AgentAsk) -> bool:
+    return bool(ask.resource) and ask.words[-1:] == (WITHHELD,)
 
 
 def _told(found: FixedAnswer) -> AgentTold:

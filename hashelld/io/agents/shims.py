@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from hashelld.agents import shims
-from hashelld.agents.shims.scripts import Installed, body_of, known_answers
+from hashelld.agents.shims.scripts import Installed, body_of, first_lines
 from hashelld.config.reading import content_of
 
 
@@ -29,7 +29,7 @@ def write_shims(folder: Path, socket: str, node: str) -> None:
     installed = Installed(sys.executable, _PACKAGES)
     is_noexec = bool(os.statvfs(folder).f_flag & os.ST_NOEXEC)
     for name in shims.NAMES:
-        body = known_answers(name, node) + body_of(name, installed, shlex.quote(socket))
+        body = first_lines(name, node) + body_of(name, installed, shlex.quote(socket))
         _write(folder / (f".{name}.sh" if is_noexec else name), body)
         if is_noexec:
             _link(folder / name, Path(shims.__file__).with_name("launch").resolve())

@@ -6,6 +6,7 @@ import pytest
 
 from hashell.outcomes import StatusReport
 from hashell.views.as_json import to_json
+from hashelld.agents.shims.paf import WITHHELD
 from hashelld.wire.client import AgentTold
 from tests.sim.options.trial import outcomes
 from tests.sim.scenarios.hold_steps import MONITORS, Database
@@ -116,6 +117,16 @@ def test_paf_reads_the_score_that_it_has_written() -> None:
     cluster.crash("db", "n3")
     answers = [say(cluster.world, "n2", f"{line} --get-value") for _ in range(2)]
     assert answers == [AgentTold(out="990\n"), AgentTold(out="-1\n")]
+
+
+def test_paf_also_reads_a_score_that_is_withheld() -> None:
+    cluster = Database(meta=META)
+    cluster.configure(PAF)
+    cluster.score("n3", -1000)
+    line = "crm_master --lifetime forever --node n3 --quiet"
+    say(cluster.world, "n2", f"{line} --update 990 {WITHHELD}")
+    answers = [say(cluster.world, "n2", f"{line} --get-value") for _ in range(2)]
+    assert answers == [AgentTold(out="990\n"), AgentTold(out="-1000\n")]
 
 
 def test_paf_counts_as_synchronous_unless_the_clone_says_otherwise() -> None:
