@@ -140,11 +140,12 @@ def _cib(data: bytes, sample: Sample) -> bool:
 
 
 def _is_harmless(session: Session, line: str) -> bool:
-    """Damage can make another command of a line, such as `web`, which runs until it is ended."""
+    """Damage can make another command of a line, such as `web` or `status --watch`, which runs until it is ended."""
     with suppress(HashellError):
         words = split(line)
         command = resolve(line, words, session.level).command if words else None
-        return command is None or not command.path.startswith(samples.OF_THE_MACHINE)
+        watches = any(word.text == "--watch" for word in words)
+        return command is None or not (watches or command.path.startswith(samples.OF_THE_MACHINE))
     return True
 
 
