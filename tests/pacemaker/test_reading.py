@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -110,6 +111,17 @@ def test_earlier_configurations_tell_who_changed_what_even_before_the_newest_is_
     assert [entry.author.user for entry in found if entry.author] == ["root", "anna", "eve"]
     assert [edit.object.id for edit in found[-1].edits if isinstance(edit, Put)] == ["db"]
     assert [entry.version.serial for entry in Archive(tmp_path).entries(1, unwritten).entries] == [4]
+
+
+def test_a_commit_has_the_time_of_its_first_copy(tmp_path: Path):
+    """The copy of second 20 is of another commit with the same version, which was lost with the DC."""
+    for second, epoch, name in ((10, 1, "old"), (20, 2, "lost"), (30, 2, "web"), (40, 2, "web"), (50, 3, "db")):
+        text = CIB.format(epoch=epoch, user="root", resources=DUMMY.format(name=name)).replace(":14 ", f":{second} ")
+        path = tmp_path / ("cib.xml" if epoch == 3 else f"cib-{second}.raw")
+        path.write_text(text)
+        os.utime(path, (second, second))
+    found = Archive(tmp_path).entries(2, snapshot_of(text)).entries
+    assert [entry.at_ms // 1000 % 60 for entry in found] == [30, 50]
 
 
 def test_a_pending_operation_is_under_way_with_the_timeout_of_the_configuration():

@@ -72,14 +72,15 @@ class Archive:
         return next((copy.cib for copy in self._copies(limit) if copy.version.serial == base.serial + 1), None)
 
     def _copies(self, limit: int) -> list[Copy]:
+        """The first copy of each version. Pacemaker 3 writes another, with a new time, when an attribute changes."""
         found: dict[Version, Copy] = {}
         for path, changed_ns in self._files():
             key = path.name, changed_ns
             if key not in self._read:
                 self._read[key] = _copy(path)
             copy = self._read[key]
-            if copy is not None:
-                found.setdefault(copy.version, copy)
+            if copy is not None and found.get(copy.version, copy).cib == copy.cib:
+                found[copy.version] = copy
             if len(found) >= limit:
                 break
         return [found[version] for version in sorted(found)]
