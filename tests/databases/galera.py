@@ -51,7 +51,8 @@ class Galera(Database):
             self.sh(node, CREATE)
 
     def remote_client(self, address: str) -> list[str]:
-        return [*MARIADB, f"--host={address}", "--user=client"]
+        """With TLS and no password, MariaDB 11.4 and later print a warning, which would count as a refusal."""
+        return [*MARIADB, f"--host={address}", "--user=client", "--skip-ssl"]
 
     def local_client(self, socket: Path) -> list[str]:
         return [*MARIADB, f"--socket={socket}", "--user=root"]

@@ -1,4 +1,4 @@
-"""A bare Debian 12 in a folder in memory: the system of the machines on which hashell is installed."""
+"""A bare Debian in a folder in memory: the system of the machines on which hashell is installed."""
 
 from __future__ import annotations
 
@@ -21,6 +21,19 @@ APART = ("unshare", "--mount", "--pid", "--kill-child")
 PLAIN = {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C"}
 QUICK = {"PIP_COMPILE": "0", "PIP_DISABLE_PIP_VERSION_CHECK": "1", "DPKG_DEB_COMPRESSOR_LEVEL": "0"}
 """pip does not compile modules in advance, and dpkg-deb compresses with the least effort."""
+CHROOT = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec chroot "$0" bash -ec "$1"'
+NEW_ROOT = """
+mount --bind "$0" "$0"
+cd "$0"
+mount -t proc proc proc
+mount --rbind /sys sys
+mount --rbind /dev dev
+mount -t tmpfs run run
+pivot_root . mnt
+umount --lazy /mnt
+exec bash -ec "$1; exit"
+"""
+"""For scripts that make hosts: whoever enters their mounts would leave a chroot. Bash stays, and reaps orphans."""
 
 
 class Debian:
@@ -29,9 +42,9 @@ class Debian:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
 
-    def build(self) -> None:
+    def build(self, codename: str = "bookworm") -> None:
         """Install the system, with the settings of this machine's network and the lists of packages."""
-        minimal = [*APART, ROOT / ".ci/minimal", "bookworm", self.folder]
+        minimal = [*APART, ROOT / ".ci/minimal", codename, self.folder]
         subprocess.run(minimal, stdout=subprocess.DEVNULL, check=True, timeout=BUILD_LIMIT_S)
         if CERTIFICATES.exists():
             self.give(CERTIFICATES, CERTIFICATES_THERE)
@@ -54,13 +67,12 @@ class Debian:
         subprocess.run(["cp", "--archive", str(self.folder), str(folder)], check=True)
         return Debian(folder)
 
-    def run(self, script: str, limit_s: float = BUILD_LIMIT_S) -> Ran:
+    def run(self, script: str, limit_s: float = BUILD_LIMIT_S, entry: str = CHROOT) -> Ran:
         """Run a shell script in the system, with mounts and processes that end with it."""
         passed = {name: os.environ[name] for name in os.environ if name.startswith("PIP_") or "_proxy" in name}
         trusted = {"PIP_CERT": CERTIFICATES_THERE} if CERTIFICATES.exists() else {}
-        mounts = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec chroot "$0" bash -ec "$1"'
         done = subprocess.run(
-            [*APART, "bash", "-c", mounts, str(self.folder), script],
+            [*APART, "bash", "-ec", entry, str(self.folder), script],
             capture_output=True,
             text=True,
             check=False,

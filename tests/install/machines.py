@@ -7,16 +7,23 @@ from contextlib import suppress
 from pathlib import Path
 
 from tests.install.debian import PLAIN, Debian
-from tests.labs.hosts.netns import Host, Network
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.netns import FLOATING, Host, Network
 from tests.labs.loopback import Ran
 from tests.labs.waiting import wait_until
 
 
 HERE = Path(__file__).resolve().parent
-UNWANTED = ("e2scrub_reap.service", "apt-daily.timer", "apt-daily-upgrade.timer")
-"""Services that look for disks and updates."""
+UNWANTED = ("e2scrub_reap.service", "apt-daily.timer", "apt-daily-upgrade.timer", "systemd-sysctl.service")
+"""Services that look for disks and updates, or would change the real kernel."""
 UP_LIMIT_S = 60.0
 RUN_LIMIT_S = 600.0
+CHOOSE_CIPHER = r"""
+dpkg-divert --local --rename /usr/bin/ipmitool
+printf '#!/bin/sh\nexec /usr/bin/ipmitool.distrib -C 3 "$@"\n' >/usr/bin/ipmitool
+chmod 755 /usr/bin/ipmitool
+"""
+"""Unlike a real controller, ipmi_sim does not list its ciphers, and ipmitool would wait ten seconds for the list."""
 
 
 class Machine(Host):
@@ -85,16 +92,16 @@ class Machine(Host):
 
 
 class Lan(Network):
-    """Machines that all begin with the same Debian."""
+    """Machines that begin with the same Debian, except those that are named in `others`."""
 
     shared_folders = ()
 
-    def __init__(self, folder: Path, names: tuple[str, ...], system: Debian) -> None:
-        self._system = system
+    def __init__(self, folder: Path, names: tuple[str, ...], system: Debian, **others: Debian) -> None:
+        self._systems = dict.fromkeys(names, system) | others
         super().__init__(folder, names)
 
     def make_host(self, name: str, number: int) -> Host:
-        return Machine(self, name, number, self._system)
+        return Machine(self, name, number, self._systems[name])
 
     def logs(self, lines: int = 60) -> str:
         """The end of every machine's journal."""
@@ -103,6 +110,13 @@ class Lan(Network):
             for name, host in self.hosts.items()
             if host.pid
         )
+
+
+def addresses_of(lan: Lan, bmcs: Bmcs) -> dict[str, str]:
+    """The address in the test for each one in the guide."""
+    controllers = [bmc.address for (bmc,) in bmcs.of.values()]
+    written = ("10.0.0.1", "10.0.0.2", "10.0.0.100", "10.0.0.201", "10.0.0.202")
+    return dict(zip(written, (lan["node1"].address, lan["node2"].address, FLOATING, *controllers), strict=True))
 
 
 def trust(one: Host, other: Host) -> None:

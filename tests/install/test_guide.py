@@ -1,4 +1,4 @@
-"""The guide for new users, hashell-guide(7): each of its blocks is run as it is written, with the test's addresses."""
+"""Each block of hashell-guide(7) is run on Debian 13 as it is written, with the test's addresses."""
 
 from __future__ import annotations
 
@@ -9,22 +9,16 @@ from pathlib import Path
 import pytest
 
 from tests.install.debian import Debian
-from tests.install.guide import BLOCKS, GUIDE, ON_DEBIAN_12, script
-from tests.install.machines import Lan, trust
+from tests.install.guide import BLOCKS, GUIDE, script
+from tests.install.machines import CHOOSE_CIPHER, Lan, addresses_of, trust
 from tests.labs.hosts.bmc import PASSWORD, USER, Bmcs
 from tests.labs.hosts.client import Probe
-from tests.labs.hosts.netns import FLOATING, command
+from tests.labs.hosts.netns import command
 from tests.labs.waiting import wait_until
 
 
 FAILOVER_LIMIT_S = 60.0
 RETURN_LIMIT_S = 120.0
-CHOOSE_CIPHER = r"""
-dpkg-divert --local --rename /usr/bin/ipmitool
-printf '#!/bin/sh\nexec /usr/bin/ipmitool.distrib -C 3 "$@"\n' >/usr/bin/ipmitool
-chmod 755 /usr/bin/ipmitool
-"""
-"""Unlike a real controller, ipmi_sim does not list its ciphers, and ipmitool would wait ten seconds for the list."""
 
 
 def revive(lan: Lan, bmcs: Bmcs, is_over: threading.Event) -> None:
@@ -38,8 +32,8 @@ def revive(lan: Lan, bmcs: Bmcs, is_over: threading.Event) -> None:
 
 
 @pytest.fixture
-def lan(memory: Path, equipped: Debian) -> Iterator[Lan]:
-    with Lan(memory / "lan", ("node1", "node2"), equipped) as made:
+def lan(memory: Path, bare13: Debian) -> Iterator[Lan]:
+    with Lan(memory / "lan", ("node1", "node2"), bare13) as made:
         for host in made.hosts.values():
             host.boot()
             host.run("sh", "-ec", CHOOSE_CIPHER).ok()
@@ -50,15 +44,13 @@ def lan(memory: Path, equipped: Debian) -> Iterator[Lan]:
 @pytest.mark.slow
 @pytest.mark.needs("root", "ip", "debootstrap", "git", "ipmi_sim", "ipmitool")
 def test_the_guide(lan: Lan, memory: Path) -> None:
-    first, second = lan["node1"], lan["node2"]
+    first = lan["node1"]
     with Bmcs(lan, memory / "power") as bmcs:
-        controllers = [bmc.address for (bmc,) in bmcs.of.values()]
-        written = ("10.0.0.1", "10.0.0.2", "10.0.0.100", "10.0.0.201", "10.0.0.202")
-        addresses = dict(zip(written, (first.address, second.address, FLOATING, *controllers), strict=True))
+        addresses = addresses_of(lan, bmcs)
         assert f"user={USER} password={PASSWORD}" in GUIDE
         _build, *blocks, failover = BLOCKS  # The package was built by the first block.
         for block in blocks:
-            text = script(block, addresses | ON_DEBIAN_12)
+            text = script(block, addresses)
             if "curl" in block:
                 answer = command("ip", "netns", "exec", lan.client, "bash", "-c", text).strip()
                 assert answer in lan.hosts

@@ -208,7 +208,10 @@ def test_an_operation_under_way_has_its_beginning_and_its_timeout(cluster: Pacem
 
 def test_history_names_who_changed_what(cluster: PacemakerCluster):
     cluster.run(HERE, "crm_attribute", "-n", "batch-limit", "-v", "7").ok()
-    assert "crm_attribute" in json.dumps(cluster.json(HERE, "events"))
+    client = cluster.cib().attrib["update-client"]  # Pacemaker 3.0 records the user here, and not the program.
+    (event,) = (row["event"] for row in cluster.json(HERE, "events")["rows"] if "set batch-limit=7" in row["event"])
+    assert client in ("crm_attribute", "root")
+    assert [word for word in ("root", HERE, client) if word not in event] == []
     cluster.shell(HERE, "resource", "meta", "web", "set", "priority", "5").ok()
     log = cluster.shell(HERE, "history", "log", "web")
     assert "root" in log.ok().out
