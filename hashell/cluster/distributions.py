@@ -1,6 +1,6 @@
 """The names of packages on each distribution, for messages that say what to install. Pure.
 
-hashell-install(7) has the same table. The names for Ubuntu were only read, and those for Red Hat are unverified.
+hashell-install(7) has the same table. The names for Ubuntu and Red Hat were only read, and never installed.
 """
 
 from __future__ import annotations
