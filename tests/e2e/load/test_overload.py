@@ -17,14 +17,16 @@ pytestmark = [
     pytest.mark.needs("root"),
     pytest.mark.skipif(parent_group() is None, reason="needs the cpu controller of control groups"),
 ]
-PERCENT = 4
+CASES = [("lan", 4, 3), ("vm", 4, 15), ("lan", 6, 15)]
+"""With 4 %, the kernel pauses a node for nearly the `deadtime` of `lan` whenever many agents run, even the monitors of
+a cluster at rest. So the cut after which all resources have to start needs more with these timers."""
 
 
-@pytest.mark.parametrize(("timers", "cut_s"), [("lan", 3), ("lan", 15), ("vm", 15)])
-def test_all_resources_run_again(tmp_path: Path, timers: str, cut_s: int) -> None:
+@pytest.mark.parametrize(("timers", "percent", "cut_s"), CASES)
+def test_all_resources_run_again(tmp_path: Path, timers: str, percent: int, cut_s: int) -> None:
     with starved(tmp_path, timers) as site:
         for quota in site.quotas.values():
-            quota.limit(PERCENT)
+            quota.limit(percent)
         site.cut(cut_s)
         wait_until(lambda: site.cluster.elections() > 1, 120, "a new DC is elected", 1)
         losses = site.cluster.losses()
