@@ -188,7 +188,7 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     cluster = Cluster(before=cib, after=apply(cib, edits), status=status, nodes=nodes)
     checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
     if " ocf:hashell:Url " in text and session.client.has_cluster and not has_unit_timeouts(session):
-        why = "a URL can only be monitored if all nodes run a hashelld that is newer than 0.2.0"
+        why = "a URL can only be monitored if all nodes run hashelld 0.3.0 or later"
         checked.objections.append(Diagnostic(Severity.OBJECTION, "older-agent", why, hint="leave out url="))
     if recipe.preconditions and not checked.errors:
         if is_in_web:
