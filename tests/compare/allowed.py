@@ -64,6 +64,16 @@ def _is_probe_after_cleanup(found: Difference) -> bool:
     return _has_one_more_probe(found) and found.step.startswith("hashell resource cleanup ")
 
 
+def _is_managed_again(found: Difference) -> bool:
+    if not _has_one_more_probe(found):
+        return False
+    resource, *_, node = found.subject.split()
+    if found.step == "repair":
+        return bool(re.search(rf"primitive {resource.partition(':')[0]}% .*on-fail=block", found.configuration))
+    ends = rf"maintenance-mode=false|node ready {node}|resource maintenance \S+ off|resource manage \S+"
+    return bool(re.search(rf" ({ends})$", found.step))
+
+
 def _looks_for_a_migration(found: Difference) -> bool:
     if not _has_one_more_probe(found):
         return False
@@ -183,6 +193,7 @@ ALLOWED: dict[str, Callable[[Difference], bool]] = {
     "Lists of a whole recovery": lambda found: found.kind == "old list",
     "Failed promotion": _plans_to_promote_again,
     "Cleanup": _is_probe_after_cleanup,
+    "Managed again": _is_managed_again,
     "Search for a migration": _looks_for_a_migration,
     "Instances stay": _spares_a_renumbering,
     "Reload of a clone": _reloads_every_instance,

@@ -172,3 +172,20 @@ def test_a_restart_may_be_missing_only_if_pacemaker_makes_room_for_a_new_instanc
 
     assert found(step("start db node3"), step("stop db node2", "start db node2, start db node3")) == []
     assert found(step(), step("stop db node2", "start db node2")) == ["calls db node2"]
+
+
+@pytest.mark.parametrize(
+    ("step", "subject", "ours", "is_right"),
+    [
+        ("repair", "db node1", "probe", True),
+        ("repair", "db node1", "probe stop start", False),
+        ("repair", "ip node1", "probe", False),
+        ("hashell node ready node1", "ip node1", "probe=7", True),
+        ("hashell node ready node2", "ip node1", "probe=7", False),
+        ("hashell resource unmanage ip%", "ip node1", "probe", False),
+    ],
+)
+def test_only_what_is_managed_again_may_get_another_probe(step, subject, ours, is_right):
+    configuration = "primitive ip% Recorder\nprimitive db% Recorder op monitor interval=1s on-fail=block"
+    one = Difference(step=step, configuration=configuration, kind="calls", subject=subject, ours=ours, theirs="(none)")
+    assert is_allowed(one) == is_right
