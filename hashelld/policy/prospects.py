@@ -24,8 +24,8 @@ from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import (
     apply_criteria,
     apply_locations,
+    is_retried,
     is_threshold_reached,
-    may_retry,
     threshold_text,
 )
 from hashelld.policy.placing.read_colocations import read_colocations
@@ -184,9 +184,7 @@ class Prospects:
 
     def is_retried(self, name: str) -> bool:
         """Has a primitive used up a node on which the DC tries it again if it has no other?"""
-        view = self._situation.view
-        items = self._placed.get(name, ()) if view.is_of_hashelld and not view.feature_set else ()
-        return any(may_retry(self._situation, item, at) for item in items for at in item.tallies)
+        return any(is_retried(self._situation, item) for item in self._placed.get(name, ()))
 
     def limits(self) -> Iterator[Limit]:
         """The nodes from which failures ban a resource."""

@@ -403,6 +403,12 @@ def _apply_stickiness(situation: Situation, item: Item) -> None:
         situation.note(item, "stickiness", at, item.stickiness)
 
 
+def is_retried(situation: Situation, item: Item) -> bool:
+    """Does the DC try it again if its failures leave it no node? Pacemaker does not."""
+    view = situation.view
+    return view.is_of_hashelld and not view.feature_set and any(may_retry(situation, item, at) for at in item.tallies)
+
+
 def may_retry(situation: Situation, item: Item, at: int) -> bool:
     """Is the fail count all that its failures hold against this node, and may that be set aside?"""
     if not item.keeps_trying or item.is_removed or not item.is_managed or item.target is Stage.STOPPED:

@@ -51,7 +51,10 @@ STOPPING = {
     "stopped earlier member": ("resource stop disk",),
     "stopped dependency": ("resource stop store",),
     "banned dependency": _each_node("resource ban store NODE"),
-    "fail counts": _each_node("resource failcount {part} set NODE INFINITY start"),
+    "fail counts": (
+        "configure rsc_defaults keep-trying=false",
+        *_each_node("resource failcount {part} set NODE INFINITY start"),
+    ),
     "ticket": ("configure rsc_ticket needs-site site: {whole}",),
     "stop-all-resources": ("configure property stop-all-resources=true",),
     "stopped three times": ("resource stop store", "node standby --all", "resource unmanage {whole}"),

@@ -44,6 +44,16 @@ def test_with_wait_it_fails_at_once(site: Site, *, tells_effects: bool) -> None:
     assert site.world.timeline.now - since_ms < 2_000
 
 
+@pytest.mark.parametrize("keeps_trying", [True, False])
+def test_a_start_after_failures_on_all_nodes_tells_of_further_attempts(site: Site, *, keeps_trying: bool) -> None:
+    site.do("resource stop lone", f"resource meta lone set keep-trying {keeps_trying}")
+    site.do(*(f"resource failcount lone set {node} INFINITY start" for node in NODES))
+    said = site.run("resource start lone").text
+    site.rest()
+    assert "lone has failed on n1, n2 and n3" in said
+    assert ("keeps trying" in said) == bool(site.nodes("lone")) == keeps_trying
+
+
 def test_online_names_the_maintenance_of_the_node(site: Site) -> None:
     site.do("node maintenance n1")
     assert site.run("node online n1").text == "n1 takes no resources.\n  n1 is in maintenance: node ready n1"
