@@ -27,14 +27,14 @@ def unfinished(facts: Facts) -> Iterator[Finding]:
 
 
 def with_locked(facts: Facts, found: list[Finding]) -> list[Finding]:
-    """Add the former primaries of pgsql. The findings about their failed starts get the command that helps."""
+    """Add the former primaries of pgsql. The findings about their failures get the command that helps."""
     locked = list(_locked(facts))
 
     def helpful(one: Finding) -> Finding:
-        if one.label not in ("FAILED", "LIMIT") or not (one.node or "PGSQL.lock" in one.text):
+        if one.label not in ("FAILED", "LIMIT"):
             return one
-        clone = placed_as(facts.cib, one.resource)
-        commands = (lock.command for lock in locked if lock.resource == clone and one.node in ("", lock.node))
+        clone, nodes = placed_as(facts.cib, one.resource), [one.node] if one.node else re.split("[ ,:]", one.text)
+        commands = (lock.command for lock in locked if lock.resource == clone and lock.node in nodes)
         return replace(one, command=next(commands, one.command))
 
     return [*map(helpful, found), *locked]

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
+from hashelld.model.ids import NodeId
+from hashelld.model.incident import FAILURE, Incident
 from tests.build import cluster
 from tests.shell.memory import Shell
 
@@ -35,6 +38,8 @@ def test_only_the_last_primary_is_unlocked(states: tuple[str, ...], expected: li
     shell, view = Shell(), cluster(CLONE.format(*states))
     shell.client.by_somebody_else(view.cib)
     shell.client.views = view.nodes
+    crash = Incident(id="1", kind=FAILURE, at_ms=1, resource="db", node=NodeId("node1"), operation="monitor", rc=7)
+    shell.client.status = replace(shell.client.status, incidents=(crash,))
     findings = shell.run("status").findings
     assert [one.command for one in findings if one.node == "node1" and one.label in ("BEHIND", "BLOCKED")] == expected
     assert not expected or "resource cleanup db" not in [one.command for one in findings]
