@@ -12,10 +12,11 @@ from hashelld.cib.edit import Edit
 from hashelld.cib.holds import LOST, marks_of, primitives_with, with_marks, without_scores
 from hashelld.cib.moves import placed_as
 from hashelld.cib.resources import effective_agent
+from hashelld.model.databases import PAF, PGSQL
 from hashelld.model.ids import NodeId
 
 
-_POSTGRESQL: Final = frozenset({"pgsqlms", "pgsql"})
+_POSTGRESQL: Final = frozenset({PAF, PGSQL})
 
 
 class Hold(msgspec.Struct, frozen=True):

@@ -28,6 +28,7 @@ from hashelld.cib.resources import (
 )
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location
+from hashelld.model.databases import DRBD, GALERA, PAF, PGSQL, REDIS
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
@@ -39,7 +40,6 @@ from hashelld.policy.attributes import Attributes
 from hashelld.policy.history.report import active
 
 
-DRBD, PAF, PGSQL, GALERA, REDIS = "drbd", "pgsqlms", "pgsql", "galera", "redis"
 SETTLING_MONITORS: Final = 2
 """After a start or a promotion, a copy gets so many intervals of the slowest monitor to connect and to be seen."""
 _SCORE: Final = "master-"

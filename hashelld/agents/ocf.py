@@ -18,6 +18,7 @@ from hashelld.agents.kinds import (
     tail,
 )
 from hashelld.model.action import Action
+from hashelld.model.databases import PAF
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId
 from hashelld.model.names import OPERATION
@@ -55,7 +56,7 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
     if action.agent is not None and action.agent.provider == OWN_PROVIDER:
         argv = ("/bin/sh", *argv)
         environment["HASHELL_PYTHON"] = sys.executable
-    elif action.agent is not None and action.agent.type == "pgsqlms":
+    elif action.agent is not None and action.agent.type == PAF:
         # PAF changes the user, but not HOME. If that is empty, PostgreSQL looks for .pgpass in its user's home.
         environment["HOME"] = ""
     return Invocation(

@@ -11,13 +11,13 @@ from hashell.cluster.rebuild.server import Layout, layout_of
 from hashell.cluster.ssh.answer import Answer
 from hashell.errors import Refused
 from hashell.planning.holds import is_postgresql
-from hashell.planning.stale_copies import PAF, PGSQL
 from hashell.views.layout import one_line
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import is_hold
 from hashelld.cib.moves import is_ban, is_for_promoted, moves_of, placed_as, rebuild_ban
 from hashelld.cib.resources import is_promotable, members_of
 from hashelld.cib.view import ClusterView
+from hashelld.model.databases import PAF, PGSQL
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Clone
 from hashelld.model.score import INFINITY

@@ -14,8 +14,8 @@ from hashell.cluster.ssh.frame import Rights, standalone
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
-from hashell.planning.stale_copies import PAF
 from hashell.views.layout import one_line
+from hashelld.model.databases import PAF
 
 
 _COMMON: Final = Script.beside(__file__, "common.sh")

@@ -11,8 +11,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.planning.failback.failovers import Failovers
-from hashell.planning.stale_copies import DRBD, PAF, REDIS
 from hashelld.cib.view import ClusterView
+from hashelld.model.databases import DRBD, PAF, REDIS
 from hashelld.model.resource import value_of
 from hashelld.model.score import INFINITY, Score, add, parse_score
 from hashelld.policy.history.read_all import observe

@@ -12,10 +12,12 @@ from collections.abc import Collection
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import LOST, OPTION, holding, marks_of, with_holds_of, with_marks, without_scores
+from hashelld.cib.resources import effective_agent
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.databases import PGSQL
 from hashelld.model.ids import NO_VERSION, Millis, NodeId
 from hashelld.policy.placing.succession import after_starts, with_unrated
 from hashelld.policy.primaries import as_reported, before_promotion, promoted_by
@@ -86,7 +88,13 @@ class Holds:
         held = self._held.pop(entry.version.serial, None)
         for name, node in held or ():
             self._state.note("primary.held", resource=name, peer=node)
-        return held is not None and not any(self._nodes.is_there(node) for _, node in held)
+        return held is not None and not any(self._may_run(*key) for key in held)
+
+    def _may_run(self, name: str, node: NodeId) -> bool:
+        """The agent pgsql stops its server in a demotion, so the promotion need not wait for its stop."""
+        cib = self._state.log.cib
+        agent = effective_agent(cib, cib.find(name))
+        return self._nodes.is_there(node) and (agent is None or agent.type != PGSQL)
 
     def _commit(self, now: Millis, wanted: Cib) -> None:
         log = self._state.log

@@ -18,6 +18,7 @@ from hashelld.cib.moves import is_move
 from hashelld.cib.resources import copies_of, effective_agent, inherited_meta, sync_standbys_of
 from hashelld.cib.values import with_values
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.databases import PAF
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.score import INFINITY, Score, parse_score
@@ -87,7 +88,7 @@ def with_unrated(cib: Cib, name: str, nodes: Collection[NodeId]) -> Cib:
 def is_paf(cib: Cib, primitive: str) -> bool:
     """Does it have the agent of PAF?"""
     agent = effective_agent(cib, cib.find(primitive))
-    return agent is not None and agent.type == "pgsqlms"
+    return agent is not None and agent.type == PAF
 
 
 def _confirming(cib: Cib, clone: str) -> int:

@@ -12,7 +12,7 @@ from hashelld.core.events import Terminate
 from tests.searches import tiered
 from tests.sim.machines.agents import Process
 from tests.sim.options.trial import DATABASE, Trial, outcomes
-from tests.sim.scenarios.hold_steps import Database, after_failover
+from tests.sim.scenarios.hold_steps import MONITORS, Database, after_failover
 from tests.sim.scenarios.steps import leave, shown_by
 
 
@@ -232,3 +232,17 @@ def test_old_data_never_runs_whenever_accidents_come(seed: int) -> None:
         cluster.boot()
     assert outdated <= set(cluster.held().split())
     assert len(cluster.promoted()) == 1
+
+
+@pytest.mark.parametrize(("agent", "order"), [("pgsql", "promote n1, stop n2"), ("pgsqlms", "stop n2, promote n1")])
+def test_a_held_instance_stops_before_the_promotion_unless_its_demotion_has_stopped_it(agent: str, order: str) -> None:
+    cluster = Database(meta="hold-lost-primary=true sync-standbys=0")
+    cluster.configure(f"primitive db ocf:heartbeat:{agent} {MONITORS} on-fail=demote")
+    cluster.slow("db", "demote", 2_000)
+    cluster.watch()
+    cluster.agents("n2").broken.add(("db", "monitor"))
+    cluster.world.run(1_500)
+    cluster.agents("n2").broken.clear()
+    cluster.score("n2", -1_000_000)
+    cluster.world.run(8_000)
+    assert (cluster.changes("db"), cluster.held()) == (f"demote n2, {order}", "n2")

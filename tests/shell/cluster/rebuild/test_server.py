@@ -15,7 +15,7 @@ from hashell.cluster.rebuild.checks import defects
 from hashell.cluster.rebuild.server import Server, layout_of, replication_of
 from hashell.cluster.ssh.runner import Runner
 from hashell.errors import Refused
-from hashell.planning.stale_copies import PAF
+from hashelld.model.databases import PAF
 from tests.databases.postgresql import PROGRAMS
 from tests.labs.waiting import wait_until
 

@@ -1,0 +1,12 @@
+"""The types of the agents for replicated data whose behaviour hashell knows."""
+
+from __future__ import annotations
+
+from typing import Final
+
+
+DRBD: Final = "drbd"
+GALERA: Final = "galera"
+PAF: Final = "pgsqlms"
+PGSQL: Final = "pgsql"
+REDIS: Final = "redis"
