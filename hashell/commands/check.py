@@ -96,7 +96,7 @@ def check(
         with time_limit(timeout):
             if not session.client.has_cluster:
                 raise Refused(f"check needs a running cluster, not the {source_of(session)}")
-            let_rush_pass(session, timeout / 1000 / 4)
+            let_rush_pass(session, timeout // 4)
             shown = report(session, is_thorough=True, within_ms=timeout * 6 // 10)
             cib = session.applied().cib
             return judge(

@@ -9,13 +9,13 @@ from hashell.session.session import Session
 from hashelld.wire.client import StatusIs
 
 
-_WAIT_MAX_S: Final = 2.0
+_WAIT_MAX_MS: Final = 2_000
 _RECENT_MS: Final = 1_000
 _MANY: Final = 5
 """So many operations have ended within that time. It only sets a pace."""
 
 
-def let_rush_pass(session: Session, limit_s: float) -> None:
+def let_rush_pass(session: Session, limit_ms: int) -> None:
     """Wait briefly while the cluster is in a rush. The session then has a new status."""
 
     def look() -> NotYet | None:
@@ -24,7 +24,7 @@ def let_rush_pass(session: Session, limit_s: float) -> None:
         session.forget()
         return NotYet()
 
-    wait_until(look, min(limit_s, _WAIT_MAX_S, session.patience.limit_s), session.patience)
+    wait_until(look, min(limit_ms / 1000, _WAIT_MAX_MS / 1000, session.patience.limit_s), session.patience)
 
 
 def _is_rush(status: StatusIs) -> bool:

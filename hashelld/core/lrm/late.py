@@ -14,6 +14,7 @@ from hashelld.model.ids import Millis
 
 
 LATE_MS: Final = 5_000
+"""It only decides what is shown, and a slow machine gets more time by the factor."""
 _LATE_FACTOR: Final = 4
 """A run is late after that time, and after so many times the duration of the recorded one."""
 CALM_MS: Final = 3_000
