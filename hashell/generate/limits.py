@@ -267,7 +267,7 @@ hashelld raises its soft limit on open files at startup; agents inherit the orig
 about 5500, fewer agents can run at once, and the log shows how many (`io.few-files`).
 
 Monitors are queued when 5/8 of the agent slots are in use, starts and other operations at 6/8, and stops at 7/8. The
-rest is reserved for fencing. Time in the queue counts towards the timeout of every operation except a monitor."""
+rest is reserved for fencing. Time in the queue counts only towards the timeout of fencing."""
 _SEE_ALSO: Final = "[hashell(1)](hashell.1.md), [hashelld.toml(5)](hashelld.toml.5.md)"
 
 

@@ -99,6 +99,14 @@ def test_pauses_hold_no_stop_and_no_fencing_and_use_up_no_timeout() -> None:
     assert [waiting.next(now, 0) for now in (499, 500, 999, 1_000)] == [None, agent(2), None, agent(3)]
 
 
+@pytest.mark.parametrize("urgency", Urgency)
+def test_only_fencing_loses_the_time_that_it_has_waited(urgency: Urgency) -> None:
+    waiting, effect = Waiting(8), agent(1, urgency)
+    assert waiting.holds(0, effect, running=8)
+    started = waiting.next(effect.timeout_ms - 5, running=0)
+    assert started.timeout_ms == (5 if urgency is Urgency.FENCING else effect.timeout_ms)
+
+
 def test_readers_wait_while_the_cluster_acts_but_changes_do_not() -> None:
     handled: list[object] = []
     rest_ms = 0

@@ -1,7 +1,8 @@
 """The agents that wait because too many run or start at once. The more urgent ones have room kept, and go first.
 
-To the rest of the daemon, an agent that waits is a slow agent: it can be killed, and it ends by its timeout. Only the
-time of a monitor begins when it starts, because the resource is not to blame for the wait.
+To the rest of the daemon, an agent that waits is a slow agent: it can be killed. Unless it is a monitor, it is given up
+after its timeout. If it starts, it gets its whole timeout, because the resource is not to blame for the wait: a stop
+that timed out would get the node fenced. Only a fence agent gets just the rest, as other nodes wait no longer for it.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ class Waiting:
             if line and self._may_start(now, urgency, running):
                 self._on_start(now)
                 since, effect = line.pop(next(iter(line)))
-                waited_ms = 0 if urgency is Urgency.MONITOR else now - since
+                waited_ms = now - since if urgency is Urgency.FENCING else 0
                 return msgspec.structs.replace(effect, timeout_ms=max(1, effect.timeout_ms - waited_ms))
         return None
 
