@@ -111,7 +111,7 @@ class Controller:
         """When the newest plan was made."""
         self._plan_after_ms: Millis = 0
         """No new plan before this time, whatever changes."""
-        self._pace, self.disk_wait = Pace(state, cluster_nodes), DiskWait(state, cluster_nodes)
+        self._pace, self.disk_wait = Pace(state, cluster_nodes, lrm.in_flight), DiskWait(state, cluster_nodes)
         self._wake_wall_ms: int | None = None
         """When the newest plan becomes outdated by time alone, for example by a rule or a failure-timeout."""
         self.dc_fencing = DcFencing(self, state, cluster_nodes, fencer)

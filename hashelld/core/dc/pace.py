@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterable
 from typing import Final
 
 from hashelld.cib.properties import properties
@@ -27,14 +28,23 @@ WIDER_EVERY_MS: Final = 500
 
 To order a whole batch in the turn that takes the plan would hold up its loop for longer than `deadtime`.
 """
+MANY_STOPS: Final = 5
+NEXT_STOP_MS: Final = 1_000
+"""While so many stops from before the election run on the DC's node, plans wait this long for the next one to end.
+
+Each result would outdate the plan, and on a slow machine the plans would hold up the stops. It only sets a pace.
+"""
 
 
 class Pace:
     """The pace of one DC."""
 
-    def __init__(self, state: NodeState, nodes: ClusterNodes) -> None:
+    def __init__(self, state: NodeState, nodes: ClusterNodes, in_flight: Callable[[], Iterable[Action]]) -> None:
         self._state = state
         self._nodes = nodes
+        self._in_flight = in_flight
+        self._stops = {action.label for action in in_flight() if action.operation == "stop"}
+        self._next_stop_ms: Millis = 0
         self._changed_ms: Millis | None = None
         """When the first change came that no plan has seen.
 
@@ -50,6 +60,8 @@ class Pace:
         """Notice changes. The DC's own progress is none, so the plan that follows a finished one does not wait."""
         if self._has_planned and self._changed_ms is None and self._nodes.disturbances:
             self._changed_ms = now
+        if self._stops and (left := self._stops & {action.label for action in self._in_flight()}) != self._stops:
+            self._stops, self._next_stop_ms = left, now + NEXT_STOP_MS if len(left) >= MANY_STOPS else 0
 
     def on_planned(self, now: Millis, *, is_starved: bool) -> None:
         """A plan has seen all changes."""
@@ -75,6 +87,7 @@ class Pace:
         """No plan is made before this time. A commit that shortens the delay has its effect at once."""
         delay_ms = properties(self._state.log.cib).transition_delay_ms
         delayed_ms = self._changed_ms + delay_ms if delay_ms and self._changed_ms is not None else 0
+        delayed_ms = max(delayed_ms, self._next_stop_ms)
         cleanup, state = self._nodes.orders.newest_cleanup, self._state
         if cleanup is None:
             return delayed_ms
