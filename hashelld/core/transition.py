@@ -17,6 +17,7 @@ from hashelld.core.load import Key, Limits, Load, Place, is_limited, key_of, pla
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.unasked import TRIAL
 from hashelld.policy.graph import Transition
 
 
@@ -201,10 +202,10 @@ class TransitionRun:
         return True
 
     def effects(self) -> Iterator[Action]:
-        """Its actions, without those that were given up, only notify, or let a node go with its resources running."""
+        """Its actions, but none that was given up, only notifies or tries, or lets a node go with its resources."""
         for index, action in enumerate(self._transition.actions):
-            is_idle = action.kind is ActionKind.PSEUDO or action.operation == "notify" or LEFT_RUNNING in action.meta
-            if not is_idle and index not in self._left_out:
+            is_idle = action.kind is ActionKind.PSEUDO or action.operation in ("notify", TRIAL)
+            if not is_idle and LEFT_RUNNING not in action.meta and index not in self._left_out:
                 yield action
 
     def fencing_index(self, target: NodeId, device: ResourceId | None) -> int | None:

@@ -33,3 +33,10 @@ def test_it_also_happens_if_a_node_lacks_an_agent() -> None:
     trials = {seed: trial for seed in range(50) if (trial := lose_a_node(seed, with_lack=True))}
     assert [seed for seed, trial in trials.items() if trial.said != trial.happened] == []
     assert not any(trial.loss.cause == "lack" for trial in trials.values())
+
+
+@pytest.mark.gate
+def test_secrets_are_not_tried_without_end_while_a_restart_waits_for_a_failed_fencing() -> None:
+    trial = lose_a_node(37)
+    assert trial is not None
+    assert (trial.loss.cause, trial.said) == ("fencing", trial.happened)
