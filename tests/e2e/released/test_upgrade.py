@@ -191,7 +191,7 @@ def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mi
 
 
 def check_versions(mixed: Mixed, old: str) -> None:
-    """An upgraded node knows the version of each node. The old daemon knows only its own."""
+    """An upgraded node knows the version of each node. A daemon of 0.1 knows only its own."""
     first, second = mixed.others(old)
     version = "0.1.0" if mixed.released.name in RELEASES[:3] else "0.2.0"
 
@@ -207,7 +207,8 @@ def check_versions(mixed: Mixed, old: str) -> None:
         return
     (found,) = findings
     assert found.endswith(f"{version} on {old}; {__version__} on {first} and {second}")
-    assert f"{old} runs hashelld {version}" in mixed.shell(old, "--json", "cluster", "health").out
+    told_by_old = f"{old} runs hashelld {version}" if version == "0.1.0" else found
+    assert told_by_old in mixed.shell(old, "--json", "cluster", "health").out
 
 
 def go_back(mixed: Mixed, home: str) -> str:
