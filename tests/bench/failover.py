@@ -32,6 +32,7 @@ QUIET_S = 1.0
 LIMIT_S = 60.0
 GAP_S = 0.03
 """While the same node answers, the client does not tell shorter gaps from delays of the machine."""
+STANDARD = {"timers": "standard"}
 FAST = {"timers": "fast"}
 SCENARIOS = {
     "crash": ("power cut", "failback"),
@@ -60,13 +61,18 @@ class Contender(msgspec.Struct, frozen=True):
 CONTENDERS = {
     "hashell": Contender("hashell, Address", HashelldPair, Settings(agent=ADDRESS)),
     "standard": Contender(
-        "hashell, Address, timers of cluster init", HashelldPair, Settings(agent=ADDRESS, timers={"timers": "standard"})
+        "hashell, Address, timers of cluster init", HashelldPair, Settings(agent=ADDRESS, timers=STANDARD)
     ),
     "fast": Contender("hashell, Address, fast timers", HashelldPair, Settings(agent=ADDRESS, timers=FAST)),
     "ipaddr2": Contender("hashell, IPaddr2", HashelldPair, Settings()),
     "pacemaker": Contender("Pacemaker, defaults", PacemakerPair, Settings(monitor_s=10)),
     "pacemaker-fast": Contender("Pacemaker, token 200 ms", PacemakerPair, Settings(has_quick_token=True)),
     "alone": Contender("hashell, Address alone", HashelldPair, Settings(agent=ADDRESS, moves_nginx=False)),
+    "alone-standard": Contender(
+        "hashell, Address alone, timers of cluster init",
+        HashelldPair,
+        Settings(agent=ADDRESS, moves_nginx=False, timers=STANDARD),
+    ),
     "alone-fast": Contender(
         "hashell, Address alone, fast timers", HashelldPair, Settings(agent=ADDRESS, moves_nginx=False, timers=FAST)
     ),
