@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 import socket
 import struct
-from collections.abc import Collection
-from contextlib import suppress
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager, suppress
 from typing import Final
 
 from hashelld.config.limits import CLIENTS_MAX, SILENT_AT_ONCE_MAX, USER_CLIENTS_MAX, USERS_CLIENTS_MAX
@@ -46,26 +46,46 @@ class SilentConnections:
     def add(self, handle: int) -> None:
         """Count a new connection, or end it if its user has too many."""
         self.discard(handle)
-        # By now the handle may mean something else. Its copy stays what it is, and tells whether it is ours.
-        with suppress(OSError), socket.fromfd(handle, socket.AF_UNIX, socket.SOCK_STREAM) as connection:
-            if connection.getsockname() == self._path:
-                self._count(handle, connection)
+        if (uid := self._user_of(handle)) is None or uid in _owners():
+            return
+        own = self._of_user.setdefault(uid, set())
+        if len(own) < SILENT_AT_ONCE_MAX:
+            own.add(handle)
+            self._users[handle] = uid
+            return
+        with suppress(OSError):
+            self._shut_down(handle, uid)
 
     def discard(self, handle: int) -> None:
         """A connection has ended, or was admitted."""
         if (uid := self._users.pop(handle, None)) is not None:
             self._of_user[uid].discard(handle)
 
-    def _count(self, handle: int, connection: socket.socket) -> None:
-        _, uid, _ = _UCRED.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _UCRED.size))
-        if uid in _owners():
-            return
-        own = self._of_user.setdefault(uid, set())
-        if len(own) >= SILENT_AT_ONCE_MAX:
-            connection.shutdown(socket.SHUT_RDWR)
-        else:
-            own.add(handle)
-            self._users[handle] = uid
+    def _user_of(self, handle: int) -> int | None:
+        """None if the connection has ended. By now its handle may belong to any other file."""
+        with suppress(OSError), _borrowed(handle) as connection:
+            if connection.getsockname() == self._path:
+                return int(_UCRED.unpack(connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _UCRED.size))[1])
+        return None
+
+    def _shut_down(self, handle: int, uid: int) -> None:
+        copy = os.dup(handle)  # No other thread can give the copy to another file.
+        try:
+            if self._user_of(copy) == uid:
+                with _borrowed(copy) as connection:
+                    connection.shutdown(socket.SHUT_RDWR)
+        finally:
+            os.close(copy)
+
+
+@contextmanager
+def _borrowed(handle: int) -> Iterator[socket.socket]:
+    """`socket.fromfd` would leak its copy of a file that is no socket, and closing a file can wait for its disk."""
+    connection = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM, 0, handle)
+    try:
+        yield connection
+    finally:
+        connection.detach()
 
 
 def _owners() -> tuple[int, int]:

@@ -24,6 +24,8 @@ STRACE = ("strace", "-D", "-ff", "-b", "execve", "-yy", "-s", "0", "-e", "trace=
 PATH = re.compile(r'(?<!AT_FDCWD)<(/[^>]*)|(?<![,\w])"(/[^"]*)')
 """An open file or an argument, but not the address of a socket that is connected already."""
 IN_MEMORY = re.compile(r"/(proc|sys)(/|$)")
+ASKS_A_SOCKET = ("getsockname", "getsockopt")
+"""These fail at once on any other file."""
 WAITS = re.compile(r"CLONE_VFORK|^vfork|^execve|htons\(53\)")
 MORE = """property stonith-enabled=false
 primitive told ocf:hashell:Dummy params fake=secret:word op monitor interval=1s
@@ -57,7 +59,7 @@ def story(cluster: LoopbackCluster) -> None:
 
 
 def hanging(calls: list[str]) -> Iterator[str]:
-    for call in (one for one in calls if not one.startswith("getsockname")):
+    for call in (one for one in calls if not one.startswith(ASKS_A_SOCKET)):
         paths = (found[1] or found[2] for found in PATH.finditer(call))
         if WAITS.search(call) or not all(map(IN_MEMORY.match, paths)):
             yield call
