@@ -75,6 +75,8 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     after: tuple[int, ...] = ()
     move: Move | None = None
     """The DC sets this when it orders the action; plans do not have it."""
+    is_precaution: bool = False
+    """Also set by the DC: a probe of what is known to be stopped. A node that lacks the agent may answer "stopped"."""
 
     @property
     def label(self) -> str:

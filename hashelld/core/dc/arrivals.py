@@ -88,6 +88,10 @@ class Arrivals:
             self._follow(node, status)
         return bool(self._doubts.get(target)) or any(target in _sent(one).values() for one in statuses.values())
 
+    def is_outdated(self, node: NodeId, resource: ResourceId) -> bool:
+        """Does the node report the resource as stopped, with a result that is marked as outdated?"""
+        return self._doubts.get(node, {}).get(resource) is not None
+
     def _doubt(self, target: NodeId, resource: ResourceId) -> None:
         self._doubts.setdefault(target, {})[resource] = None
 

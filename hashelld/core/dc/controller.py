@@ -513,7 +513,7 @@ class Controller:
         assert action.node is not None
         if self.orders.take_over(action, transition, index):
             return  # An earlier transition ordered it, and it must not run twice.
-        node, action = action.node, self._moves.marked(action)
+        node, action = action.node, self.migration_targets.marked(self._moves.marked(action))
         call = self.orders.add(
             Ordered(index, transition, action, state.incarnation_of(node), now), is_sent=node != state.node
         )

@@ -19,6 +19,7 @@ from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
+from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.features import WATCHDOG_PROMISE
@@ -86,6 +87,17 @@ class MigrationTargets:
             return False
         self._held[index] = action
         return True
+
+    def marked(self, action: Action) -> Action:
+        """Set `is_precaution` if it is a probe that only looks for a migration, on a node that cannot have got one."""
+        node, resource, unmanaged = action.node, action.resource, self._nodes.reprobes.told
+        if node is None or resource is None or not self._nodes.arrivals.is_outdated(node, resource):
+            return action
+        may_have_arrived = node in self._expecting or not self._is_told(node)
+        was_unmanaged = resource in unmanaged.resources or node in unmanaged.nodes
+        if may_have_arrived or was_unmanaged or not is_probe(action):
+            return action
+        return msgspec.structs.replace(action, is_precaution=True)
 
     def take_ready(self) -> list[tuple[int, Action]]:
         """The migrations that were held back, and whose targets have answered."""

@@ -51,10 +51,10 @@ class Ordered:
 
     def is_same(self, action: Action) -> bool:
         """Does the order ask for this action, apart from its reason and from what it waits for in its transition?"""
-        return (
-            self.action.label == action.label
-            and msgspec.structs.replace(self.action, after=action.after, reason=action.reason, move=None) == action
-        )
+        if self.action.label != action.label:
+            return False
+        planned = msgspec.structs.replace(self.action, move=None, is_precaution=False)
+        return msgspec.structs.replace(planned, after=action.after, reason=action.reason) == action
 
     def is_expected(self, result: ActionResult) -> bool:
         """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""

@@ -68,8 +68,9 @@ class Unasked:
         """The orders come from a DC that knows no marks."""
 
     def is_absent(self, action: Action, why: NoAnswer) -> bool:
-        """Is it the probe of a resource that this node has not started, and never could? That counts as stopped."""
-        return is_probe(action) and self._never_had(action, why) and not self._history.started.has(resource_of(action))
+        """Is it the probe of a resource that this node has not started, and cannot have got? That counts as stopped."""
+        is_stopped = is_probe(action) and (self._never_had(action, why) or (why.is_lack and action.is_precaution))
+        return is_stopped and not self._history.started.has(resource_of(action))
 
     def _never_had(self, action: Action, why: NoAnswer) -> bool:
         """An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway."""

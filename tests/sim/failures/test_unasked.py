@@ -22,6 +22,7 @@ pytestmark = pytest.mark.gate
 WHILE_MS: Final = 8_000
 SECRETIVE: Final = "params passwd=secret:pw"
 WEB: Final = web(f"{SECRETIVE} {WATCHED}")
+MIGRATING: Final = web(f"{SECRETIVE} meta allow-migrate=true {WATCHED}")
 BETWEEN: Final = "primitive fs Dummy\nprimitive ip Dummy\ngroup g fs web ip\n"
 PROMOTABLE: Final = (
     DATABASE.replace(" op ", f" {SECRETIVE} op ", 1)
@@ -174,6 +175,37 @@ def test_a_migration_goes_on_when_the_agent_is_back(node):
     trial.configure("location second web 500: n3")
     trial.mend()
     assert trial.changes("web") == "migrate_to n2, migrate_from n3, stop n2"
+
+
+@pytest.mark.parametrize(("lost", "lacking", "left"), [("n2", "n3", "n1"), ("n2", "n1", "n3"), ("n1", "n2", "n3")])
+def test_a_node_that_has_lost_a_file_and_expects_no_migration_blocks_no_failover(lost, lacking, left):
+    trial = Lacking(MIGRATING)
+    trial.configure(f"location home web 900: {lost}")
+    trial.take(lacking).world.host(lost).power_cut()
+    trial.do()
+    assert trial.places("web") == left
+
+
+def test_the_target_of_a_migration_that_has_lost_a_file_blocks_the_failover():
+    trial = Lacking(MIGRATING)
+    trial.agents("n2").slow_ms["web", "migrate_to"] = 5_000
+    trial.configure("location second web 500: n3", 1_000)
+    trial.take("n3").world.host("n2").power_cut()
+    trial.do()
+    assert not trial.called("start")
+    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+
+
+def test_a_probe_for_a_migration_does_not_replace_the_one_after_a_maintenance():
+    trial = Lacking(MIGRATING)
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.start_by_hand("web", "n3")
+    trial.take("n3").world.host("n2").power_cut()
+    trial.do()
+    trial.do("maintenance off --force")
+    assert trial.places("web") == "n3"
+    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
 
 
 def test_a_daemon_ends_only_when_it_could_stop_its_service():
