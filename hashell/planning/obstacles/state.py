@@ -45,6 +45,12 @@ class State:
         parts = (one for one in self.parts(name) if not is_promoted or one.stage is Stage.PROMOTED)
         return sorted({self.situation.node_id(host) for one in parts for at in one.active for host in self._hosts(at)})
 
+    def is_retried(self, name: str) -> bool:
+        """Does a resource run nowhere after its failures, while the cluster keeps trying?"""
+        from hashelld.policy.placing.location_scores import is_retried
+
+        return not self.nodes(name) and any(is_retried(self.situation, one) for one in self.parts(name))
+
     def node(self, name: str) -> Node | None:
         """A node by its name."""
         return next((one for one in self.situation.nodes if one.id == name), None)
@@ -73,9 +79,9 @@ def _running(state: State, goal: Goal) -> str:
     missing = [name for name in wanted if name not in active]
     if not missing or (active and parts[0].top.kind is Kind.BUNDLE):
         return ""
-    return (
-        f"{goal.resource} runs without {shortened(missing, NAMED_MAX)}" if active else f"{goal.resource} cannot start"
-    )
+    if active:
+        return f"{goal.resource} runs without {shortened(missing, NAMED_MAX)}"
+    return f"{goal.resource} {'has not started yet' if state.is_retried(goal.resource) else 'cannot start'}"
 
 
 def _stopped(state: State, goal: Goal) -> str:

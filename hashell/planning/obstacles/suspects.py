@@ -35,7 +35,6 @@ from hashelld.model.resource import Primitive, Resource, value_of, with_value
 from hashelld.model.score import INFINITY, parse_score
 from hashelld.model.wording import listed
 from hashelld.policy import whatif
-from hashelld.policy.placing.location_scores import is_retried
 from hashelld.policy.state.stages import STAGES, Stage
 from hashelld.wire.client import Cleanup, FenceNode, Request, SetAttribute, SetTicket
 
@@ -228,7 +227,7 @@ def _failures(state: State, goal: Goal, related: Collection[str]) -> Iterator[Su
     for name, nodes in failed.items():
         if name in related and name not in cleaned:
             text = f"{name} has failed on {listed(sorted(nodes))}"
-            if not state.nodes(name) and any(is_retried(state.situation, one) for one in state.parts(name)):
+            if state.is_retried(name):
                 text += ", but the cluster keeps trying"
             yield Suspect(Obstacle("failure", name, text, f"resource cleanup {name}"), _after(Cleanup(name, None)))
 

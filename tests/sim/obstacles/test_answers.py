@@ -52,6 +52,7 @@ def test_a_start_after_failures_on_all_nodes_tells_of_further_attempts(site: Sit
     site.rest()
     assert "lone has failed on n1, n2 and n3" in said
     assert ("keeps trying" in said) == bool(site.nodes("lone")) == keeps_trying
+    assert said.startswith("lone has not started yet." if keeps_trying else "lone cannot start.")
 
 
 def test_online_names_the_maintenance_of_the_node(site: Site) -> None:
