@@ -130,10 +130,12 @@ def blocked_by_loss(view: ClusterView, lost: Collection[NodeId]) -> dict[str, Bl
     for copies in _all(view.cib, view.nodes) if lost else ():
         # A pair is taken to have Galera's arbitrator.
         if copies.agent == GALERA and promoted_max_of(view.cib, copies.clone) > 2:
-            members, left = len(copies.primaries), len({*copies.primaries} - {*lost})
+            hung = {one.node: one for one in copies.stale() if one.node in copies.primaries and one.node not in lost}
+            members, left = len(copies.primaries), len({*copies.primaries} - {*lost, *hung})
             if members and 2 * left <= members:
                 why = f"Galera needs a majority of its members, and would keep {left} of {members}"
-                found[copies.clone] = BlockedWrites(copies.clone, why, f"let one more node join {copies.clone}")
+                advice = next((one.advice for one in hung.values()), f"let one more node join {copies.clone}")
+                found[copies.clone] = BlockedWrites(copies.clone, why, advice)
         elif copies.agent == DRBD:
             good = [node for node in copies.roles if node not in lost and not _of_drbd(copies, node)]
             if good and all(_is_diskless_client(copies, node) for node in good):

@@ -80,7 +80,8 @@ def examine(
     )
     if found.is_ready and (hung := [one for one in cluster.stale if one.may_hang]):
         found = replace(found, is_ready=False, has_fault=True, summary=hung[0].text)
-    return _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
+    found = _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
+    return replace(found, notes=tuple(note for note in found.notes if note != found.summary))
 
 
 def _with_outages(found: Readiness, cluster: Cluster, view: ClusterView) -> Readiness:
