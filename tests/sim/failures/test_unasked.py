@@ -203,7 +203,8 @@ def test_a_probe_for_a_migration_does_not_replace_the_one_after_a_maintenance():
     trial.start_by_hand("web", "n3")
     trial.take("n3").world.host("n2").power_cut()
     trial.do()
-    trial.do("maintenance off --force")
+    trial.do("node fence n2 --confirm --yes")
+    trial.do("maintenance off")
     assert trial.places("web") == "n3"
     assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
 
