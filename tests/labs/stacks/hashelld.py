@@ -9,6 +9,7 @@ from pathlib import Path
 
 from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
+from hashelld.core.backoff import PAUSE_MAX_MS
 from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
 from tests.labs.hosts.netns import Host, file_of
 from tests.labs.hosts.pair import Pair
@@ -104,8 +105,8 @@ class Hashelld(Stack):
             return False
         if office.phase != "idle" or office.in_flight or office.pending or office.fencing or office.takeovers:
             return False
-        if any(one.pause_ms for view in office.nodes for one in view.status.failures):
-            return False  # A start follows by itself.
+        if any(0 < one.pause_ms < PAUSE_MAX_MS for view in office.nodes for one in view.status.failures):
+            return False  # A start follows by itself. What has reached the longest pause may never start.
         # A node whose daemon has ended in maintenance stays pending.
         is_clean = not any(view.unclean or (view.pending and view.node not in self._ended) for view in office.nodes)
         return is_clean and {view.node for view in office.nodes if view.online} == set(online)
