@@ -46,6 +46,8 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Resources that it has reported as stopped, but that a live migration may have brought here since."""
     unstoppable: tuple[ResourceId, ...] = ()
     """Primitives whose stop still fails here after several fencings. They are blocked, and it is not fenced again."""
+    lacks_pauses: bool = False
+    """Its daemon is of 0.1, which cannot slow down a row of failures. So nothing is tried again here."""
     was_fenced: bool = False
     """It is a remote node that was fenced after its connection was lost."""
     was_in_maintenance: bool = False

@@ -210,10 +210,11 @@ class NodeState:
         names, peers = sorted({*self.members, *self.electorate.votes} - ignored), self.membership
         unheard = [name for name in names if name != self.node and peers.content(name) is None]
         return missing_text(
-            feature, [one for one in names if one not in unheard and not self._has(one, feature)], unheard
+            feature, [one for one in names if one not in unheard and not self.has_feature(one, feature)], unheard
         )
 
-    def _has(self, node: NodeId, feature: str) -> bool:
+    def has_feature(self, node: NodeId, feature: str) -> bool:
+        """A node that was never heard counts like this one."""
         content = self.membership.content(node)
         return feature in self.settings.features if content is None else content.has(feature)
 
