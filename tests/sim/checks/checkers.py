@@ -245,6 +245,8 @@ class Checkers:
         counted_ms = RECENT * world.hosts[one].settings.keepalive_ms
         if world.network.is_lossy(one, other, messages_ms + counted_ms):
             messages_ms = window + (LOSSY_STILL_FACTOR - 1) * deadtime_ms
+        if world.network.has_carried_small(one, other, messages_ms):
+            messages_ms = world.timeline.now
         return world.ground.within(world.timeline.now, one, other, window, messages_ms=messages_ms)
 
     # -- 6: fencing

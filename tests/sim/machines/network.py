@@ -43,6 +43,8 @@ class Network:
         self._stalled: dict[Pair, list[Envelope]] = {}
         self.narrow: dict[Pair, Millis] = {}
         """The directions that lose large packets, and since when heartbeats show it."""
+        self._small_ms: dict[Pair, Millis] = {}
+        """When such a direction last let a message pass while the way back was free."""
         self.loses_large_beats = True
         """False: only TCP is affected there, so the daemons do not find the cause."""
         self._reconnect_ms: Millis = 0
@@ -188,7 +190,16 @@ class Network:
         now = self._timeline.now
         if now >= self._jammed_until.get(pair, 0) and len(encode_envelope(envelope)) > SMALL_BYTES:
             self._jammed_until[pair] = now + self._reconnect_ms
-        return now >= self._jammed_until.get(pair, 0)
+        if now < self._jammed_until.get(pair, 0):
+            return False
+        back = (pair[1], pair[0])
+        if back not in self._cut[MESSAGES] and now >= self._jammed_until.get(back, 0):
+            self._small_ms[pair] = self._small_ms[back] = now
+        return True
+
+    def has_carried_small(self, one: NodeId, other: NodeId, span_ms: Millis) -> bool:
+        """In this time, has a link that loses large packets worked, because all messages were small?"""
+        return (one, other) in self._small_ms and self._timeline.now - self._small_ms[one, other] <= span_ms
 
     def forget_sender(self, node: NodeId) -> None:
         """The process ended: its queued messages are lost."""
