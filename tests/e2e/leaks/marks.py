@@ -9,7 +9,8 @@ from typing import Final
 
 _LETTERS: Final = str.maketrans("0123456789", "bcdfghjklm")
 _DIGITS: Final = str.maketrans("bcdfghjklm", "0123456789")
-_SECRET: Final = re.compile(r"zqx([b-m]{3})", re.IGNORECASE)
+_SECRET: Final = re.compile(r"[zZ]qx[b-m]{3}|ZQX[B-M]{3}")
+"""Not in any mix of cases: the base64 of a token can have that by chance."""
 _ESCAPE: Final = re.compile(r"(?:\x1b\[|\x9b)7(\d{3})z")
 _TAG: Final = re.compile(r"mk(\d{3})")
 _COLOUR: Final = re.compile(r"\x1b\[[\d;]*m")
@@ -41,7 +42,7 @@ class Marks:
 
     def secrets_in(self, output: str) -> set[str]:
         found = _SECRET.findall(_COLOUR.sub("", output))
-        return {self.places[int(letters.lower().translate(_DIGITS))] for letters in found}
+        return {self.places[int(mark[3:].lower().translate(_DIGITS))] for mark in found}
 
     def escapes_in(self, output: str) -> set[str]:
         return {self.places[int(number)] for number in _ESCAPE.findall(output)}
