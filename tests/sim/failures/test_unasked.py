@@ -209,6 +209,20 @@ def test_a_probe_for_a_migration_does_not_replace_the_one_after_a_maintenance():
     assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
 
 
+def test_a_new_dc_needs_an_answer_to_a_probe_for_both_a_migration_and_a_maintenance():
+    trial = Lacking(MIGRATING)
+    trial.configure("location home web 900: n1")
+    trial.do("maintenance on")
+    trial.crash("web", "n1")
+    trial.start_by_hand("web", "n3")
+    trial.take("n3").agents("n1").slow_ms["web", "monitor"] = 15_000
+    trial.configure("property maintenance-mode=false", 1_000)
+    trial.world.host("n1").power_cut()
+    trial.do()
+    assert trial.places("web") == "n3"
+    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+
+
 def test_a_daemon_ends_only_when_it_could_stop_its_service():
     trial = Lacking(WEB).take("n2")
     trial.world.daemon("n2").take(Terminate())
