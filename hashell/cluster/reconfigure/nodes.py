@@ -138,21 +138,21 @@ class Nodes:
     def edited(self, sockets: Mapping[str, str]) -> list[str]:
         """The nodes whose file was written after their daemon had read it, and had made its socket."""
         scripts = {node: _EDITED.given(config=self._service(node).config, socket=sockets[node]) for node in sockets}
-        return [node for node, answer in self._ask(scripts).items() if answer.has("edited")]
+        return [node for node, answer in self._examine(scripts).items() if answer.has("edited")]
 
     def stuck(self) -> list[str]:
         """The nodes whose daemon waits in the kernel for a disk. It could not end, and no other could start."""
         scripts = {node: _STUCK.given(unit=self._service(node).unit) for node in self.routes}
-        return [node for node, answer in self._ask(scripts).items() if answer.has("stuck")]
+        return [node for node, answer in self._examine(scripts).items() if answer.has("stuck")]
 
     def check(self, contents: Mapping[str, bytes]) -> dict[str, Answer]:
         """What each node's own hashelld says of a file."""
-        return self._ask({node: _CHECK.given(content=content) for node, content in contents.items()})
+        return self._examine({node: _CHECK.given(content=content) for node, content in contents.items()})
 
     def ports(self, ports: Mapping[str, int]) -> dict[str, Facts]:
         """What uses a port on each node, and which firewall blocks it."""
         scripts = {node: facts_script((), port, Path(os.devnull)) for node, port in ports.items()}
-        return {node: facts_of(answer) for node, answer in self._ask(scripts).items()}
+        return {node: facts_of(answer) for node, answer in self._examine(scripts).items()}
 
     def in_maintenance(self, sockets: Mapping[str, str]) -> dict[str, bool | None]:
         """Does each daemon know that the cluster is in maintenance? None if it does not answer."""
@@ -210,6 +210,12 @@ class Nodes:
     def _shell(self, sockets: Mapping[str, str], *words: str) -> dict[str, Answer]:
         return self._ask({node: _ASK_DAEMON.given(socket=socket, words=words) for node, socket in sockets.items()})
 
+    def _examine(self, scripts: Mapping[str, Script]) -> dict[str, Answer]:
+        """Ask before a change. Every node has to answer, because a missing fact would be taken for a no."""
+        answers = self._ask(scripts)
+        refuse(*(f"{node} cannot be examined: {one.error}" for node, one in answers.items() if not one.has_run))
+        return answers
+
     def _ask(self, scripts: Mapping[str, Script]) -> dict[str, Answer]:
         reached = (node for node in scripts if node in self.routes)
         return on_each(reached, lambda node: self._runner.read(self.routes[node], scripts[node], rights=Rights.ROOT))
@@ -220,6 +226,12 @@ class Nodes:
 
         answers = on_each(scripts, run)
         return [f"{node}: {one.out.strip() or error_of(one)}" for node, one in answers.items() if one.code != 0]
+
+
+def refuse(*reasons: str) -> None:
+    """End the command before its first change, if there is a reason."""
+    if reasons:
+        raise Refused("\n  ".join(("Nothing was changed:", *dict.fromkeys(reasons))))
 
 
 def read_survey(answer: Answer) -> Survey:

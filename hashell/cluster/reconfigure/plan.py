@@ -13,7 +13,7 @@ import msgspec
 from hashell.cluster import instances
 from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_remote
 from hashell.cluster.reconfigure import checks, texts
-from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
+from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, refuse, text_in
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord, digest_of
 from hashell.cluster.reconfigure.watch import interruptions, places_of, status_now
 from hashell.cluster.sbd.checks import unprepared
@@ -108,7 +108,7 @@ class Planner:
         begun = self._survey(own, here, members)
         is_in_turns = self._request.third_vote is not None
         if is_in_turns and begun is not None and not begun.is_in_turns:
-            _refuse("cluster reconfigure did not finish: run it again, or use cluster reconfigure --back")
+            refuse("cluster reconfigure did not finish: run it again, or use cluster reconfigure --back")
         old = begun.old if begun is not None else self._present() if is_in_turns else self._working_files()
         old_configs = _configs(old)
         new = old if self._request.goes_back else self._new_files(old if begun is not None else self._present())
@@ -156,7 +156,7 @@ class Planner:
         answers = {own: here, **self._nodes.survey(own, ways, "" if arbiter is None else arbiter.name, texts_here)}
         self._surveys = {node: one for node in members if isinstance(one := answers[node], Survey)}
         unreached = [f"ssh does not reach {node}: {one}" for node, one in answers.items() if isinstance(one, str)]
-        _refuse(
+        refuse(
             *(f"{node}: {one.no_root}" for node, one in self._surveys.items() if one.no_root),
             *(f"cluster reconfigure is running on {node}" for node, one in self._surveys.items() if one.is_locked),
             *(() if self._request.goes_back else unreached),
@@ -238,7 +238,7 @@ class Planner:
         if starting and self._status is not None and not is_resumed:
             refuse_missing(self._status.missing(SBD))
         if starting and not self._request.sets_up_sbd:
-            _refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
+            refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
         if slower := [node for node in workers if new[node].uses_sbd and new[node].deadtime_ms > old[node].deadtime_ms]:
             machines = hosts_of(self._session, slower).survey()[0]
             too_short = of_deadtime(machines.values(), new[slower[0]].deadtime_ms)
@@ -255,10 +255,10 @@ class Planner:
         is_in_turns = self._request.third_vote is not None
         if is_in_turns:
             stuck = self._nodes.stuck() if any(config.disk for config in old.values()) else []
-            _refuse(*checks.of_third_vote(new, stuck))
+            refuse(*checks.of_third_vote(new, stuck))
         else:
             adding = [member.name for member in self._request.remotes]
-            _refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live, adding)))
+            refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live, adding)))
         found = [text for node in new for text in checks.of_machine(node, self._surveys[node], new[node])]
         if _have_other_timings(new):
             found.append("the nodes would have different timers or watchdogs: give them all one FILE")
@@ -268,7 +268,7 @@ class Planner:
             found += [f"{node}: another program uses port {ports[node]}"] * bool(facts.listener and not is_ours)
             self._notes += [f"{node}: {facts.firewall} blocks port {ports[node]}"] * bool(facts.firewall)
         cib = self._cib or Cib()
-        _refuse(*found, *(text for config in new.values() for text in checks.of_addresses(config, cib)))
+        refuse(*found, *(text for config in new.values() for text in checks.of_addresses(config, cib)))
         if not (is_in_turns or self._request.sets_up_sbd):  # The device of SBD takes the place of the watchdog.
             self._doubt(*(text for node in new for text in checks.of_takeover(old[node], new[node], cib)))
 
@@ -281,7 +281,7 @@ class Planner:
                 self._notes.append(f"The timers are written out: hashelld on {listed(older)} does not know their name.")
                 new, answers = plain, self._nodes.check(plain)
         for which, results in (("new", answers), ("old", self._nodes.check(old))):
-            _refuse(
+            refuse(
                 *(
                     f"hashelld on {node} does not accept the {which} file: {_TRIAL.sub('', error_of(ended))}"
                     for node, ended in results.items()
@@ -298,17 +298,17 @@ class Planner:
         """
         session = self._session
         inactive = [node for node, one in self._surveys.items() if not one.is_active]
-        _refuse(*([stated(inactive, f"does not run {UNIT}: use cluster start first")] if inactive else ()))
+        refuse(*([stated(inactive, f"does not run {UNIT}: use cluster start first")] if inactive else ()))
         online = (session.status().node,) if _have_other_timings(old) else tuple(old)
 
         def look() -> NotYet | None:
             status = status_now(session)
             if lacking := checks.unformed(status, old, online, Before()):
-                _refuse(lacking)
+                refuse(lacking)
             return NotYet(busy) if (busy := checks.unsettled(status)) else None
 
         if busy := wait_until(look, IDLE_S, Clock()):
-            _refuse(busy.reason)
+            refuse(busy.reason)
         self._status, self._cib = session.status(), session.applied().cib
         has_failures = any(view.status.failures for view in session.status().nodes)
         if has_failures and (harm := interruptions(session, Intent(requests=(Cleanup(),)))):
@@ -334,7 +334,7 @@ class Planner:
     def _doubt(self, *risks: str) -> None:
         """Refuse, unless the user forces it."""
         if risks and not self._session.options.force:
-            _refuse(*(f"{risk} (--force continues anyway)" for risk in risks))
+            refuse(*(f"{risk} (--force continues anyway)" for risk in risks))
         self._notes += (risk for risk in risks if risk not in self._notes)
 
 
@@ -353,8 +353,3 @@ def _configs(files: Mapping[str, bytes]) -> dict[str, DaemonConfig]:
 
 def _have_other_timings(configs: Mapping[str, DaemonConfig]) -> bool:
     return len({to_settings(config).timings_digest for config in configs.values()}) > 1
-
-
-def _refuse(*reasons: str) -> None:
-    if reasons:
-        raise Refused("\n  ".join(("Nothing was changed:", *dict.fromkeys(reasons))))

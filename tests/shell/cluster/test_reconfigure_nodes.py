@@ -11,6 +11,7 @@ import pytest
 from hashell.cluster.reconfigure.nodes import OLD, RECORD_NAME, Nodes, Survey
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord
 from hashell.cluster.service import Service
+from hashell.errors import Refused
 from hashelld.config.file import DEFAULT_PATH
 from tests.shell.cluster.ssh.logins import FISH, TCSH, Login
 
@@ -90,6 +91,20 @@ def test_a_daemon_does_not_start_without_its_file(tmp_path: Path) -> None:
     (failure,) = nodes.start({"node2": {OLD: TOML, DEFAULT_PATH: TOML + b"\n"}}, 60)
     assert failure == f"node2: {tmp_path}/hashelld.toml.old is not a plain file"
     assert ((tmp_path / "hashelld.toml").read_bytes(), (tmp_path / "done").exists()) == (TOML, False)
+
+
+def test_a_question_that_ssh_has_lost_is_not_answered_with_no(tmp_path: Path) -> None:
+    login = Login(tmp_path)
+    nodes = nodes_behind(login)[0]
+    login.install("ssh", "echo 'Connection to node2 port 22 timed out' >&2; exit 255")
+    for question in (
+        nodes.stuck,
+        lambda: nodes.edited(SOCKETS),
+        lambda: nodes.check({"node2": TOML}),
+        lambda: nodes.ports({"node2": 5405}),
+    ):
+        with pytest.raises(Refused, match="node2 cannot be examined: Connection to node2 port 22 timed out"):
+            question()
 
 
 def test_a_login_without_sudo_is_named_as_such(tmp_path: Path) -> None:
