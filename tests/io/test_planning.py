@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
 import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -20,6 +21,7 @@ from hashelld.io.plans.effort import Patience, bounded
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.plan import make_plan
 from tests.build import cluster
+from tests.labs.loopback import environment
 from tests.labs.waiting import let_pass, wait_until
 
 
@@ -160,3 +162,32 @@ def test_the_next_tick_may_come_at_any_step_of_handling_the_first(step: int):
     assert bounded(work, patience=Patience(0, lambda: forks.append(True) or True)) == "done"
     assert forks == [True]
     assert next(steps) > step
+
+
+SLOW_LOOKS = """
+import os, sys, time
+from hashelld.io.plans.effort import bounded
+
+begun, ended = [], []
+
+def slow_down(event, details):
+    if event == "open" and details[0] == "/proc/self/statm":
+        if len(begun) > len(ended):
+            os._exit(3)
+        begun.append(time.thread_time())
+        while time.thread_time() < begun[-1] + 0.05:
+            sum(range(10_000))
+        ended.append(time.thread_time())
+
+def work():
+    while len(ended) < 3:
+        sum(range(1_000))
+
+sys.addaudithook(slow_down)
+bounded(work)
+"""
+
+
+def test_work_goes_on_if_a_look_at_its_bounds_takes_longer_than_a_tick() -> None:
+    """As on a slow machine. An audit hook cannot be removed, so this needs a process of its own."""
+    assert subprocess.run([sys.executable, "-c", SLOW_LOOKS], env=environment(), check=False).returncode == 0

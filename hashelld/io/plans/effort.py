@@ -61,7 +61,8 @@ class _Bounds:
 
     def __init__(self, cpu_ms: Millis, patience: Patience | None, memory_bytes: int) -> None:
         self._cpu_ms, self._memory_bytes = cpu_ms, memory_bytes
-        self.patience = patience
+        self._patience = patience
+        self._is_looking = False
         self.failure: Exception | None = None
         self._begin()
 
@@ -71,21 +72,31 @@ class _Bounds:
         self._cpu_end_s = self._cpu_began_s + self._cpu_ms / 1000
         self._first_bytes: int | None = None
 
-    def lose_patience(self) -> None:
-        """Fork, if it is time for that. A child has its own clock, and inherits no timer.
+    def on_tick(self) -> None:
+        """Handle the timer's signal, unless it has interrupted this call.
 
-        The next signal can interrupt this call. Python handles none within the first line, so only one call forks.
+        On a slow machine, each call would be interrupted by the next, and neither they nor the work would end.
         """
-        patience, self.patience = self.patience, None
-        if patience is None:
+        if self._is_looking:
             return
+        self._is_looking = True
+        try:
+            if self._patience is not None:
+                self._lose_patience(self._patience)
+            if self._patience is None:
+                self.check()
+        finally:
+            self._is_looking = False
+
+    def _lose_patience(self, patience: Patience) -> None:
+        """Fork, if it is time for that. A child has its own clock, and inherits no timer."""
         used_s = time.clock_gettime(self._clock) - self._cpu_began_s
         if patience.clock_ms is not None and time.monotonic() - self._began_s - used_s >= patience.clock_ms / 1000:
-            self.failure = Starved()
+            self.failure, self._patience = Starved(), None
             return
         if used_s < patience.cpu_ms / 1000:
-            self.patience = patience
             return
+        self._patience = None
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
         if patience.fork():
             self._begin()
@@ -217,9 +228,7 @@ def _on_signal(*_: object) -> None:
     if bounds is None:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)  # The work was interrupted just when it was to stop the timer.
         return
-    bounds.lose_patience()
-    if bounds.patience is None:
-        bounds.check()
+    bounds.on_tick()
 
 
 @contextmanager
