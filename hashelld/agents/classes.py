@@ -58,6 +58,12 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str, exists: Exists 
             return ocf.interpret(action, rc, stdout, stderr)
 
 
+def last_words(action: Action, stdout: str, stderr: str) -> str:
+    """The part of an agent's output that may say why it has failed."""
+    is_device = action.agent is not None and action.agent.standard == "stonith"
+    return fence.reason_of(stdout, stderr) if is_device else ocf.last_words(stdout, stderr)
+
+
 def sign_of(action: Action, result: ActionResult, stdout: str, exists: Exists = exists_nowhere) -> Sign | None:
     """What to watch until the next monitor, after one with this result and output."""
     if result.is_failed or result.rc == OCF_NOT_RUNNING:

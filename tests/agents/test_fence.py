@@ -7,6 +7,8 @@ import pytest
 from hashelld.agents.classes import interpret, invocation
 from hashelld.agents.fence import fencing
 from hashelld.agents.kinds import AgentRefused, Invocation
+from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.results import Began, result_of_agent
 from hashelld.model.ids import NodeId
 from tests.agents.build import NODE, Around, action, agent
 
@@ -145,6 +147,12 @@ STAMP = "2026-12-21 08:36:56,218"
 )
 def test_usage_and_warnings_are_not_the_reason(stdout, stderr, reason):
     assert interpret(action("stonith:fence_x"), 1, stdout, stderr) == (1, reason)
+
+
+@pytest.mark.parametrize(("said", "told"), [("", ""), (f"{STAMP} ERROR: No answer\n", "; its last words: No answer")])
+def test_a_warning_is_not_the_reason_of_a_timeout(said, told):
+    began, ended = Began(action("stonith:fence_x"), 1, 0), AgentEnded(run=1, rc=None, stderr=DEPRECATED + said)
+    assert result_of_agent(began, 0, ended, lambda _: True).reason == f"timed out after 7s{told}"
 
 
 def test_results():

@@ -6,9 +6,9 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.classes import interpret
+from hashelld.agents.classes import interpret, last_words
 from hashelld.agents.kinds import Exists, Read, Surroundings
-from hashelld.agents.ocf import agent_path, last_words, reloadable
+from hashelld.agents.ocf import agent_path, reloadable
 from hashelld.cib.digest import restart_digest
 from hashelld.core.events import AgentEnded
 from hashelld.model.action import FINAL_STOP, Action
@@ -69,7 +69,7 @@ def result_of_agent(began: Began, ended_wall_ms: int, event: AgentEnded, exists:
     if event.error:
         result = result_of(began, ended_wall_ms, OpStatus.ERROR, OCF_ERR_INSTALLED, event.error)
     elif event.rc is None:
-        words = last_words("", event.stderr)
+        words = last_words(action, "", event.stderr)
         reason = f"timed out after {format_duration(action.timeout_ms)}{LAST_WORDS + words if words else ''}"
         result = result_of(began, ended_wall_ms, OpStatus.TIMED_OUT, OCF_ERR_GENERIC, reason)
     else:
