@@ -96,8 +96,8 @@ def check(
         with time_limit(timeout):
             if not session.client.has_cluster:
                 raise Refused(f"check needs a running cluster, not the {source_of(session)}")
-            let_rush_pass(session, timeout // 4)
-            shown = report(session, is_thorough=True, within_ms=timeout * 6 // 10)
+            left_ms = timeout - let_rush_pass(session, timeout // 2)
+            shown = report(session, is_thorough=True, within_ms=left_ms * 6 // 10)
             cib = session.applied().cib
             return judge(
                 shown,
