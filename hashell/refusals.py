@@ -1,4 +1,4 @@
-"""A refusal of the cluster as an error of the shell."""
+"""Refusals as errors of the shell."""
 
 from __future__ import annotations
 
@@ -24,6 +24,12 @@ def error_of(answer: wire.Refused, request: wire.Request, cib: Cib) -> HashellEr
     text = "\n  ".join(dict.fromkeys((answer.text, *answer.details, *advice)))
     problems = _diagnostics(answer, request, cib) if isinstance(request, wire.MakeCommit) else ()
     return _ERRORS.get(answer.code, Refused)(text, problems=problems, code=answer.code, about=_about(answer, request))
+
+
+def refuse(*reasons: str) -> None:
+    """End a command before its first change, if there is a reason."""
+    if reasons:
+        raise Refused("\n  ".join(("Nothing was changed:", *dict.fromkeys(reasons))))
 
 
 def refuse_missing(missing: str) -> None:

@@ -36,7 +36,7 @@ from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
-from hashell.refusals import refuse_missing
+from hashell.refusals import refuse, refuse_missing
 from hashell.session.retry import EventClock, NotYet
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
@@ -245,8 +245,7 @@ class _Addition:
             obstacles += self._other_clusters(member, facts[member.name])
             for one in (one for one in defects if not one.is_blocking):
                 progress.event(f"{one.node}: {one.text}. To fix it on that node: {one.mend}")
-        if obstacles:
-            raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
+        refuse(*obstacles)
         for member in (member for member in new if member.name in facts):
             self._sbd[member.name] = like_this_node(self._session, self._plan.toml, member.name, member.addresses[0])
         return facts

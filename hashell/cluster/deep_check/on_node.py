@@ -28,6 +28,7 @@ from hashell.configuration.agents import meaning_of
 from hashell.errors import Refused
 from hashell.files import read_bytes
 from hashelld.agents import fence, ocf
+from hashelld.agents.classes import last_words
 from hashelld.agents.kinds import BASE_ENVIRONMENT, AgentRefused, Invocation, Surroundings
 from hashelld.config.file import load, to_settings
 from hashelld.config.problems import ConfigError
@@ -172,7 +173,7 @@ class NodeCheck:
         if ended.code is None or ended.code in _TIMED_OUT:
             late = f"it took longer than {format_duration(task.action.timeout_ms)}"
             return TaskResult(validation=Validation.UNFINISHED, reason=ended.err if ended.code is None else late)
-        said = (ocf.last_words if is_ocf else fence.reason_of)(ended.out, ended.err).rstrip(".!")
+        said = last_words(task.action, ended.out, ended.err).rstrip(".!")
         reason = said or (meaning_of(ended.code) if is_ocf else f"exit code {ended.code}")
         return TaskResult(validation=Validation.FAILED, reason=reason, needed=self._needed(task, ended))
 

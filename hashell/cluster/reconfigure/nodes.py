@@ -23,6 +23,7 @@ from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
+from hashell.refusals import refuse
 from hashelld.cib.properties import MAINTENANCE
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.config.limits import CONFIG_BYTES_MAX
@@ -226,12 +227,6 @@ class Nodes:
 
         answers = on_each(scripts, run)
         return [f"{node}: {one.out.strip() or error_of(one)}" for node, one in answers.items() if one.code != 0]
-
-
-def refuse(*reasons: str) -> None:
-    """End the command before its first change, if there is a reason."""
-    if reasons:
-        raise Refused("\n  ".join(("Nothing was changed:", *dict.fromkeys(reasons))))
 
 
 def read_survey(answer: Answer) -> Survey:

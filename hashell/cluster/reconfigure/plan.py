@@ -13,7 +13,7 @@ import msgspec
 from hashell.cluster import instances
 from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_remote
 from hashell.cluster.reconfigure import checks, texts
-from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, refuse, text_in
+from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord, digest_of
 from hashell.cluster.reconfigure.watch import interruptions, places_of, status_now
 from hashell.cluster.sbd.checks import unprepared
@@ -24,7 +24,7 @@ from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import error_of
 from hashell.errors import HashellError, Refused
-from hashell.refusals import refuse_missing
+from hashell.refusals import refuse, refuse_missing
 from hashell.session.intent import Intent
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session

@@ -37,6 +37,7 @@ from hashell.cluster.waiting import await_status
 from hashell.configuration.secret_references import references
 from hashell.errors import Refused, TimedOut
 from hashell.outcomes import Message
+from hashell.refusals import refuse
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
@@ -147,8 +148,7 @@ class _Replacement:
         obstacles += (f"{one.node}: {one.text}" for one in defects if one.is_blocking)
         if not self._session.options.force:
             obstacles += (f"{risk} (--force continues anyway)" for risk in self._risks(seen))
-        if obstacles:
-            raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
+        refuse(*obstacles)
         for one in defects:
             self._session.progress.event(f"{one.node}: {one.text}. To fix it on that node: {one.mend}")
         return facts
