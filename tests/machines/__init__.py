@@ -29,6 +29,6 @@ The first run installs three systems in `build/machines/`; delete that directory
 are in `build/machines/logs/`. Under emulation, all stories take from 80 minutes to several hours. They mostly need one
 processor, so runs of different stories can go side by side once the systems are there. But give `watchdog` two
 processors of its own: with less, a killed daemon may not restart before its watchdog fires. The same goes for `guide`,
-which keeps the default timers, and for the rolling stories, whose fence agents time out on a busy computer. All stories
-but the guide use `timers = "vm"`. `python -m tests.check --all` runs them one after the other.
+which keeps the default timers, and for `drbd` and the rolling stories, whose fence agents time out on a busy computer.
+All stories but the guide use `timers = "vm"`. `python -m tests.check --all` runs them one after the other.
 """
