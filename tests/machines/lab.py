@@ -103,14 +103,14 @@ class Lab:
 
 
 @contextmanager
-def booted(image: Image, size: int, folder: Path) -> Iterator[Lab]:
+def booted(image: Image, size: int, folder: Path, processors: int = 1) -> Iterator[Lab]:
     """So many machines, up and running. The folder gets their disks, the log, and a program that logs in to each."""
     with ExitStack() as stack:
         timeline = Timeline(stack.enter_context((folder / "log").open("w")))
         for name in SHARED_DISKS:
             blank_disk(folder / name)
         stack.enter_context(private_network([f"node{number}" for number in range(1, size + 1)]))
-        machines = [Machine(number, image, folder, timeline) for number in range(1, size + 1)]
+        machines = [Machine(number, image, folder, timeline, processors) for number in range(1, size + 1)]
         for machine in machines:
             stack.callback(machine.close)
             stack.enter_context(controller(machine, folder / f"{machine.name}.controller"))

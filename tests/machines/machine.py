@@ -62,11 +62,12 @@ def blank_disk(path: Path) -> None:
 class Machine:
     """Its disks are in the lab's folder. What its kernel has not written to them is lost with the power."""
 
-    def __init__(self, number: int, image: Image, folder: Path, timeline: Timeline) -> None:
+    def __init__(self, number: int, image: Image, folder: Path, timeline: Timeline, processors: int) -> None:
         self.number = number
         self.name = f"node{number}"
         self.address = f"10.0.0.{number}"
         self._image = image
+        self._processors = processors
         self._folder = folder
         self._timeline = timeline
         self._process: subprocess.Popen[bytes] | None = None
@@ -183,7 +184,7 @@ class Machine:
             self._readers.pop().join()
 
     def _command(self, control: int, console: int, service: int) -> list[str]:
-        words = ["qemu-system-x86_64", *BOARD.split()]
+        words = ["qemu-system-x86_64", *BOARD.split(), "-smp", str(self._processors)]
         words += ["-accel", "kvm", "-cpu", "host"] if has_kvm() else ["-accel", "tcg"]
         arguments = f"{KERNEL} {'' if has_kvm() else _for_emulation()} systemd.hostname={self.name}"
         words += ["-kernel", str(self._image.kernel), "-initrd", str(self._image.initrd), "-append", arguments]

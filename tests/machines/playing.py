@@ -68,7 +68,7 @@ def _play_setting(
     _tell(f"{setting.name}: booting {setting.size} machines in {folder}")
     result = None
     try:
-        with booted(image, setting.size, folder) as lab:
+        with booted(image, setting.size, folder, setting.processors) as lab:
             while stories and not (result and result.failure):
                 result = _play(lab, stories.pop(0), setting, is_first=result is None)
                 _tell(str(result))

@@ -36,4 +36,5 @@ def _on_client(block: str) -> str:
     return subprocess.run(["bash", "-c", block], capture_output=True, text=True, check=True, env=plain).stdout.strip()
 
 
-SETTING = Setting("guide", Kind.FRESH, 2, None, (as_printed,))
+SETTING = Setting("guide", Kind.FRESH, 2, None, (as_printed,), processors=2)
+"""Emulated, a fence agent needs 5 s of a processor. On one that the shell and a move share, it exceeds its 20 s."""

@@ -21,6 +21,8 @@ class Setting(msgspec.Struct, frozen=True):
     size: int
     prepare: Story | None
     stories: tuple[Story, ...]
+    processors: int = 1
+    """Of each machine."""
 
 
 def name_of(setting: Setting, story: Story) -> str:
