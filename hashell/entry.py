@@ -7,8 +7,8 @@ import time
 
 
 _NICENESS = 15
-_TURN_S = 5
-"""A check that takes longer is waiting for something, and the others go on without it."""
+_TURN_S = 8
+"""A check's default timeout. One that takes longer is stuck or gets no answer, and all others then begin at once."""
 _TURNS = 50
 """After so many others, a check begins in any case."""
 _LISTEN_S = 0.02

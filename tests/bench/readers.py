@@ -1,7 +1,7 @@
 """Measures how much `check`s on the DC lengthen a failover: `python -m tests.bench.readers`. It needs root.
 
 Of three nodes with 150 resources, one that is not the DC falls silent, and the checks begin. The DC has half a core for
-its daemon, its agents and the checks. The failover ends when all resources run again.
+its daemon, its agents and the checks. The failover ends when all resources run again. No check may answer UNKNOWN.
 """
 
 from __future__ import annotations
@@ -29,18 +29,20 @@ LONGER_MAX = 1.25
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.readers", description=__doc__)
     parser.add_argument("--checks", type=int, default=20)
-    parser.add_argument("--runs", type=int, default=2)
+    parser.add_argument("--runs", type=int, default=6)
     parser.add_argument("--timers", default="standard")
     parser.add_argument("--root", type=Path, default=ROOT, help="the source tree of daemons and checks")
     options = parser.parse_args(argv)
     spans: dict[int, list[float]] = {0: [], options.checks: []}
+    unknown = 0
     for checks in [*spans] * options.runs:
         span_s, answers = failover(checks, options.timers, options.root)
         spans[checks].append(span_s)
+        unknown += answers["UNKNOWN"]
         print(f"{checks:3} checks: {span_s:5.2f} s", *(f"{count} {word}" for word, count in answers.items()), sep=", ")
     factor = median(spans[options.checks]) / median(spans[0])
     print(f"With checks, the failover takes {factor:.2f} times as long; {LONGER_MAX} is allowed.")
-    return 0 if factor <= LONGER_MAX else 1
+    return 0 if factor <= LONGER_MAX and not unknown else 1
 
 
 def failover(checks: int, timers: str, root: Path) -> tuple[float, Counter[str]]:

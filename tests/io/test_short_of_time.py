@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from hashell.commands.check import TIMEOUT_MS
 from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import ClientAsked, ClientGone
 from hashelld.io.agents.pacing import Pacing
@@ -128,7 +129,7 @@ def test_a_check_waits_for_another_with_a_low_priority_but_not_for_ever() -> Non
         assert int(first.stdout.readline()) == os.nice(0)
         began_s = time.monotonic()
         assert int(run_to_end(line, env=environment()).out) == min(19, os.nice(0) + 15)
-        assert time.monotonic() - began_s >= 5
+        assert time.monotonic() - began_s >= TIMEOUT_MS / 1000
     assert int(run_to_end(line, env=environment()).out) == os.nice(0)
 
 
