@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import pytest
 from msgspec.structs import replace
 
+from hashell.status.monitoring.rush import let_rush_pass
 from hashelld.wire.client import Fenced, GetStatus, LinkStatus
 from hashelld.wire.log import Electorate
 from hashelld.wire.setup import Setup, Timers
 from hashelld.wire.work import TAKEOVER_DELAY, Takeover, UnderWay
 from tests.build import cluster
 from tests.shell.memory import Shell
+from tests.shell.patience import Hasty
 
 
 NOW_MS = 1_800_000_000_000
@@ -68,3 +71,14 @@ def test_it_waits_after_a_fencing(ago_ms: int, *, ok: bool, waits: bool) -> None
 @pytest.mark.parametrize(("due_ms", "waits"), [(NOW_MS + 200, True), (NOW_MS + 20_000, False), (0, False)])
 def test_it_waits_at_the_end_of_a_takeover_delay(due_ms: int, *, waits: bool) -> None:
     assert looks_again(takeovers=(Takeover(node="node3", waits_for=TAKEOVER_DELAY, due_ms=due_ms),)) == waits
+
+
+def test_it_still_waits_when_the_takeover_has_left_the_status() -> None:
+    shell = Shell()
+
+    def show(after_ms: int, *takeovers: Takeover) -> None:
+        shell.client.status = replace(shell.client.status, wall_ms=NOW_MS + after_ms, takeovers=takeovers)
+
+    show(-200, Takeover(node="node3", waits_for=TAKEOVER_DELAY, due_ms=NOW_MS))
+    shell.session.patience = Hasty([partial(show, 800), partial(show, 1_800)])
+    assert let_rush_pass(shell.session, 10_000) == 2_000
