@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import select
 import time
 from collections import deque
@@ -92,6 +93,8 @@ class Form(Enum):
 
 
 _ORDER: Final = (Level.DEBUG, Level.INFO, Level.WARNING, Level.ERROR)
+_NOT_IN_KEY: Final = re.compile(r"[^\w.-]")
+_BARE: Final = re.compile(r'[^ ="\\]+')
 
 
 class Log:
@@ -205,16 +208,14 @@ def _text(value: object) -> str:
 
 
 def _key(name: str) -> str:
-    return "".join(letter if letter.isalnum() or letter in "_-." else "_" for letter in name)
+    return _NOT_IN_KEY.sub("_", name)
 
 
 def _value(value: object) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     text = _text(value)
-    escaped = "".join(_escaped(letter) for letter in text)
-    needs_quotes = not text or escaped != text or any(letter in ' ="' for letter in text)
-    return f'"{escaped}"' if needs_quotes else escaped
+    return text if text.isprintable() and _BARE.fullmatch(text) else f'"{"".join(map(_escaped, text))}"'
 
 
 def _escaped(letter: str) -> str:

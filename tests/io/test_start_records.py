@@ -28,6 +28,11 @@ def test_records_count_while_they_can_be_true(tmp_path: Path, previous: int, lif
     assert inherit_started(tmp_path, 0, 1, life) == ()
 
 
+def test_a_record_makes_its_folder_and_is_private(tmp_path: Path) -> None:
+    keep_started(tmp_path, RECORD.resource, RECORD)
+    assert [one.stat().st_mode & 0o777 for one in sorted(tmp_path.rglob("*"))] == [0o700, 0o600]
+
+
 def test_records_are_void_without_a_log(tmp_path: Path) -> None:
     inherit_started(tmp_path, 4, 5, "same")
     keep_started(tmp_path, RECORD.resource, RECORD)

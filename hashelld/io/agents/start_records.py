@@ -5,6 +5,7 @@ They are written without fsync: they have to outlast the daemon, and after a reb
 
 from __future__ import annotations
 
+import os
 import shutil
 from contextlib import suppress
 from pathlib import Path
@@ -22,6 +23,7 @@ from hashelld.wire.undecodable import UNDECODABLE
 _FOLDER: Final = "hashelld.started"
 _LAST_BOOT: Final = "last-boot"
 _OWNER: Final = "owner"
+_FLAGS: Final = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC
 
 
 def inherit_started(
@@ -69,8 +71,16 @@ def keep_started(folder: Path, resource: ResourceId, record: StartRecord | None)
 
 
 def _write(file: Path, value: object) -> None:
-    file.parent.mkdir(mode=0o700, exist_ok=True)
-    fresh = file.with_suffix(".new")
-    fresh.touch(mode=0o600)
-    fresh.write_bytes(msgspec.json.encode(value))
+    """With few system calls, because each start of a resource waits for it."""
+    fresh, data = file.with_suffix(".new"), msgspec.json.encode(value)
+    try:
+        handle = os.open(fresh, _FLAGS, 0o600)
+    except FileNotFoundError:
+        file.parent.mkdir(mode=0o700, exist_ok=True)
+        handle = os.open(fresh, _FLAGS, 0o600)
+    try:
+        while data:
+            data = data[os.write(handle, data) :]
+    finally:
+        os.close(handle)
     fresh.replace(file)
