@@ -11,13 +11,16 @@ from hashell.errors import Failed, TimedOut
 from hashell.planning.activity import ended, under_way
 from hashell.planning.engine import plan
 from hashell.planning.failures import fresh_failures
+from hashell.planning.joins import held_by_joins, joining
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import obstacles_of, problems_of, told
 from hashell.planning.promotions import clone_with_roles, is_score_awaited
-from hashell.session.retry import EventClock, NotYet, wait_until
+from hashell.session.goals import Want
+from hashell.session.retry import Clock, EventClock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.views.steps import fitting
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import members_of
 from hashelld.cib.view import TicketState
 from hashelld.model.action import ActionKind
 from hashelld.model.constraint import Location
@@ -43,6 +46,7 @@ def settle(
     version: Version | None = None,
     timeout_ms: int | None = None,
     shows_change: Callable[[StatusIs], bool] = lambda _: True,
+    clock: Clock | None = None,
 ) -> StatusIs:
     """Return when the version is applied and nothing is left to do; `TimedOut` tells what still is.
 
@@ -50,16 +54,17 @@ def settle(
     carried out when nothing would be done any more. `shows_change` recognises a change that has no version.
     """
     limit_ms = session.options.wait_ms if timeout_ms is None else timeout_ms
-    clock = EventClock(session.client)
-    busy_at = begun_at = checked_at = clock.now()
+    clock = clock or EventClock(session.client)
+    begun_at = checked_at = clock.now()
+    idle_since: float | None = None
     awaits_quorum = version is None and bool(session.running.goals)
     before = session.running.before
     seen_ms: dict[str, int] = {}
 
     def look() -> StatusIs | NotYet:
-        nonlocal awaits_quorum, busy_at, checked_at, before, seen_ms
+        nonlocal awaits_quorum, idle_since, checked_at, before, seen_ms
         session.forget()
-        status, now = session.status(), clock.now()
+        asked_at, status, now = clock.now(), session.status(), clock.now()
         _refuse_unplanned(status, version)
         awaits_quorum = awaits_quorum and not (status.dc or status.quorum.has_quorum or status.is_restricted)
         if awaits_quorum and now - begun_at >= session.patience.limit_s:  # A commit would be refused by now, too.
@@ -77,14 +82,18 @@ def settle(
         awaited = (*_awaited(session), *_scores_awaited(session))
         session.progress.steps(_headline(status, awaited), (*ended(before, status), *under_way(timed, seen_ms)))
         if not (_is_idle(status, version) and not awaited and shows_change(status)):
-            busy_at = now
-        elif now - busy_at >= QUIET_S or not _left(session):
+            idle_since = None
+        elif idle_since is None:
+            idle_since = now
+            if not (_may_hide_work(session) or _left(session)):
+                return status
+        elif asked_at - idle_since >= QUIET_S or not _left(session):
             return status
         return NotYet()
 
     with session.progress.waiting(_WAITING):
         idle = wait_until(look, limit_ms / 1000, clock)
-        if isinstance(idle, NotYet) and clock.now() - busy_at >= QUIET_S:
+        if isinstance(idle, NotYet) and idle_since is not None and clock.now() - idle_since >= QUIET_S:
             idle = look()  # The quiet time ended during the last look, together with the limit.
     if isinstance(idle, NotYet):
         raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {_unfinished(session, seen_ms)}.")
@@ -170,11 +179,19 @@ def _is_idle(status: StatusIs, version: Version | None) -> bool:
 
 def _awaited(session: Session) -> tuple[str, ...]:
     """hashelld starts and moves nothing until every node has joined or is lost. In maintenance, that may never be."""
-    status = session.status()
-    names = [view.node for view in status.nodes if view.pending]
-    if not names or session.view().feature_set:
+    names = [view.node for view in session.status().nodes if view.pending]
+    if not names or (joining(session.view()) and not _needs_join(session)):
         return ()
     return () if properties(session.applied().cib).is_in_maintenance else (f"the DC waits for {', '.join(names)}",)
+
+
+def _needs_join(session: Session) -> bool:
+    """Does Pacemaker hold back what this command is about?"""
+    view, goals = session.applied_view(), session.running.goals
+    if any(goal.want is Want.ON_NODE and not goal.is_implied and goal.node in joining(view) for goal in goals):
+        return True
+    named = {*session.running.touched, *(goal.resource for goal in goals)}
+    return not held_by_joins(view).isdisjoint(part for name in named for part in (name, *members_of(view.cib, name)))
 
 
 def _scores_awaited(session: Session) -> tuple[str, ...]:
@@ -188,6 +205,11 @@ def _scores_awaited(session: Session) -> tuple[str, ...]:
     clones = {clone_with_roles(cib, name) for name in (*session.running.touched, *located) if name}
     awaited = (name for name in sorted(filter(None, clones)) if is_score_awaited(session.status(), cib, name))
     return tuple(f"the agent of {name} has not set a promotion score yet" for name in awaited)
+
+
+def _may_hide_work(session: Session) -> bool:
+    """Pacemaker's CIB is read before its phase. During a join, a plan from the middle of a move lacks the start."""
+    return bool(joining(session.view()))
 
 
 def _left(session: Session) -> bool:

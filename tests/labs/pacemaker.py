@@ -61,7 +61,7 @@ mkdir -p /run/lock/subsys /run/crm
 chown hacluster:haclient /run/crm"""
 START = f"""\
 export PCMK_logfile={LOG} PCMK_logfacility=none
-corosync && (setsid pacemakerd -f </dev/null >>/var/log/pacemaker/console 2>&1 &)"""
+pidof -q corosync || corosync && (setsid pacemakerd -f </dev/null >>/var/log/pacemaker/console 2>&1 &)"""
 STOP = """\
 for name in pacemakerd corosync; do
     pid=$(pidof $name) && kill $pid && while kill -0 $pid 2>/dev/null; do sleep 0.05; done
@@ -240,12 +240,12 @@ def leader(host: Host) -> str:
 
 
 def is_ready(network: Network, names: tuple[str, ...]) -> bool:
-    """Are exactly these nodes online, is none unclean, and is the DC idle?"""
+    """Are exactly these nodes online, is none unclean or still joining, and is the DC idle?"""
     seen = monitor(network[names[0]])
     dc = None if seen is None else seen.find("summary/current_dc")
     if seen is None or dc is None or dc.get("present") != "true":
         return False
-    if seen.find("nodes/node[@unclean='true']") is not None:
+    if any("true" in (one.get("unclean"), one.get("pending")) for one in seen.iterfind("nodes/node")):
         return False
     online = {one.get("name") for one in seen.iterfind("nodes/node") if one.get("online") == "true"}
     name = str(dc.get("name"))

@@ -241,6 +241,26 @@ def test_one_instance_of_a_clone_is_restarted(cluster: PacemakerCluster):
     cluster.shell("node1", "pcs", "resource", "delete", "proxy-clone").ok()
 
 
+def test_a_start_is_waited_for_while_a_node_joins(cluster: PacemakerCluster):
+    cluster.stop("node3")
+    cluster.await_ready("node1", "node2")
+    cluster.shell("node1", "--wait", "configure", "primitive", "early", DUMMY).ok()
+    cluster.run("node3", "corosync").ok()
+    wait_until(lambda: "pending" in cluster.run("node1", "crm_mon", "-1").out, LIMIT_S, "node3 is pending", 0.5)
+    assert "until node3 has joined" in cluster.shell("node1", "resource", "restart", "early").err
+    assert cluster.places("early")
+    cluster.shell("node1", "--wait", "resource", "stop", "early").ok()
+    ran = cluster.shell("node1", "--wait=4s", "configure", "primitive", "late", DUMMY)
+    assert ran.code == 4
+    assert "the DC waits for node3" in ran.err
+    starting = cluster.begin("node1", *SHELL, "--wait", "resource", "start", "early")
+    cluster.start("node3")
+    out, _ = starting.communicate(timeout=LIMIT_S)
+    assert starting.returncode == 0, out
+    assert cluster.places("early")
+    cluster.shell("node1", "--wait", "configure", "delete", "early", "late", "--force").ok()
+
+
 def test_a_node_is_fenced(cluster: PacemakerCluster):
     assert cluster.shell("node1", "node", "fence", "node3").code == 1, "it has to be confirmed"
     assert "no node 'node9'" in cluster.shell("node1", "--yes", "node", "fence", "node9").err

@@ -196,7 +196,8 @@ class MemoryClient:
     def settle(self) -> None:
         """Plan and carry out actions until the cluster is idle."""
         view = ClusterView(cib=self.cib, nodes=self.views, now_ms=self.now_ms, dc=NodeId("node1"))
-        view = replace(view, tickets=self.status.view.tickets) if self.status.view else view
+        if known := self.status.view:
+            view = replace(view, tickets=known.tickets, feature_set=known.feature_set)
         key = sha256(pickle.dumps(view)).digest()
         if key not in _SETTLED:
             _SETTLED[key] = pickle.dumps(_settled(view))

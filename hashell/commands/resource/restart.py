@@ -104,11 +104,29 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
     raise Refused(f"{text}\n{why}", problems=problems_of(missed))
 
 
+def _check_startable(session: Session, stop: tuple[Edit, ...]) -> None:
+    """Raise `Refused` if Pacemaker would leave something stopped for a node that may never join."""
+    from hashell.planning.joins import held_by_joins, joining
+
+    view = session.applied_view()
+    if not (nodes := joining(view)):
+        return
+    from hashell.planning.preview import until_idle
+
+    _, stopped = until_idle(replace(view, cib=apply(view.cib, stop)))
+    if held := held_by_joins(replace(stopped, cib=view.cib)) - held_by_joins(view):
+        raise Refused(
+            f"The cluster would not start {listed(sorted(held))} again until {listed(nodes)} "
+            f"{'have' if nodes[1:] else 'has'} joined. Nothing was stopped. See: status"
+        )
+
+
 def _intend(
     session: Session, names: tuple[ResourceId, ...], stop: tuple[Edit, ...], node: NodeId | None = None
 ) -> None:
     for name in names:
         _check_stoppable(session, name, stop, node)
+    _check_startable(session, stop)
     cib, where = session.applied().cib, f" on {node}" if node else ""
     session.running.goals = tuple(Goal(Want.RUNNING, one, is_implied=bool(active_nodes(session, one))) for one in names)
     session.intend(

@@ -25,7 +25,7 @@ from hashelld.policy.state.stages import Needs, Stage
 ON_HOLD: Final = "starts are on hold until every node has joined or is known to be off"
 _UNDER_WAY: Final = " is under way on "
 _NOTIFIED: Final = "its instances are being notified"
-_JOINING: Final = " is joining, what runs there is unknown"
+JOINING: Final = " is joining, what runs there is unknown"
 _UP: Final = frozenset({"start", "promote"})
 _TASKS: Final = ("demote", "stop", "start", "promote")
 _VERBS: Final = {
@@ -40,7 +40,7 @@ _VERBS: Final = {
 
 def is_waiting(told: str) -> bool:
     """Does a blocked step only wait for an operation or a join to end? Daemons send only the words of a reason."""
-    return any(words in told for words in (_UNDER_WAY, _NOTIFIED, _JOINING, ON_HOLD))
+    return any(words in told for words in (_UNDER_WAY, _NOTIFIED, JOINING, ON_HOLD))
 
 
 class Obstacles:
@@ -109,7 +109,7 @@ class Obstacles:
     def _unknown_at(self, probe: Step) -> str:
         assert probe.node is not None
         node = self._situation.nodes[probe.node]
-        return f"{node.id}{_JOINING}" if node.is_pending else f"{node.id} cannot probe it, so it may be running there"
+        return f"{node.id}{JOINING}" if node.is_pending else f"{node.id} cannot probe it, so it may be running there"
 
     def _under_way(self, item: Item) -> str:
         """`its start is under way on n1`, `a probe is under way on n2`."""

@@ -9,15 +9,18 @@ from msgspec.structs import replace
 
 from hashell.errors import TimedOut
 from hashell.planning.activity import ended, under_way
-from hashell.planning.wait import settle
+from hashell.planning.wait import QUIET_S, settle
 from hashell.run import run_line
+from hashell.session.session import Session
 from hashell.views.progress import Progress
 from hashell.views.steps import Step, StepState, fitting
 from hashelld.model.ids import NodeId, Version
 from hashelld.wire import client as wire
 from hashelld.wire.work import UnderWay
+from tests.shell import memory
 from tests.shell.grammar.scene import MemoryClient, session_of, status_of
 from tests.shell.memory import Shell
+from tests.shell.patience import Hasty
 
 
 IDLE = "node node1\nnode node2\nproperty stonith-enabled=false\n"
@@ -34,6 +37,29 @@ def test_waiting_ends_when_the_cluster_has_nothing_to_do():
     client.answers = [busy(client, client.version), busy(client, client.version)]
     assert settle(session, client.version).phase == "idle"
     assert client.answers == []
+
+
+def test_a_slow_answer_does_not_count_as_time_without_work():
+    clock = Hasty()
+
+    class Slow(memory.MemoryClient):
+        def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
+            answer = super().ask(request, timeout_ms)
+            if isinstance(request, wire.GetStatus):
+                clock.rests += 5
+                self.settle()
+            return answer
+
+    client = Slow()
+    client.views = tuple(replace(one, status=replace(one.status, operations=())) for one in client.views)
+    assert all(one.status.operations for one in settle(Session(client), clock=clock).nodes)
+
+
+def test_waiting_ends_if_the_dc_does_less_than_expected():
+    client, clock = memory.MemoryClient(), Hasty()
+    client.views = tuple(replace(one, status=replace(one.status, operations=())) for one in client.views)
+    settle(Session(client), clock=clock)
+    assert clock.now() == QUIET_S
 
 
 def test_a_timeout_names_the_actions_that_have_not_ended():
