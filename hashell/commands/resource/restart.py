@@ -63,6 +63,7 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
     """
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
+    _await_joins(session)
     cib = session.applied().cib
     node = NodeId(more[0]) if more and more[0] in session.node_names() else None
     names = (resource,) if node else (resource, *map(ResourceId, more))
@@ -77,6 +78,14 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
         if any(isinstance(cib.find(name), Clone | Bundle) for name in (resource, *containers_of(cib, resource))):
             return _restart_instance(session, resource, node)
     return _restart(session, names)
+
+
+def _await_joins(session: Session) -> None:
+    """hashelld starts nothing while a node is pending. The resource is to serve during that time."""
+    view = session.view()
+    if view.dc and any(one.pending for one in view.nodes) and not (view.feature_set or session.options.dry_run):
+        settle(session)
+        session.running.has_waited = False  # Not for its own change.
 
 
 def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, ...], node: NodeId | None) -> None:

@@ -40,10 +40,11 @@ HELD = [
 class Joining(MemoryClient):
     """node3 is pending, and joins after a few looks."""
 
-    def __init__(self, *, has_history: bool = False) -> None:
+    def __init__(self, *, has_history: bool = False, feature_set: str = "3.20.0") -> None:
         super().__init__(WEB + MORE)
-        known = ClusterView(cib=Cib(), nodes=(), now_ms=NOON_MS, dc=self.status.dc, feature_set="3.20.0")
+        known = ClusterView(cib=Cib(), nodes=(), now_ms=NOON_MS, dc=self.status.dc, feature_set=feature_set)
         self.status = replace(self.status, view=known)
+        self.settle()
         *others, last = self.views
         status = last.status if has_history else NodeStatus(node=last.node)
         self.views = (*others, NodeView(node=last.node, pending=True, status=status))
@@ -99,6 +100,15 @@ def test_a_restart_does_not_stop_what_could_not_start_again(name):
     with pytest.raises(Refused, match="until node3 has joined"):
         run_line(waiting(client), f"resource restart {name}")
     assert client.entries == []
+
+
+def test_on_hashelld_a_restart_waits_for_the_join_before_it_stops_anything():
+    client = Joining(feature_set="")
+    with pytest.raises(TimedOut, match="the DC waits for node3"):
+        run_line(waiting(client, 0), "resource restart web")
+    run_line(waiting(client, 0), "resource restart web --dry-run")
+    assert client.entries == []
+    assert "it runs on node1" in run_line(waiting(client), "resource restart web").outcome.text
 
 
 def test_what_was_probed_on_the_node_can_restart():
