@@ -73,7 +73,8 @@ def _effect(session: Session, intent: Intent, found: Forecast) -> str:
     changes = _told(found.planned)
     if not changes:
         is_news = session.is_interactive and not session.options.is_script and _concerns_placement(intent)
-        return NO_EFFECT if is_news else ""
+        is_partial = any(one.pending for one in found.before.nodes)  # A forecast leaves out what follows a join.
+        return NO_EFFECT if is_news and not is_partial else ""
     if session.running.has_waited and (surprise := _surprise(session, found)):
         return surprise
     groups = groups_of(found)

@@ -83,6 +83,15 @@ def test_other_commands_do_not_wait_for_a_node_that_may_never_join(line):
     assert client.views[-1].pending
 
 
+@pytest.mark.parametrize("feature_set", ["", "3.20.0"])
+@pytest.mark.parametrize("option", ["", " --wait"])
+def test_a_start_that_follows_the_join_is_not_denied(feature_set, option):
+    client, options = Joining(feature_set=feature_set), Options(tells_effects=True)
+    session = Session(client, options, ask_user=lambda _: True, agents=TestAgents())
+    outcome = run_line(session, f"configure primitive new ocf:test:Dummy{option}").outcome
+    assert "No resource starts" not in outcome.effect
+
+
 def test_a_wait_does_not_end_with_a_cib_from_the_middle_of_a_move():
     """The DC is asked after the CIB was read. A plan from that CIB would not start web, but the DC's plan has."""
     client = Joining()
