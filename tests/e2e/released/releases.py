@@ -26,12 +26,14 @@ from tests.labs.loopback import ROOT, LoopbackCluster, Ran
 from tests.labs.waiting import wait_until
 
 
-RELEASES = (
-    "9cb7e7b1b07d3c700d69e72c280c121e238902df",
-    "bba836551a3c620ca8e68d88adff9f21607d1a2a",
-    "c46dc48082dd897a56ed80751664ec531b091d7a",
-    "cdab5754bf2ced4ad7a8c24a6facd54e06370446",
-)
+VERSIONS = {
+    "9cb7e7b1b07d3c700d69e72c280c121e238902df": "0.1.0",
+    "bba836551a3c620ca8e68d88adff9f21607d1a2a": "0.1.0",
+    "c46dc48082dd897a56ed80751664ec531b091d7a": "0.1.0",
+    "cdab5754bf2ced4ad7a8c24a6facd54e06370446": "0.2.0",
+    "85228f5c5e24a1e4080b3290b243dd3160ec54df": "0.3.0",
+}
+RELEASES = tuple(VERSIONS)
 """The released commits, oldest first. Their clusters, stores and scripts must keep working."""
 FIRST_ROLLING = RELEASES[2]
 """Its `cluster rolling` imports modules after it has replaced its own files."""

@@ -27,7 +27,7 @@ from hashelld.wire.client import (
     HistoryIs,
     StatusIs,
 )
-from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, Mixed, Visitor, fields_in
+from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, VERSIONS, Mixed, Visitor, fields_in
 from tests.labs.loopback import CALM_UPGRADE, PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
@@ -165,6 +165,34 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
     assert mixed.declared_off() == []
 
 
+@pytest.mark.parametrize("released", RELEASES[-1:], ids=VERSIONS.get, indirect=True)
+def test_an_upgrade_restarts_no_service(mixed: Mixed) -> None:
+    """The node with the services comes first, so that an older and a newer DC both judge what it has inherited."""
+    dc = mixed.dc()
+    home, spare = mixed.others(dc)
+    address = f"{mixed.cluster.addresses['node1'].rpartition('.')[0]}.100"
+    text = CONFIGURATION.format(address=address, port=PORT, home=home, spare=spare)
+    mixed.old_shell(home, "--wait", "-f", "-", text=text)
+    wait_until(lambda: any("promote" in one for one in changes(mixed)), LIMIT_S, "db is promoted")
+    mixed.await_rest()
+    before = changes(mixed)
+    with Visitor(address, PORT) as visitor, mixed.untouched(home, "web"):
+        visitor.await_answer(home)
+        for name in (home, spare, dc):
+            mixed.shell(name, "maintenance", "on")
+            mixed.replace(name, ROOT)
+            mixed.shell(name, "--wait", "maintenance", "off")
+    assert changes(mixed) == before
+    assert visitor.nodes == [home]
+    assert mixed.declared_off() == []
+
+
+def changes(mixed: Mixed) -> list[str]:
+    """The lines in which daemons have logged the result of an operation that changes a resource."""
+    logs = "".join(daemon.log.read_text() for daemon in mixed.cluster.daemons.values())
+    return re.findall(r"event=agent\.(?:done|failed) .*operation=(?:start|stop|promote|demote|reload).*", logs)
+
+
 @EARLY_RELEASES_ONLY
 def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mixed: Mixed) -> None:
     dc = mixed.dc()
@@ -193,7 +221,7 @@ def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mi
 def check_versions(mixed: Mixed, old: str) -> None:
     """An upgraded node knows the version of each node. A daemon of 0.1 knows only its own."""
     first, second = mixed.others(old)
-    version = "0.1.0" if mixed.released.name in RELEASES[:3] else "0.2.0"
+    version = VERSIONS[mixed.released.name]
 
     def of_peers() -> dict[str, str]:
         return {link.node: link.daemon_version for link in mixed.ask(first, GetStatus(), StatusIs).links}
