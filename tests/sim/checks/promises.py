@@ -281,6 +281,8 @@ class Promises:
     def ended(self, machine: NodeId, process: Process, rc: int | None) -> None:
         """An agent ended; `rc` is None when it was killed."""
         key, operation = (machine, process.instance), process.operation
+        if process.is_refused and key not in self._begun:
+            return  # The agent has started nothing here, and changes nothing.
         if operation == "stop" and rc != OCF_OK:
             self._failed_stops.add(key)
         elif operation == "stop" or (operation == "monitor" and rc in (OCF_NOT_RUNNING, OCF_ERR_INSTALLED)):

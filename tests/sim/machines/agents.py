@@ -23,6 +23,7 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.wire.started import StartRecord
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.equipment import Equipment
+from tests.sim.machines.signs import Signs
 from tests.sim.machines.timeline import Timeline
 
 
@@ -94,6 +95,9 @@ class Process:
         """What it acts on. With this parameter, several ids can mean one service, as they do with a real address."""
         self.agent = effect.environment.get("OCF_RESOURCE_TYPE", "")
         self.operation = effect.argv[-1]
+        self.is_probe = self.operation == "monitor" and effect.environment.get("OCF_RESKEY_CRM_meta_interval") == "0"
+        self.is_refused = False
+        """The agent has ended at its first checks."""
         fence_input = dict(line.split("=", 1) for line in effect.stdin.splitlines() if "=" in line)
         self.is_fabric = PurePath(effect.argv[0]).name in FABRIC
         self.is_fence = PurePath(effect.argv[0]).name.startswith("fence_")
@@ -121,6 +125,7 @@ class Agents:
         self._surroundings = surroundings
         self.faults = faults
         self.equipment = Equipment(timeline)
+        self.signs = Signs(timeline)
         self.running: dict[str, Running] = {}
         self.died: set[str] = set()
         """Instances that have ended by themselves, which no agent has seen yet."""
@@ -131,7 +136,9 @@ class Agents:
         self.records: dict[ResourceId, StartRecord | None] = {}
         self.processes: list[Process] = []
         self.broken: set[tuple[str, str]] = set()
-        """(instance, operation) that always fails; `*` stands for every instance."""
+        """(instance, operation) that always fails; `*` stands for every instance. The operation may be `probe`."""
+        self.refusing: dict[str, int] = {}
+        """Instances whose agent does nothing but exit with this code, whether they run or not."""
         self.usual_ms: dict[str, tuple[Millis, Millis]] = dict(_DURATIONS_MS)
         """The least and the most time that an operation takes."""
         self.slow_ms: dict[tuple[str, str], Millis] = {}
@@ -149,7 +156,11 @@ class Agents:
     def is_active(self, instance: str) -> bool:
         """Is an instance running or being started?"""
         is_starting = any(p.instance == instance and _AFTER.get(p.operation) is Running.YES for p in self.processes)
-        return is_starting or self.running.get(instance, Running.NO) is not Running.NO
+        return is_starting or self.is_running(instance)
+
+    def is_running(self, instance: str) -> bool:
+        """Does an instance run, in any role?"""
+        return self.running.get(instance, Running.NO) is not Running.NO
 
     def is_promoted(self, instance: str) -> bool:
         """Is an instance promoted or being promoted?"""
@@ -165,6 +176,7 @@ class Agents:
         if self.running.pop(instance, None) is Running.PROMOTED:
             self.crashed.add(instance)
         self.died.add(instance)
+        self.signs.on_ended(instance)
 
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
         """Start a process."""
@@ -187,6 +199,8 @@ class Agents:
         hangs = self._timeline.chance(self.faults.agent_hangs)
         least, most = self.usual_ms.get(process.operation, (5, 40))
         duration = self._slowness(process.instance, process.operation, self._timeline.between(least, most))
+        if process.is_probe:
+            duration = self._slowness(process.instance, "probe", duration)
         self._end_after(process, duration, hangs=hangs)
 
     def kill(self, run: int, report: Callable[[AgentEnded], None]) -> None:
@@ -200,6 +214,7 @@ class Agents:
 
     def forget_daemon(self) -> None:
         """The daemon died; its processes go on, but their results are lost."""
+        self.signs.forget_daemon()
         for process in self.processes:
             process.report = None
 
@@ -234,6 +249,11 @@ class Agents:
     def _finish(self, process: Process) -> None:
         if process.is_over:
             return
+        if process.instance in self.refusing and process.operation != "meta-data":
+            process.is_refused = True
+            self.has_failed_stop |= process.operation == "stop"
+            self._end(process, self.refusing[process.instance])
+            return
         rc = self._rc_if_missing(process) or self._rc_if_crashed(process) or self._rc(process)
         if process.operation not in _HARMLESS:
             self.died.discard(process.instance)
@@ -243,12 +263,11 @@ class Agents:
 
     def _say_score(self, process: Process, rc: int) -> None:
         """Like Pacemaker's Stateful: at every change of the role, and at probes."""
-        is_probe = process.operation == "monitor" and process.effect.environment["OCF_RESKEY_CRM_meta_interval"] == "0"
         if process.operation == "stop":
             self._surroundings.scores(self._machine, process.instance, "-D")
         elif rc == OCF_RUNNING_PROMOTED or (rc == OCF_OK and process.operation == "promote"):
             self._surroundings.scores(self._machine, process.instance, "-v 10")
-        elif rc == OCF_OK and (is_probe or process.operation in ("start", "demote")):
+        elif rc == OCF_OK and (process.is_probe or process.operation in ("start", "demote")):
             self._surroundings.scores(self._machine, process.instance, "-v 5")
 
     def _rc_if_crashed(self, process: Process) -> int | None:
@@ -279,7 +298,7 @@ class Agents:
         if process.is_fence:
             return self._fence_rc(process)
         if operation in ("monitor", "status"):
-            return self._monitor_rc(instance, now)
+            return self._monitor_rc(process, now)
         if operation in _HARMLESS:
             return OCF_OK
         if operation not in _AFTER:
@@ -306,7 +325,10 @@ class Agents:
             self._on_machine(target).running[process.service] = now
         return is_sent
 
-    def _monitor_rc(self, instance: str, now: Running) -> int:
+    def _monitor_rc(self, process: Process, now: Running) -> int:
+        instance = process.instance
+        if process.is_probe and self._is_broken(instance, "probe"):
+            return OCF_ERR_GENERIC
         if now is Running.NO:
             return OCF_NOT_RUNNING
         if self._is_broken(instance, "monitor") or self._timeline.chance(self.faults.agent_fails):
@@ -333,9 +355,11 @@ class Agents:
         label = process.effect.label or f"{process.target or process.instance} {process.operation}"
         self._timeline.record(self._machine, "agent-ended", f"{label} rc={rc} after {duration} ms")
         self._surroundings.ended(self._machine, process, rc)
+        if not self.is_running(process.service):
+            self.signs.on_ended(process.instance)
         if process.report is not None:
             stdout = _metadata(process) if process.operation == "metadata" and rc == OCF_OK else ""
-            stderr = self.words.get((process.instance, process.operation), "")
+            stderr = self.words.get((process.instance, process.operation), "bad settings" if process.is_refused else "")
             process.report(
                 AgentEnded(run=process.effect.run, rc=rc, duration_ms=duration, stdout=stdout, stderr=stderr)
             )

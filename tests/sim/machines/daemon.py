@@ -297,7 +297,9 @@ class Daemon:
                     listener(host.name, effect)
             case CheckMachine():
                 host.equipment.check(effect, self.take)
-            case PeersAccept() | Watch():
+            case Watch(resource=resource):
+                host.agents.signs.watch(effect, self.take, is_running=host.agents.is_running(resource))
+            case PeersAccept():
                 pass
             case Arm():
                 host.watchdog.arm(self)
