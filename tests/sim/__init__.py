@@ -37,6 +37,8 @@ kind. A feature counts only if it had an effect in the run: a device was called,
   that include one direction or only messages. Checks that the cluster comes to rest and runs its resources.
 - `python -m tests.sim --with sbd --seeds 100`: Runs clusters that use one feature all the time: `sbd`, `arbiters`,
   `remote` or `tickets`.
+- `python -m tests.sim --with lasting-faults --seeds 100`: Gives a service a fault that never heals. Checks that one
+  copy runs again, that nothing is fenced or stopped in vain, and that other services go on (`tests/sim/lasting/`).
 - `python -m tests.sim --replans --seeds 20`: Changes the cluster after single actions, with ordered resources and
   clones that notify. Then it checks that cleanups and restarted daemons interrupt nothing.
 

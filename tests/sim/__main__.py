@@ -6,6 +6,7 @@ With `--basic`, `--nodes` or `--mode` the clusters have five plain resources, an
 With `--hostile` a member sends wrong messages (hostile.py).
 With `--replans` the resources have order constraints, and plans are replaced all the time (replans.py).
 With `--with FEATURE` the clusters use SBD, changing arbiters, remote nodes or tickets (features/).
+With `--with lasting-faults` a service has a fault that never heals (lasting/).
 With `--without GUARD` a guard of the core is missing, and the run ends with the first seed that notices.
 """
 

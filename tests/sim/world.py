@@ -124,6 +124,8 @@ class SimWorld:
         """Each of these is told of every line that a daemon logs."""
         self.on_daemon_start: list[Callable[[Host], None]] = []
         """Each of these is told of every new daemon, before its first step."""
+        self.on_power_cut: list[Callable[[Host], None]] = []
+        """Each of these is told of every machine that is about to lose its power."""
 
     def _add_hosts(self, file_digests: dict[str, str]) -> None:
         for name in self.names:

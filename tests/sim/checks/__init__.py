@@ -43,4 +43,5 @@ anything until it is back. The runs with all features also check `tests/sim/toge
 - L2: Nobody is fenced again and again, unless an agent keeps failing.
 - L4: The cluster also comes to rest while faults stay. Voters that have a quorum and hear each other have a DC, which
   takes commits. What could run does run, or `status` says what it waits for.
+- at-least-one, no-useless-harm, others-go-on: See `tests/sim/lasting/`.
 """

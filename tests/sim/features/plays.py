@@ -9,6 +9,7 @@ from tests.sim.features.play import Play
 from tests.sim.features.remote.runs import REMOTE
 from tests.sim.features.sbd.runs import PILLS
 from tests.sim.features.tickets.play import PLAY as TICKETS
+from tests.sim.lasting.play import PLAY as LASTING
 
 
 PLAYS: Final[dict[str, Play]] = {
@@ -16,4 +17,5 @@ PLAYS: Final[dict[str, Play]] = {
     "arbiters": arbiters.PLAY,
     "sbd": PILLS,
     "tickets": TICKETS,
+    "lasting-faults": LASTING,
 }

@@ -144,6 +144,8 @@ class Host:
             return
         self._timeline.record(self.name, "power-cut")
         self._world.promises.on_power_cut(self)
+        for listener in self._world.on_power_cut:
+            listener(self)
         self.is_powered = False
         self.watchdog.power_off()
         self.agents.power_off()

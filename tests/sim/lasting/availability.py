@@ -1,0 +1,80 @@
+"""At least one: with quorum and a node that can run it, a dead service runs again, although the fault stays.
+
+There is one allowance: an instance has died where its agent gives no answer, and no watch could see that, because it
+has no process or no daemon ran. Nothing tells it from one that lives. Even then `status` must not say that it runs.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashelld.model.ids import Millis, NodeId
+from tests.sim.checks.shown import cib_on, instances_in, status_on
+from tests.sim.checks.violation import Violation
+from tests.sim.lasting.cluster import LOOK_EVERY_MS, Cluster
+from tests.sim.lasting.services import INTERVAL_MS, TIMEOUT_MS, Service, colocated
+
+
+RECOVERED_MS: Final[Millis] = 75_000
+"""Time for a monitor, a demote and a stop that hang, a fencing by watchdog, and the longest pause of a crash loop."""
+NOTICED_MS: Final[Millis] = INTERVAL_MS + TIMEOUT_MS + 5_000
+
+
+class Availability:
+    """Looks all the time; raises `Violation`."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self.down_ms: dict[str, Millis] = {}
+        """Since when each part has been down that could run."""
+        self._ran_ms: dict[tuple[NodeId, str], Millis] = {}
+        self._look()
+        self._read_status()
+
+    def _look(self) -> None:
+        cluster, now = self._cluster, self._cluster.now
+        cluster.world.timeline.after(LOOK_EVERY_MS, self._look)
+        for node, host in cluster.world.hosts.items():
+            self._ran_ms.update({(node, name): now for name in host.agents.active()})
+        down = [
+            part.name
+            for service in cluster.services
+            for at, part in enumerate(service)
+            if not cluster.serving(part) and self._could_run(service[: at + 1])
+        ]
+        self.down_ms = {name: self.down_ms.get(name, now) for name in down}
+        for name, since_ms in self.down_ms.items():
+            if now - max(since_ms, cluster.disturbed_ms) > RECOVERED_MS:
+                raise Violation("at-least-one", f"{name} could run, and has been down since {since_ms} ms")
+
+    def _could_run(self, parts: Service) -> bool:
+        cluster = self._cluster
+        if cluster.is_in_maintenance or not cluster.has_quorum:
+            return False
+        return all(map(cluster.fit_for, colocated(parts))) and not any(self._is_hidden(part.name) for part in parts)
+
+    def _is_hidden(self, resource: str) -> bool:
+        cluster = self._cluster
+        for node, host in cluster.world.hosts.items():
+            fault = cluster.fault_of(node, resource)
+            is_unseen = (node, resource) in cluster.unwitnessed and resource in host.agents.died
+            if is_unseen and fault is not None and fault.gives_no_answer:
+                return True
+        return False
+
+    def _read_status(self) -> None:
+        cluster, world = self._cluster, self._cluster.world
+        world.timeline.after(INTERVAL_MS, self._read_status)
+        if cluster.is_in_maintenance or cluster.now - cluster.disturbed_ms < NOTICED_MS:
+            return
+        for dc in world.dcs():
+            for shown in instances_in(world, status_on(world, dc), cib_on(world, dc)):
+                if shown.resource not in cluster.parts or shown.failures or shown.activity:
+                    continue
+                for node in shown.nodes:
+                    if cluster.now - self._ran_ms.get((node, shown.resource), cluster.now) > NOTICED_MS:
+                        self._check_runs(node, shown.resource, shown.role)
+
+    def _check_runs(self, node: NodeId, resource: str, role: str) -> None:
+        if not self._cluster.world.hosts[node].agents.is_running(resource):
+            raise Violation("status", f"{resource} is shown as {role} on {node}, where it is long dead")

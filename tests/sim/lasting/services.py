@@ -1,0 +1,112 @@
+"""The resources of a run: a service that gets the fault, bystanders, and a resource that keeps failing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from enum import Enum
+from itertools import pairwise
+from random import Random
+from typing import Final
+
+import msgspec
+
+from hashelld.model.ids import Millis, NodeId
+
+
+TIMEOUT_MS: Final[Millis] = 10_000
+INTERVAL_MS: Final[Millis] = 5_000
+
+
+class Kind(Enum):
+    """How many copies of a primitive run."""
+
+    SINGLE = "single"
+    CLONE = "clone"
+    PROMOTABLE = "promotable"
+
+
+class Link(Enum):
+    """How a part depends on the one before it."""
+
+    GROUP = "group"
+    BOTH = "order and colocation"
+    ORDER = "order"
+    COLOCATION = "colocation"
+
+
+class Part(msgspec.Struct, frozen=True):
+    """A primitive of a service."""
+
+    name: str
+    kind: Kind = Kind.SINGLE
+    link: Link | None = None
+    has_process: bool = True
+
+
+Service = tuple[Part, ...]
+"""Each part needs the one before it."""
+
+BYSTANDERS: Final[tuple[Service, ...]] = ((Part("mail"),), (Part("share"), Part("export", link=Link.GROUP)))
+FAILING: Final = Part("flaky")
+
+
+def draw_service(random: Random) -> Service:
+    """One to three parts, of which the first may be a clone."""
+    kind = random.choice((Kind.SINGLE, *Kind))
+    parts = [Part("base", kind, has_process=random.random() < 0.75)]
+    for name in ("app", "front")[: random.randint(0, 2)]:
+        links = (Link.GROUP, *Link) if parts[-1].kind is Kind.SINGLE else (Link.BOTH, Link.ORDER, Link.COLOCATION)
+        parts.append(Part(name, link=random.choice(links), has_process=random.random() < 0.75))
+    return tuple(parts)
+
+
+def split(service: Service, *links: Link) -> list[Service]:
+    """The runs of parts that are joined by these links."""
+    runs: list[Service] = []
+    for part in service:
+        if part.link in links:
+            runs[-1] += (part,)
+        else:
+            runs.append((part,))
+    return runs
+
+
+def colocated(service: Service) -> list[Service]:
+    """The runs of parts that have to share a node."""
+    return split(service, Link.GROUP, Link.BOTH, Link.COLOCATION)
+
+
+def text_of(service: Service, homes: Sequence[NodeId]) -> str:
+    """A service in the configure language. The parts that need not share a node start on these, in turn."""
+    lines = [_primitive(part) for part in service]
+    groups = (group for group in split(service, Link.GROUP) if len(group) > 1)
+    lines += [f"group {group[0].name}-group {' '.join(part.name for part in group)}" for group in groups]
+    for first, then in pairwise(service):
+        action, role = ("promote", ":Promoted") if first.kind is Kind.PROMOTABLE else ("start", "")
+        needed, needing = top_of(service, first), top_of(service, then)
+        if then.link in (Link.BOTH, Link.ORDER):
+            lines.append(f"order {then.name}-after Mandatory: {needed}:{action} {needing}:start")
+        if then.link in (Link.BOTH, Link.COLOCATION):
+            lines.append(f"colocation {then.name}-with inf: {needing} {needed}{role}")
+    for (part, *_), home in zip(colocated(service), homes, strict=False):
+        if part.kind is Kind.SINGLE:
+            lines.append(f"location {part.name}-home {top_of(service, part)} 1: {home}")
+    return "\n".join(lines)
+
+
+def top_of(service: Service, part: Part) -> str:
+    """The group or clone of a part, or the part itself."""
+    if part.kind is not Kind.SINGLE:
+        return f"{part.name}-clone"
+    group = next(group for group in split(service, Link.GROUP) if part in group)
+    return f"{group[0].name}-group" if len(group) > 1 else part.name
+
+
+def _primitive(part: Part) -> str:
+    monitor = f"op monitor interval={INTERVAL_MS}ms"
+    clone = f"clone {part.name}-clone {part.name} meta interleave=true"
+    if part.kind is Kind.PROMOTABLE:
+        monitors = f"{monitor} role=Unpromoted op monitor interval={INTERVAL_MS - 1_000}ms role=Promoted"
+        return f"primitive {part.name} Stateful params passwd=secret:{part.name} {monitors}\n{clone} promotable=true"
+    primitive = f"primitive {part.name} Dummy params passwd=secret:{part.name} {monitor}"
+    return f"{primitive}\n{clone}" if part.kind is Kind.CLONE else primitive
