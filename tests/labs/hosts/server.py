@@ -161,10 +161,10 @@ class Server(Host):
         with self._power:
             super().kill()
             (self.disk / "booted").unlink(missing_ok=True)
-            remove_group(self._group())
+            remove_group(self.group())
 
     def first_program(self) -> list[str]:
-        return in_group(self._group(), *super().first_program())
+        return in_group(self.group(), *super().first_program())
 
     def pid1(self) -> list[str]:
         return systemd_line(self.name, self.disk, *self._shared)
@@ -180,7 +180,8 @@ class Server(Host):
         file.write_text(command("journalctl", f"--directory={folder}", "-o", "short-precise", check=False))
         return file
 
-    def _group(self) -> Path:
+    def group(self) -> Path:
+        """The control group of all its processes."""
         found = cgroups()
         assert found is not None
         return found / f"hashell-{self.namespace}"

@@ -19,6 +19,11 @@ def command_lines(host: Host) -> list[list[str]]:
     return [[word.rpartition("/")[2] for word in text.split("\0")] for text in _files(host, "cmdline")]
 
 
+def titles(host: Host) -> list[str]:
+    """The whole command line of each process. Servers write their role there."""
+    return _files(host, "cmdline")
+
+
 def send_signal(host: Host, pid: int, number: int) -> None:
     """Send a signal to the process that has this pid on the host."""
     process = os.open(f"/proc/{host.pid}/root/proc/{pid}", os.O_RDONLY)

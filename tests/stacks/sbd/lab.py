@@ -31,13 +31,14 @@ _LOSETUP = "/usr/sbin/losetup"
 
 
 @contextmanager
-def loop_devices(folder: Path, count: int) -> Iterator[list[str]]:
-    """Blank disks of 8 MiB."""
+def loop_devices(folder: Path, count: int, size_mib: int = 8) -> Iterator[list[str]]:
+    """Blank disks."""
     with ExitStack() as exits:
         devices = []
         for number in range(count):
             image = folder / f"disk{number}"
-            image.write_bytes(bytes(8 << 20))
+            image.write_bytes(b"")
+            os.truncate(image, size_mib << 20)
             devices.append(subprocess.check_output([_LOSETUP, "--find", "--show", image], text=True).strip())
             exits.callback(subprocess.run, [_LOSETUP, "--detach", devices[-1]], check=True)
         yield devices

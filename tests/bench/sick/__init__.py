@@ -1,0 +1,13 @@
+"""The same faults on hashelld and Pacemaker: a node is sick, but alive. Needs root.
+
+A cell is one fault on one stack. It gets new servers in namespaces, whose disks are in memory. Both stacks have the
+same configuration, and lose a silent node after 3 s. The service runs on the DC, which gets the fault. A fenced host
+stays off, unless the fault says otherwise. No figure comes from the cluster:
+
+- Copies: the most hosts that had the server (of PostgreSQL: a primary), the address or the file system at once.
+- Fencings: how often a host was switched off, or reset itself.
+- Outage: all the time in which a client got no page or could not write.
+
+The exit code is 1 if hashelld has more copies than Pacemaker, or stays down where Pacemaker comes back. Otherwise it is
+3 if a cell could not be measured.
+"""

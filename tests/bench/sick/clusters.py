@@ -1,0 +1,105 @@
+"""The two stacks with the disks and the fencing that a fault needs. The process must have its own mount namespace."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from hashelld.config.timers import INIT_TIMERS, TIMER_SETS
+from tests.bench.sick.faults import Fault
+from tests.bench.sick.services import DISK
+from tests.labs.hosts.fenced import THREE
+from tests.labs.hosts.netns import Host, command
+from tests.labs.pacemaker import LOG
+from tests.labs.stacks.servers import HashelldLab, Lab, PacemakerLab
+from tests.labs.stacks.stack import Setup
+from tests.stacks.sbd.lab import FILE, OWN_LINES, PAIR, loop_devices, making
+
+
+TIMERS = TIMER_SETS[INIT_TIMERS]
+DISK_MIB = 300
+"""The least that XFS accepts."""
+SBD_DISK = "/dev/sbd"
+SBD_FILE = f"SBD_DEVICE={SBD_DISK}\nSBD_PACEMAKER=yes\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_WATCHDOG_DEV=/dev/null\n"
+
+
+class Hashelld(HashelldLab):
+    def _timers(self) -> dict[str, str]:
+        return TIMERS.written_out
+
+
+class Pacemaker(PacemakerLab):
+    def _start(self, host: Host) -> None:
+        if host.path(FILE).exists():
+            host.run("systemctl", "enable", "sbd").ok()
+        super()._start(host)
+
+
+STACKS: dict[str, type[Lab]] = {stack.name: stack for stack in (Hashelld, Pacemaker)}
+
+
+@contextmanager
+def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[Lab]:
+    """An idle cluster without the service. At its end, the logs of its hosts are copied to `logs`."""
+
+    def prepare(host: Host) -> None:
+        if fault.has_sbd:
+            host.write(FILE, SBD_FILE + OWN_LINES)
+        if fault.root_disk:
+            _give_root_disk(host, fault.root_disk)
+
+    names = PAIR if fault.is_pair else THREE
+    with ExitStack() as exits:
+        data, pills = exits.enter_context(loop_devices(folder, 2, DISK_MIB))
+        if fault.service.file_system:
+            command(f"mkfs.{fault.service.file_system}", "-q", data)
+        at_boot = making(DISK, data) + making(SBD_DISK, pills)
+        if fault.has_sbd:
+            at_boot += f"sbd -d {SBD_DISK} dump || sbd -d {SBD_DISK} -1 6 -4 12 create\n"
+            at_boot += f'sbd -d {SBD_DISK} allocate "$(hostname)"\n'
+        dead_s = TIMERS.deadtime_ms // 1000
+        setup = Setup(names=names, deadtime_s=dead_s, own=fault.service.own, prepare=prepare, at_boot=at_boot)
+        lab = STACKS[stack](folder, setup)
+        exits.callback(_copy_logs, lab, logs)
+        exits.enter_context(lab)
+        for name in names:
+            lab[name].comes_back = False
+        if fault.has_sbd:
+            _fence_by_sbd(lab)
+        yield lab
+
+
+def _give_root_disk(host: Host, file_system: str) -> None:
+    """Move what the host writes to a loop device. The loader goes there too, so that no program starts without it."""
+    (loader,) = set(re.findall(r"/\S+/ld-linux\S+", Path("/proc/self/maps").read_text()))
+    host.path(loader).parent.mkdir(parents=True, exist_ok=True)
+    shutil.copy2(loader, host.path(loader))
+    disk, image = host.disk / "disk", str(host.disk / "image")
+    files = disk.rename(host.disk / "files")
+    disk.mkdir()
+    command("truncate", f"--size={DISK_MIB}M", image)
+    command(f"mkfs.{file_system}", "-q", image)
+    command("mount", "-o", "loop", image, str(disk))
+    command("cp", "-a", f"{files}/.", str(disk))
+
+
+def _fence_by_sbd(lab: Lab) -> None:
+    lab.configure(f"primitive pill stonith:fence_sbd params devices={SBD_DISK}")
+    if isinstance(lab, Hashelld):
+        lab.shell("node1", "--yes", "cluster", "sbd", "setup", SBD_DISK, "--watchdog", "/dev/null").ok()
+    lab.shell("node1", "--yes", "--force", "--wait", "configure", "delete", "power").ok()
+    lab.await_idle(*lab.names)
+
+
+def _copy_logs(lab: Lab, logs: Path) -> None:
+    for name in lab.names:
+        host = lab[name]
+        if (host.disk / "image").exists():  # A file system that has failed works again after a new mount.
+            command("umount", str(host.disk / "disk"), check=False)
+            command("mount", "-o", "loop", str(host.disk / "image"), str(host.disk / "disk"), check=False)
+        for log in (host.journal(), host.path(LOG), *host.path("/var/log").glob("postgresql/*.log")):
+            if log.exists():
+                shutil.copyfile(log, logs / f"{name}-{log.name}")

@@ -1,0 +1,173 @@
+"""The steps of faults. Each reaches only the processes, mounts and loop devices of the cell's own hosts."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import sys
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+import msgspec
+
+from tests.bench.sick import hung_mount
+from tests.bench.sick.services import DISK, Service
+from tests.labs.hosts.netns import command
+from tests.labs.hosts.server import Server
+from tests.labs.hosts.systemd import remove_group
+from tests.labs.loopback import Ran
+from tests.labs.stacks.servers import Lab
+from tests.labs.waiting import let_pass
+
+
+class Scene(msgspec.Struct, frozen=True):
+    """A cluster, its service, and the host that gets the fault."""
+
+    lab: Lab
+    service: Service
+    sick: Server
+    exits: ExitStack
+    """Unwinds when all hosts are off."""
+
+    @property
+    def others(self) -> list[str]:
+        return [name for name in self.lab.names if name != self.sick.name]
+
+    def run(self, node: str, script: str) -> Ran:
+        """Run a script on a host."""
+        return self.lab.run(node, "env", f"SICK={self.sick.name}", f"SHARED={self.lab.shared}", "sh", "-ec", script)
+
+
+Step = Callable[[Scene], object]
+MEMORY_MIB, FREE_MIB = 64, 2
+
+
+def on_sick(script: str) -> Step:
+    """The sick host runs a script."""
+    return lambda scene: scene.run(scene.sick.name, script).ok()
+
+
+def on_other(script: str) -> Step:
+    """A healthy host runs a script."""
+    return lambda scene: scene.run(scene.others[-1], script).ok()
+
+
+def on_all(script: str) -> Step:
+    """All hosts run a script, the sick one first."""
+    return lambda scene: [scene.run(name, script).ok() for name in (scene.sick.name, *scene.others)]
+
+
+def configure(text: str) -> Step:
+    """Add to the configuration."""
+    return on_other(f"hashell --yes configure load update - <<END\n{text}\nEND")
+
+
+def pause(span_s: float) -> Step:
+    """The fault lasts for a while before its next step."""
+    return lambda _: let_pass(span_s)
+
+
+def await_idle(scene: Scene) -> None:
+    """Wait until the cluster has nothing to do."""
+    scene.lab.await_idle(*scene.lab.names)
+
+
+def kill_server(scene: Scene) -> None:
+    """All processes of the server die."""
+    _send(scene.sick, scene.service.processes, signal.SIGKILL)
+
+
+def suspend_server(scene: Scene) -> None:
+    """All processes of the server hang."""
+    _send(scene.sick, scene.service.processes, signal.SIGSTOP)
+
+
+def suspend_executor(scene: Scene) -> None:
+    """The daemon that runs agents hangs."""
+    _send(scene.sick, r".*(hashelld\0run|pacemaker-execd)", signal.SIGSTOP)
+
+
+def suspend_systemd(scene: Scene) -> None:
+    """PID 1 hangs."""
+    _send(scene.sick, r"/lib/systemd/systemd\0", signal.SIGSTOP)
+
+
+def _send(host: Server, title: str, number: signal.Signals) -> None:
+    reached = 0
+    for process in host.processes():
+        with suppress(FileNotFoundError, ProcessLookupError):
+            if re.match(title, (process / "cmdline").read_text()):
+                os.kill(int(process.name), number)
+                reached += 1
+    assert reached, f"{host.name} has no process like {title}"
+
+
+def hang(folder: str) -> Step:
+    """Whoever touches this folder stays in state D."""
+    return on_sick(f"{sys.executable} -IS {hung_mount.__file__} {folder}")
+
+
+def lose_data_disk(folder: str) -> Step:
+    """The host loses its way to the shared disk, which is mounted here."""
+    return on_sick(f'[ "$(findmnt -no SOURCE {folder})" = {DISK} ]; xfs_io -x -c shutdown {folder}; rm {DISK}')
+
+
+def fill(folder: str) -> Step:
+    """Leave no room on a small file system."""
+    return on_sick(f"mountpoint {folder}; {_filling(folder)}")
+
+
+def lose_root_disk(scene: Scene) -> None:
+    """Every use of the root disk returns an error."""
+    command("xfs_io", "-x", "-c", "syncfs", "-c", "shutdown", _root_disk(scene))
+
+
+def abort_root_disk(scene: Scene) -> None:
+    """The root disk's ext4 turns read-only, as after an error."""
+    command("mount", "-o", "remount,abort", _root_disk(scene))
+
+
+def fill_root_disk(scene: Scene) -> None:
+    """Leave no room on the root disk."""
+    command("sh", "-c", _filling(_root_disk(scene)))
+
+
+def _filling(folder: str) -> str:
+    return f"LC_ALL=C dd if=/dev/zero of={folder}/filler bs=4k count=80000 2>&1 | grep 'No space left'"
+
+
+def _root_disk(scene: Scene) -> str:
+    disk = scene.sick.disk / "disk"
+    assert disk.is_mount(), "the fault needs a root_disk"
+    return str(disk)
+
+
+def use_up_processes(scene: Scene) -> None:
+    """No process of the host can fork, or start a thread."""
+    (_control_group(scene, "pids") / "pids.max").write_text("0")
+
+
+def use_up_memory(scene: Scene) -> None:
+    """A file in memory takes all but `FREE_MIB`. When the host needs more, the kernel kills one of its processes."""
+    group = _control_group(scene, "memory")
+    on_sick(f"systemd-run --wait fallocate --length {MEMORY_MIB}M /run/filler")(scene)
+    is_version_2 = (group / "memory.max").exists()
+    used, limit = ("current", "max") if is_version_2 else ("usage_in_bytes", "limit_in_bytes")
+    (group / f"memory.{limit}").write_text(str(int((group / f"memory.{used}").read_text()) + (FREE_MIB << 20)))
+
+
+def _control_group(scene: Scene, controller: str) -> Path:
+    """A group with all processes of the sick host. With version 1, it is made below ours, whose limits still hold."""
+    ours = re.search(rf"(?m)^\d+:{controller}:/(.*)", Path("/proc/self/cgroup").read_text())
+    if ours is None:
+        return scene.sick.group()
+    group = Path("/sys/fs/cgroup", controller, ours[1], scene.sick.group().name)
+    group.mkdir()
+    scene.exits.callback(remove_group, group)
+    for _ in range(2):  # The second round finds those that were forked during the first.
+        for process in scene.sick.processes():
+            with suppress(ProcessLookupError):
+                (group / "cgroup.procs").write_text(process.name)
+    return group
