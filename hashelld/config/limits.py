@@ -106,8 +106,8 @@ STDIN_BYTES_MAX: Final = DEVICE_BYTES_MAX + 1024
 KILL_AFTER_MS: Final = 2_000
 """The time between SIGTERM and SIGKILL. The agent has had its own timeout, or has lost its daemon."""
 ORPHANS_GONE_MS: Final = 5_000
-"""How long processes of an earlier daemon may take to end after SIGKILL. If they take longer, the daemon exits, and its
-next start waits again.
+"""How long processes of an earlier daemon may take to end after SIGKILL. If they take longer, and the journal does not
+say what they change, the daemon exits, and its next start waits again.
 """
 AGENTS_MAX: Final = 1_000
 """At the same time; further ones wait."""

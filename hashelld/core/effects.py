@@ -177,6 +177,9 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """See `Invocation`."""
     marked_as: ResourceId | None = None
     """The processes that it leaves behind are the `MarkedSign` of this resource."""
+    resource: ResourceId | None = None
+    operation: str = ""
+    """What a resource agent is to do. If it cannot be killed, later agents of the resource may have to wait."""
 
     @classmethod
     def of(

@@ -30,6 +30,7 @@ _PROC: Final = Path("/proc")
 _POLL_MS: Final = 20
 """How often the agents of an earlier daemon are looked for. It only sets a pace."""
 _FLAGS: Final = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW
+_KILL_BIT: Final = 1 << (signal.SIGKILL - 1)
 _WORDS_SIGNED: Final = 2
 """How many words at the end of an agent's command line its token names. An interpreter adds words at the front."""
 
@@ -43,6 +44,19 @@ class ProcessStat(msgspec.Struct, frozen=True):
     group: int
     session: int
     start: int
+    threads: int = 1
+    is_killed: bool = False
+    """A fatal signal waits for it."""
+
+    @property
+    def is_alive(self) -> bool:
+        """The state is that of its first thread, and another one may hang in the kernel."""
+        return self.state not in "ZX" or self.threads > 1
+
+    @property
+    def hangs(self) -> bool:
+        """Does the kernel keep it although it was killed?"""
+        return self.is_killed and self.state == "D"
 
 
 class Noted(msgspec.Struct):
@@ -51,6 +65,8 @@ class Noted(msgspec.Struct):
     token: str
     group: int = 0
     start: int = 0
+    changes: str | None = None
+    """The resource that it changes; empty if there is none. Daemons up to 0.3.0 did not note that."""
 
 
 class Journal:
@@ -68,6 +84,8 @@ class Journal:
         self._tokens: dict[int, str] = {}
         self._lines: dict[int, str] = {}
         """What the file has to say about each run."""
+        self.inherited: dict[int, Noted] = {}
+        """The agents of earlier daemons that `end_orphans` could not end. Their runs have negative numbers."""
         self._size = 0
         self.failure = ""
         """Why the file is not up to date; empty if it is."""
@@ -80,18 +98,24 @@ class Journal:
             self.failure = f"{self._path}: {failure.strerror}"
         self.writer = Writer(clock, "journal")
 
-    def begin(self, run: int, argv: Sequence[str] = ()) -> str:
+    def begin(self, run: int, argv: Sequence[str] = (), changes: str = "") -> str:
         """Note that an agent is about to start. The returned token goes into its environment."""
         token = self._clock.token() + _signature([word.encode(errors="replace") for word in argv])
-        self._tokens[run] = token
-        self._lines[run] = f"begin {token} {self._boot}\n"
+        self._note(run, token, changes)
         self.renew()
         return token
 
+    def _note(self, run: int, token: str, changes: str) -> None:
+        self._tokens[run] = token
+        self._lines[run] = f"begin {token} {self._boot}\nchanges {token} {changes} .\n"
+
+    def _note_group(self, run: int, group: int) -> None:
+        found = read_stat(group)
+        self._lines[run] += f"group {self._tokens[run]} {group} {0 if found is None else found.start}\n"
+
     def started(self, run: int, pid: int) -> None:
         """Note the run's process group."""
-        found = read_stat(pid)
-        self._lines[run] += f"group {self._tokens[run]} {pid} {0 if found is None else found.start}\n"
+        self._note_group(run, pid)
         self.renew()
 
     def ended(self, run: int) -> None:
@@ -114,7 +138,9 @@ class Journal:
                 case ["begin", token, boot] if boot == self._boot:
                     noted[token] = Noted(token)
                 case ["group", token, group, start] if token in noted and group.isdecimal() and start.isdecimal():
-                    noted[token] = Noted(token, int(group), int(start))
+                    noted[token] = Noted(token, int(group), int(start), noted[token].changes)
+                case ["changes", token, *resource, "."] if token in noted:
+                    noted[token].changes = " ".join(resource)
                 case ["end", token]:  # Daemons up to 0.2.0 only appended.
                     noted.pop(token, None)
                 case _:
@@ -122,14 +148,25 @@ class Journal:
         return list(noted.values())
 
     def end_orphans(self) -> list[int]:
-        """End leftover agents with SIGTERM, then SIGKILL. Returns the processes that survived (normally none)."""
-        groups = {group for noted in self.left_over() if (group := _group_of(noted))} | _unnoted(self.state)
+        """End leftover agents with SIGTERM, then SIGKILL.
+
+        One that survives is `inherited` if the journal says what it changes. Returns the processes of the others.
+        """
+        left = {group: noted for noted in self.left_over() if (group := _group_of(noted))}
+        known = {group for group, noted in left.items() if noted.changes is not None}
+        groups = left.keys() | _unnoted(self.state)
         for deadline_ms, number in ((KILL_AFTER_MS, signal.SIGTERM), (ORPHANS_GONE_MS, signal.SIGKILL)):
             for group in groups:
                 signal_group(group, number)
-            self._wait(groups, deadline_ms)
-        remaining = [found.pid for found in members(groups)]
+            self._wait(groups, known, deadline_ms)
+        for run, group in enumerate({found.group for found in members(known)}, start=1):
+            noted = self.inherited[-run] = msgspec.structs.replace(left[group], group=group)
+            self._note(-run, noted.token, noted.changes or "")
+            self._note_group(-run, group)
+        remaining = [found.pid for found in members(groups - known)]
         if not remaining:
+            with suppress(OSError):
+                self._size = self._path.stat().st_size
             self._write()
         return remaining
 
@@ -143,10 +180,13 @@ class Journal:
             with suppress(OSError):  # The disk is gone.
                 os.close(self._handle)
 
-    def _wait(self, groups: set[int], span_ms: Millis) -> None:
+    def _wait(self, groups: set[int], known: set[int], span_ms: Millis) -> None:
+        """What can be inherited is not awaited once it hangs: the daemon has to be back within `restart_grace`."""
         idle = select.poll()
         deadline = self._clock.now() + span_ms
-        while any(members(groups)) and self._clock.now() < deadline:
+        while self._clock.now() < deadline:
+            if all(found.hangs and found.group in known for found in members(groups)):
+                return
             idle.poll(_POLL_MS)
 
     def _write(self) -> None:
@@ -175,14 +215,16 @@ def read_stat(pid: int) -> ProcessStat | None:
         return None
     # The command's name is in parentheses and may contain anything.
     words = text.rpartition(")")[2].split()
-    return ProcessStat(pid, words[0], int(words[1]), int(words[2]), int(words[3]), int(words[19]))
+    parent, group, session = map(int, words[1:4])
+    threads, start, pending = int(words[17]), int(words[19]), int(words[28])
+    return ProcessStat(pid, words[0], parent, group, session, start, threads, is_killed=bool(pending & _KILL_BIT))
 
 
 def processes() -> Iterator[ProcessStat]:
     """All living processes that this one can see."""
     for name in os.listdir(_PROC):  # noqa: PTH208 - names, not paths
         found = read_stat(int(name)) if name.isdecimal() else None
-        if found is not None and found.state not in "ZX":
+        if found is not None and found.is_alive:
             yield found
 
 

@@ -1,4 +1,7 @@
-"""Runs agents as processes: without a shell, with a timeout and limited output. Ends their whole process groups."""
+"""Runs agents as processes: without a shell, with a timeout and limited output. Ends their whole process groups.
+
+Rule: every run has a result soon after its timeout. What SIGKILL does not end is left to `Hanging`.
+"""
 
 from __future__ import annotations
 
@@ -11,9 +14,12 @@ from contextlib import suppress
 from heapq import heappop, heappush
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX
 from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.hanging import Hanging, changed_by
 from hashelld.io.agents.launching import Launch, Launcher
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
@@ -31,8 +37,7 @@ _PROBE_MS: Final = 500
 """While agents run, the journal is written this often, so that a stall of its disk is noticed. It only sets a pace."""
 _CROWDED: Final = "it was not started, because too many agents were running"
 _UNLOADED: Final = "it was not started, because its file, a secret or a user could not be read in time"
-_HANGING_TRIES_MAX: Final = 8
-"""If the threads of so many timed-out starts of an operation still hang, the next one fails at once."""
+_PILED_UP: Final = "it was not started, because its earlier runs still hang in the kernel"
 _READS_PER_TURN_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
 
@@ -66,9 +71,20 @@ class _Output:
 
 
 class _Run:
-    """One agent. It has a process when `Processes` no longer has its `Launch`."""
+    """One agent. It has a process unless `Processes` holds it back, or still has its `Launch`."""
 
-    __slots__ = ("awaited", "begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "resolved", "stalled_ms")
+    __slots__ = (
+        "awaited",
+        "begun_ms",
+        "effect",
+        "gone_by_ms",
+        "is_early",
+        "is_killed",
+        "outputs",
+        "pid",
+        "resolved",
+        "stalled_ms",
+    )
 
     resolved: Told
     pid: int
@@ -82,8 +98,10 @@ class _Run:
         self.stalled_ms = stalled_ms
         """The sum of the disk's stalls before it began."""
         self.is_killed = False
+        self.is_early = False
+        """It began while an earlier agent could still change its resource, so its exit code does not count."""
         self.gone_by_ms: Millis | None = None
-        """The children of a killed agent are awaited until then: one that hangs in the kernel may never end."""
+        """The processes of a killed agent are awaited until then: one that hangs in the kernel may never end."""
 
 
 class Processes:
@@ -114,13 +132,16 @@ class Processes:
         calls = Calls(self._ring)
         self._launcher = Launcher(calls, journal, self._secrets, Accounts(calls), self._files, self.oom_score)
         self._launches: dict[int, Launch] = {}
-        self._hanging: list[tuple[RunAgent, Launch]] = []
+        self._hanging = Hanging(journal)
+        self._looked_ms: Millis = 0
+        self._held: set[int] = set()
+        """The runs that wait for the end of a hanging agent."""
         self._epoll = select.epoll()
         self._runs: dict[int, _Run] = {}
         self._by_handle: dict[int, int] = {}
         self._deadlines: list[tuple[Millis, int, int]] = []
         self._given_up: list[AgentEnded] = []
-        """The ends of agents that only waited. `_bell` is readable while there are any, or starts can go on."""
+        """The ends that no process reports. `_bell` is readable while there are any, or starts can go on."""
         self._bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
         self._epoll.register(self._bell, select.EPOLLIN)
 
@@ -154,13 +175,17 @@ class Processes:
         os.eventfd_write(self._bell, 1)
 
     def _start(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
-        self._hanging = [(one, launch) for one, launch in self._hanging if not launch.call.has_ended]
-        calls = [(one.label, one.argv, one.stdin) for one, _ in self._hanging]
-        if calls.count((effect.label, effect.argv, effect.stdin)) >= _HANGING_TRIES_MAX:
-            return AgentEnded(run=effect.run, rc=None, stderr=_UNLOADED)
+        if self._hanging.has_too_many(effect):
+            self._hanging.look()
+            if self._hanging.has_too_many(effect):
+                return AgentEnded(run=effect.run, rc=None, stderr=_PILED_UP)
         run = self._runs[effect.run] = _Run(effect, now, self._journal.writer.stalled_ms())
         heappush(self._deadlines, (now + effect.timeout_ms, effect.run, signal.SIGTERM))
-        launch = self._launches[effect.run] = Launch(self._launcher, effect)
+        run.is_early = bool(self._hanging.obstacle(effect))
+        if run.is_early and effect.urgency is not Urgency.STOP:  # A stop ends what it can, and may free what hangs.
+            self._held.add(effect.run)
+            return None
+        launch = self._launches[effect.run] = Launch(self._launcher, effect, changed_by(effect))
         self._probed_ms = now
         return self._take_over(run) if launch.call.wait(self._share_s * 1000) else None
 
@@ -185,21 +210,49 @@ class Processes:
         del self._runs[number]
         self._journal.ended(number)
 
-    def kill(self, run: int) -> None:
+    def kill(self, now: Millis, run: int) -> None:
         """Kill the run's process group. `AgentEnded` follows. Does nothing if the run has already ended."""
         if run in self._runs:
-            self._kill(self._runs[run], signal.SIGKILL)
+            self._on_due(now, self._runs[run], signal.SIGKILL)
         elif self._waiting.drop(run):
             self._give_up(AgentEnded(run=run, rc=None))
 
     def _kill(self, run: _Run, what: int) -> None:
         number, run.is_killed = run.effect.run, True
-        if number not in self._launches:
+        if number in self._held:
+            self._held.remove(number)
+            del self._runs[number]
+            why = self._hanging.obstacle(run.effect)
+            self._give_up(AgentEnded(run=number, rc=None, stderr=why, duration_ms=run.effect.timeout_ms))
+        elif number not in self._launches:
             signal_group(run.pid, what)
         elif self._launches[number].cancel():
-            self._hanging.append((run.effect, self._launches.pop(number)))
-            self._forget(number)
+            self._hanging.add_launch(run.effect, self._launches.pop(number), may_run=False)
+            del self._runs[number]
             self._give_up(AgentEnded(run=number, rc=None, stderr=_UNLOADED if what == signal.SIGTERM else ""))
+
+    def _await_end(self, now: Millis, run: _Run) -> None:
+        """The group has got SIGKILL."""
+        if run.gone_by_ms is None:
+            run.gone_by_ms = now + KILL_AFTER_MS
+            heappush(self._deadlines, (run.gone_by_ms, run.effect.run, signal.SIGKILL))
+
+    def _end_killed(self, now: Millis, run: _Run) -> AgentEnded:
+        number = run.effect.run
+        del self._runs[number]
+        if number in self._launches:
+            self._hanging.add_launch(run.effect, self._launches.pop(number), may_run=True)
+            return AgentEnded(run=number, rc=None, stderr=_UNLOADED, duration_ms=now - run.begun_ms)
+        ended = self._collect(now, run, None)
+        hangs = self._hanging.add_group(run.effect, run.pid)
+        return replace(ended, stderr=f"{ended.stderr.rstrip()}\n{hangs}".lstrip()) if hangs else ended
+
+    def _resume_held(self, now: Millis) -> None:
+        """They get their whole timeouts, like all agents that have waited."""
+        for number in [number for number in self._held if not self._hanging.obstacle(self._runs[number].effect)]:
+            self._held.remove(number)
+            if (failed := self._start_timed(now, self._runs.pop(number).effect)) is not None:
+                self._give_up(failed)
 
     def _give_up(self, ended: AgentEnded) -> None:
         self._given_up.append(ended)
@@ -226,23 +279,30 @@ class Processes:
         if self._runs and now - self._probed_ms >= _PROBE_MS:
             self._probed_ms = now
             self._journal.renew()
+        if now - self._looked_ms >= _PROBE_MS:
+            self._looked_ms = now
+            self._hanging.look()
+        self._resume_held(now)
         for late in [number for due, number in self._waiting.deadlines() if due <= now] if self._waiting else ():
             self._waiting.drop(late)
             self._give_up(AgentEnded(run=late, rc=None, error=_CROWDED, is_shortage=True))
         # The timeout of an agent that has ended is dropped early, or it would wake the loop.
         while self._deadlines and (self._deadlines[0][0] <= now or self._deadlines[0][1] not in self._runs):
             _, number, what = heappop(self._deadlines)
-            run = self._runs.get(number)
-            if run is None:
-                continue
-            if what == signal.SIGTERM and (due_ms := self._due_ms(run)) > now:
-                heappush(self._deadlines, (due_ms, number, what))
-                continue
+            if number in self._runs:
+                self._on_due(now, self._runs[number], what)
+
+    def _on_due(self, now: Millis, run: _Run, what: int) -> None:
+        if run.gone_by_ms is not None and now >= run.gone_by_ms:
+            self._give_up(self._end_killed(now, run))
+        elif what == signal.SIGKILL:
             self._kill(run, what)
-            if run.gone_by_ms is not None:
-                self._watch(run, os.eventfd(1))  # Readable at once, so `on_ready` looks at the run again.
-            if what == signal.SIGTERM:
-                heappush(self._deadlines, (now + KILL_AFTER_MS, number, signal.SIGKILL))
+            self._await_end(now, run)
+        elif (due_ms := self._due_ms(run)) > now:
+            heappush(self._deadlines, (due_ms, run.effect.run, what))
+        else:
+            self._kill(run, what)
+            heappush(self._deadlines, (now + KILL_AFTER_MS, run.effect.run, signal.SIGKILL))
 
     def on_ready(self, now: Millis) -> list[AgentEnded]:
         """Read the output of agents. Returns those that have ended."""
@@ -262,7 +322,7 @@ class Processes:
             output = next(output for output in run.outputs if output.handle == handle)
             if not output.read():
                 self._epoll.unregister(handle)
-        ended += [self._end(now, run) for run in over if not (run.is_killed and self._awaits_child(now, run))]
+        ended += filter(None, (self._end(now, run) for run in over))
         while self._left_s >= 0 and (effect := self._waiting.next(now, len(self._runs))) is not None:
             if (failed := self._start_timed(now, effect)) is not None:
                 ended.append(failed)
@@ -274,7 +334,7 @@ class Processes:
         for number, run in self._runs.items():
             if number in self._launches:
                 self._launches[number].cancel()
-            else:
+            elif number not in self._held:
                 self._release(run)
         self._runs.clear()
         self._epoll.close()
@@ -282,14 +342,13 @@ class Processes:
 
     def _awaits_child(self, now: Millis, run: _Run) -> bool:
         """Kill the rest of the group, and watch a process that is still alive: the next agent must not meet it."""
-        if run.gone_by_ms is None:
-            run.gone_by_ms = now + KILL_AFTER_MS
-            heappush(self._deadlines, (run.gone_by_ms, run.effect.run, signal.SIGKILL))
-            signal_group(run.pid, signal.SIGKILL)  # Its children may have ignored SIGTERM.
-        for child in members({run.pid}) if now < run.gone_by_ms else ():
-            with suppress(OSError):  # It has just ended.
-                self._watch(run, watch(child.pid))
-                return True
+        signal_group(run.pid, signal.SIGKILL)  # Its children may have ignored SIGTERM.
+        self._await_end(now, run)
+        with suppress(OSError):  # There is no handle left to watch it with.
+            for child in members({run.pid}):
+                with suppress(ProcessLookupError, FileNotFoundError):  # It has just ended.
+                    self._watch(run, watch(child.pid))
+                    return True
         return False
 
     def _watch(self, run: _Run, awaited: int) -> None:
@@ -298,19 +357,29 @@ class Processes:
         self._by_handle[awaited] = run.effect.run
         self._epoll.register(awaited, select.EPOLLIN)
 
-    def _end(self, now: Millis, run: _Run) -> AgentEnded:
-        """The process itself has ended. Do not wait for other processes that still hold its pipes."""
-        _, status = os.waitpid(run.pid, 0)
+    def _end(self, now: Millis, run: _Run) -> AgentEnded | None:
+        """The awaited process has ended. Returns the result, if the run has one now."""
+        if run.is_killed:
+            return None if self._awaits_child(now, run) else self._end_killed(now, run)
+        code = os.waitstatus_to_exitcode(os.waitpid(run.pid, 0)[1])
+        ended = self._collect(now, run, code if code >= 0 else 128 - code)
+        if run.is_early:
+            self._journal.ended(run.effect.run)
+            self._held.add(run.effect.run)
+            return None
+        self._forget(run.effect.run)
+        return ended
+
+    def _collect(self, now: Millis, run: _Run, rc: int | None) -> AgentEnded:
+        """Read and close the pipes. Do not wait for other processes that still hold them."""
         for output in run.outputs:
             output.read()
         self._release(run)
-        self._forget(run.effect.run)
         stdout, stderr = run.outputs
-        code = os.waitstatus_to_exitcode(status)
         return AgentEnded(
             run=run.effect.run,
-            rc=None if run.is_killed else (code if code >= 0 else 128 - code),
-            stdout=run.resolved.without_secrets(stdout.text, self._secrets.nodes, is_data=code == 0),
+            rc=rc,
+            stdout=run.resolved.without_secrets(stdout.text, self._secrets.nodes, is_data=rc == 0),
             stderr=run.resolved.without_secrets(stderr.text, self._secrets.nodes),
             duration_ms=now - run.begun_ms,
         )

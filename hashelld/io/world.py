@@ -341,7 +341,7 @@ class World:
             case RunAgent():
                 self._run_agent(effect)
             case KillAgent():
-                self.processes.kill(effect.run)
+                self.processes.kill(self.clock.now(), effect.run)
                 self.addresses.kill(effect.run)
             case Watch():
                 self._watch_sign(effect)

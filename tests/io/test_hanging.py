@@ -108,7 +108,7 @@ def test_the_journal_does_not_grow_while_agents_overlap(journal: Journal, tmp_pa
     until(lambda: len(journal.left_over()) == 10)
     for run in range(9):
         journal.ended(run)
-    until(lambda: (tmp_path / JOURNAL_NAME).read_text().count("\n") == 2)
+    until(lambda: (tmp_path / JOURNAL_NAME).read_text().count("\n") == 3)
 
 
 def test_the_last_text_of_an_agent_is_used_while_its_file_does_not_open(tmp_path: Path) -> None:

@@ -164,8 +164,8 @@ def test_an_agent_that_ignores_sigterm_is_killed(processes: Processes, tmp_path:
 
 def test_kill_ends_a_run_at_once(processes: Processes, tmp_path: Path) -> None:
     run(processes, script(tmp_path, "trap '' TERM; sleep 100"))
-    processes.kill(1)
-    processes.kill(99)
+    processes.kill(CLOCK.now(), 1)
+    processes.kill(CLOCK.now(), 99)
     (found,) = ended(processes)
     assert (found.run, found.rc) == (1, None)
 

@@ -29,7 +29,7 @@ def processes(tmp_path: Path) -> Iterator[Processes]:
             begin(made, run, Urgency.MONITOR, timeout_ms=10 * TIMEOUT_MS)
         yield made
         for run in range(20):
-            made.kill(run)
+            made.kill(0, run)
         wait_until(lambda: not made.on_ready(0) and not len(made), 60, "all have ended")
 
 
@@ -56,7 +56,7 @@ def test_room_is_kept_for_starts_then_stops_then_fencing(processes: Processes):
 def test_the_time_of_a_monitor_begins_when_it_starts(processes: Processes):
     begin(processes, 10, Urgency.MONITOR)
     processes.on_time(5 * TIMEOUT_MS)
-    processes.kill(0)
+    processes.kill(5 * TIMEOUT_MS, 0)
     assert [one.run for one in next_ended(processes, 5 * TIMEOUT_MS)] == [0]
     assert (len(processes), processes.deadline()) == (5, 6 * TIMEOUT_MS)
 
@@ -69,14 +69,14 @@ def test_a_start_that_waits_for_too_long_times_out_and_never_runs(processes: Pro
     (late,) = next_ended(processes)
     assert (late.run, late.rc, late.is_shortage) == (11, None, True)
     assert "too many agents" in late.error
-    processes.kill(10)
+    processes.kill(0, 10)
     next_ended(processes)
     assert len(processes) == 5
 
 
 def test_an_agent_that_waits_can_be_killed(processes: Processes):
     begin(processes, 10, Urgency.MONITOR)
-    processes.kill(10)
+    processes.kill(0, 10)
     assert next_ended(processes) == [AgentEnded(run=10, rc=None)]
 
 
@@ -93,5 +93,5 @@ def test_agents_start_one_turn_after_another_when_starts_take_long_and_fencing_d
             assert running[:4] == [2, 3, 4, 4]
         finally:
             for run in range(4):
-                processes.kill(run)
+                processes.kill(0, run)
             wait_until(lambda: not processes.on_ready(0) and not len(processes), 60, "all have ended")

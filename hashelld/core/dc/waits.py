@@ -158,7 +158,7 @@ class Waits:
         return "it does not answer the request; see its log, and check that TCP reaches it"
 
     def _operations(self, now: Millis) -> Iterator[Awaited]:
-        """A node ends an agent at its timeout, but cannot end a process that hangs in the kernel.
+        """Up to 0.3.0, a daemon reports no result for an agent that hangs in the kernel.
 
         Only the oldest operation of a resource counts: the others wait for it.
         """

@@ -358,7 +358,8 @@ class Lrm:
         self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})
         urgency = _URGENCIES.get(action.operation, Urgency.USUAL)
-        run.effect = RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists))
+        effect = RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists))
+        run.effect = msgspec.structs.replace(effect, resource=action.resource, operation=action.operation)
         self._out.append(run.effect)
         if job.recurring is not None and job.key is not None:
             self._out += self._watches.on_first_run(now, run, marked_sign(action, self._exists))

@@ -59,12 +59,13 @@ class Started(NamedTuple):
 class Launch:
     """The start of one agent, in another thread. Only an agent that has never run ends with an `error`."""
 
-    def __init__(self, launcher: Launcher, effect: RunAgent) -> None:
+    def __init__(self, launcher: Launcher, effect: RunAgent, changes: str) -> None:
         self._launcher, self._effect = launcher, effect
-        self._token = launcher.journal.begin(effect.run, effect.argv)
+        self._token = launcher.journal.begin(effect.run, effect.argv, changes)
         self._decision = threading.Lock()
         """Whoever takes it first decides whether a process is made. It is never released."""
         self._pipe = ""
+        self._is_cancelled = False
         self.call = launcher.calls.begin(self._start)
 
     def outcome(self) -> Started | AgentEnded:
@@ -79,10 +80,11 @@ class Launch:
         return AgentEnded(run=self._effect.run, rc=None, error=error, is_shortage=is_shortage)
 
     def cancel(self) -> bool:
-        """True: the agent will never run. Otherwise its process is killed if it is found, and `call` has to end.
+        """True: the agent will never run. Otherwise its process is killed, at the latest when `call` ends.
 
         The number of that process is not known before its program is loaded, but it has the pipe already.
         """
+        self._is_cancelled = True
         if self._decision.acquire(blocking=False):
             return True
         for child in (found.pid for found in processes() if found.parent == os.getpid()):
@@ -135,6 +137,8 @@ class Launch:
         return pid, outputs[0], outputs[1]
 
     def _watched(self, resolved: Told, pid: int, stdout: int, stderr: int) -> Started | AgentEnded:
+        if self._is_cancelled:
+            signal_group(pid, signal.SIGKILL)
         self._launcher.oom_score.restore(pid)
         try:
             end = watch(pid)
