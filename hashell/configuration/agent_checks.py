@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from functools import cache
 
 from hashell.client.demo_agents import pretended_metadata
@@ -10,12 +12,15 @@ from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.lang.diagnostic import Diagnostic
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.resources import effective_agent, members_of
-from hashelld.cib.verify.agents import verify_agents
-from hashelld.model.metadata import Metadata
+from hashelld.cib.verify.agents import MetadataOf, short_stop_hint, verify_agents
+from hashelld.model.metadata import Metadata, advised_timeouts
 from hashelld.model.resource import Agent, Primitive, Template
 from hashelld.model.units import is_listed
+from hashelld.model.unplannable import Unplannable
+from hashelld.policy.attributes import Attributes
+from hashelld.policy.state.operations import implicit_operation
 
 
 DESCRIBED = ("ocf", "stonith")
@@ -39,7 +44,32 @@ def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str
     def installed() -> Iterator[str]:
         yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
 
-    return verify_agents(cib, metadata_of, installed(), concerned | clones)
+    software = session.client.software
+    found = verify_agents(cib, metadata_of, installed(), concerned | clones, is_own=software == "hashelld")
+    if software:
+        with suppress(Unplannable):  # The check of the rules reports that.
+            found += short_stops(cib, concerned, metadata_of, is_own=software == "hashelld")
+    return found
+
+
+def short_stops(cib: Cib, concerned: set[str], metadata_of: MetadataOf, *, is_own: bool) -> Iterator[Diagnostic]:
+    """Warn of stops that are not written, and whose default is shorter than the agent recommends."""
+    attributes = Attributes(cib, time.time_ns() // 1_000_000, is_own=is_own)
+    for primitive in (one for one in cib.resources if isinstance(one, Primitive) and one.id in concerned):
+        agent = effective_agent(cib, primitive)
+        if agent is None or agent.standard != "ocf" or (metadata := metadata_of(agent)) is None:
+            continue
+        if any(one.name == "stop" for one in attributes.operations(primitive)):
+            continue
+        stop, advised_ms = (
+            implicit_operation(attributes, agent, "stop", 0, {}),
+            advised_timeouts(metadata).get("stop", 0),
+        )
+        if stop.timeout_ms < advised_ms and not stop.has_default_timeout:
+            what = f"the timeout {stop.timeout_ms / 1000:g}s (the default) of stop"
+            message = f"{primitive.id}: {what} is shorter than the recommended {advised_ms / 1000:g}s"
+            hint = short_stop_hint(primitive)
+            yield Diagnostic(Severity.WARNING, "short-timeout", message, hint=hint, object=primitive.id)
 
 
 def _pretended(session: Session, agent: Agent) -> Metadata | None:

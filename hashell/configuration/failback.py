@@ -151,7 +151,7 @@ def _way(
     names = {_outermost(view.cib, name) for name in resources} or {one.resource for one in away}
     while more := {name for one in away for name in _together(one) if not names.isdisjoint(_together(one))} - names:
         names |= more
-    return way_home(view, [one for one in away if one.resource in names])
+    return way_home(view, [one for one in away if one.resource in names], session.agents.metadata)
 
 
 def _together(away: Away) -> tuple[str, ...]:

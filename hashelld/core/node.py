@@ -343,6 +343,8 @@ class Node:
             self._on_lrm(now, machines.lrm.cleanup(event.resource))
         elif machines.lrm.owns(event.run):
             self._on_lrm(now, machines.lrm.on_agent_ended(now, wall_ms, event))
+        elif machines.lrm.advice.owns(event.run):
+            machines.lrm.advice.on_agent_ended(now, event)
         elif machines.fencer.owns(event.run):
             self._on_stonith(now, machines.fencer.on_agent_ended(now, event, self._objection))
         elif machines.delegated_calls.owns(event.run):

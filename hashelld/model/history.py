@@ -110,6 +110,8 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """From Pacemaker: does the entry keep the last failure? It stays when newer results replace the others."""
     is_late: bool = False
     """A success of a recurring monitor: a newer run takes unusually long, so the resource may hang."""
+    timeout_ms: int = 0
+    """An operation under way: the time that its node gives it, which may be more than was ordered. 0: not known."""
 
     @property
     def is_failed(self) -> bool:
@@ -171,6 +173,8 @@ class StopTerms(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, g
     demote_ms: int = 0
     follows_unit: bool = False
     """The stop of a unit has had no timeout, so it may take as long as systemd allows."""
+    written: tuple[str, ...] = ()
+    """Those of `stop` and `demote` whose timeout the user has written. The others get what the agent recommends."""
     on_fail: str = ""
     """That of the stop, as written."""
     before: tuple[str, ...] = ()

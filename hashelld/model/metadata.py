@@ -8,8 +8,14 @@ from xml.parsers import expat
 
 import msgspec
 
+from hashelld.model.duration import parse_duration
+
 
 METADATA_LENGTH_MAX: Final = 1 << 20
+ADVISED: Final = frozenset({"start", "stop", "promote", "demote", "migrate_to", "migrate_from"})
+"""On hashelld, these operations get the time that the agent recommends, unless the user has written one."""
+_ADVICE_MAX_MS: Final = 86_400_000
+"""A longer recommendation counts as a day: every operation has to end."""
 _ROOT: Final = "resource-agent"
 _TRUE: Final = frozenset({"1", "true", "yes", "on"})
 
@@ -92,6 +98,22 @@ def parse_metadata(xml_text: str) -> Metadata:
         parameters=tuple(_parameter(e) for e in root.iterfind("parameters/parameter") if e.get("name")),
         actions=tuple(_action(e) for e in root.iterfind("actions/action") if e.get("name")),
     )
+
+
+def parse_actions(output: str) -> Metadata:
+    """Read only the actions; raises MetadataRefused. The rest may be cut off, malformed, or mixed with other output."""
+    before, _, _ = output.rpartition("</actions")
+    _, tag, actions = before.rpartition("<actions")
+    return parse_metadata(f"<{_ROOT}>{tag}{actions}</actions></{_ROOT}>")
+
+
+def advised_timeouts(metadata: Metadata) -> dict[str, int]:
+    """The longest recommendation for each `ADVISED` operation that has one, in milliseconds."""
+    found: dict[str, int] = {}
+    for action in metadata.actions:
+        if action.name in ADVISED and (span_ms := parse_duration(action.timeout)):
+            found[action.name] = max(found.get(action.name, 0), min(span_ms, _ADVICE_MAX_MS))
+    return found
 
 
 def _tree(xml_text: str) -> Element:

@@ -404,7 +404,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
 
 OPERATION_ATTRIBUTES: Final[tuple[Option, ...]] = (
     _duration("interval", "0", "Time between two runs; 0 means only when needed."),
-    _duration("timeout", "20s", "Maximum time for the operation; after that it has failed."),
+    _duration("timeout", "20s", "Maximum time for the operation. On hashelld, its agent may raise the default."),
     _enum(
         "on-fail",
         "restart",

@@ -40,7 +40,7 @@ class Attributes:
         "_sets",
         "_templates",
         "action_timeout_ms",
-        "has_unit_timeouts",
+        "has_own_timeouts",
         "now_ms",
         "wake_ms",
     )
@@ -50,8 +50,8 @@ class Attributes:
         self.wake_ms: int | None = None
         self.action_timeout_ms = properties(cib).action_timeout_ms
         """The timeout of operations without op_defaults. Old configurations set it as a cluster property."""
-        self.has_unit_timeouts = is_own and not properties(cib).has_action_timeout
-        """Have units a default timeout of their own? Only on hashelld (`is_own`)."""
+        self.has_own_timeouts = is_own and not properties(cib).has_action_timeout
+        """Have units and agents a default timeout of their own? Only on hashelld (`is_own`)."""
         self._sets = AttributeSets(cib)
         self._templates = {o.id: o for o in cib.objects if isinstance(o, Template)}
         self._defaults: dict[str, tuple[tuple[AttributeSet, ...], dict[str, str] | None]] = {}

@@ -1,8 +1,10 @@
-"""The operations that nodes report as begun, with the timeouts that the configuration gives them."""
+"""The operations that nodes report as begun, with the timeouts that they report or that the configuration gives."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+
+from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
@@ -29,10 +31,21 @@ def pending_operations(
             operation=one.operation,
             node=node,
             began_ms=one.started_ms,
-            timeout_ms=_timeout_ms(cib, attributes, one),
+            timeout_ms=one.timeout_ms or _timeout_ms(cib, attributes, one),
         )
         for node, one in begun
     )
+
+
+def merged(ordered: Iterable[UnderWay], reported: Iterable[UnderWay]) -> tuple[UnderWay, ...]:
+    """Each operation once, as it was ordered. But its node may give it more time: what the agent recommends."""
+    found: dict[tuple[object, ...], UnderWay] = {}
+    for one in (*ordered, *reported):
+        key = one.node, one.resource, one.operation, one.interval_ms
+        first = found.setdefault(key, one)
+        if one.timeout_ms > first.timeout_ms:
+            found[key] = replace(first, timeout_ms=one.timeout_ms)
+    return tuple(found.values())
 
 
 def _timeout_ms(cib: Cib, attributes: Attributes, result: ActionResult) -> int:

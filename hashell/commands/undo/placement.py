@@ -13,6 +13,7 @@ from hashell.planning.failback.away import Away, with_obstacles
 from hashell.planning.failback.homes import seats
 from hashell.planning.failback.way_home import Way, at_rest, way_home, with_constraints
 from hashelld.cib.document import Cib
+from hashelld.cib.verify.agents import MetadataOf
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed
@@ -34,7 +35,9 @@ class WayBack(msgspec.Struct, frozen=True, kw_only=True):
     """What will not be there, why, and the command that helps."""
 
 
-def way_back(then: ClusterView, committed: Sequence[Cib], now: ClusterView, reverted: Cib) -> WayBack:
+def way_back(
+    then: ClusterView, committed: Sequence[Cib], now: ClusterView, reverted: Cib, metadata_of: MetadataOf
+) -> WayBack:
     """Plan the return to the placement of `then`, after which a command has `committed` these configurations.
 
     What has moved for another reason, such as a failure, stays where it is.
@@ -51,7 +54,7 @@ def way_back(then: ClusterView, committed: Sequence[Cib], now: ClusterView, reve
     unaided = places_of(rested)
     wanted = {one: at for one, at in before.items() if one in unaided and (one in moved or present.get(one) == at)}
     away = list(_away(wanted, unaided))
-    way = way_home(start, with_obstacles(rested, away)) if away else Way()
+    way = way_home(start, with_obstacles(rested, away), metadata_of) if away else Way()
     if way.going:
         unaided = places_of(at_rest(with_constraints(start, way.constraints)))
     concerned = {one: at for one, at in wanted.items() if one in moved or unaided[one] != at}

@@ -123,7 +123,7 @@ def _way_back(session: Session, log: Log, step: Step, reverted: Cib) -> tuple[Wa
     then = replace(now, cib=earlier.cib, nodes=earlier.nodes, now_ms=step.commits[0].at_ms)
     committed = [around(session, log, entry)[1] for entry in step.commits]
     with suppress(Unplannable):  # The command may be what has made planning fail.
-        return briefly(now, lambda: way_back(then, committed, now, reverted)), ()
+        return briefly(now, lambda: way_back(then, committed, now, reverted, session.agents.metadata)), ()
     return WayBack(), (f"Planning has failed, {_BY_HAND}",)
 
 

@@ -18,10 +18,12 @@ from hashell.planning.failback.away import BAN, PREFER, Away
 from hashell.planning.failback.homes import PROMOTION_SCORE, has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
 from hashelld.cib.edit import Put, apply
+from hashelld.cib.verify.agents import MetadataOf
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import ConstraintId
+from hashelld.model.metadata import ADVISED, advised_timeouts
 from hashelld.model.rule import AttributeTest, Condition, DateTest, Rule
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import listed
@@ -46,10 +48,10 @@ class Way(msgspec.Struct, frozen=True, kw_only=True):
     planned: Planned = Planned(transition=Transition())
 
 
-def way_home(view: ClusterView, wanted: Sequence[Away]) -> Way:
+def way_home(view: ClusterView, wanted: Sequence[Away], metadata_of: MetadataOf) -> Way:
     """Plan the failback of all that can arrive, stay there, and leave no other service without a node."""
     going, staying, is_firm = _sorted_out(view, wanted)
-    return _way(view, going, staying, is_firm=is_firm) if going else Way(staying=tuple(staying))
+    return _way(view, going, staying, metadata_of, is_firm=is_firm) if going else Way(staying=tuple(staying))
 
 
 def able(view: ClusterView, wanted: Sequence[Away]) -> list[Away]:
@@ -102,10 +104,10 @@ def lost_services(before: ClusterView, after: ClusterView) -> list[str]:
     return sorted(set(gone))
 
 
-def _way(view: ClusterView, going: list[Away], staying: list[Away], *, is_firm: bool) -> Way:
+def _way(view: ClusterView, going: list[Away], staying: list[Away], metadata_of: MetadataOf, *, is_firm: bool) -> Way:
     trial = _constraints(view, going, view.now_ms + SPARE_MS, is_firm=is_firm)
     planned = foresee(with_constraints(view, trial), "")
-    until_ms = view.now_ms + _longest_ms(planned.transition) + SPARE_MS
+    until_ms = view.now_ms + _longest_ms(planned.transition, metadata_of) + SPARE_MS
     return Way(
         going=tuple(going),
         staying=tuple(staying),
@@ -187,11 +189,13 @@ def _rerated(view: ClusterView, going: list[Away]) -> ClusterView:
     return replace(view, nodes=tuple(nodes))
 
 
-def _longest_ms(transition: Transition) -> int:
-    """How long a plan takes if each action takes as long as it may."""
+def _longest_ms(transition: Transition, metadata_of: MetadataOf) -> int:
+    """How long a plan takes if each action takes as long as it may, or as its agent recommends."""
     ends: list[int] = []
     for action in transition.actions:
-        ends.append(max((ends[first] for first in action.after), default=0) + action.timeout_ms)
+        metadata = metadata_of(action.agent) if action.agent is not None and action.operation in ADVISED else None
+        advised_ms = 0 if metadata is None else advised_timeouts(metadata).get(action.operation, 0)
+        ends.append(max((ends[first] for first in action.after), default=0) + max(action.timeout_ms, advised_ms))
     return max(ends, default=0)
 
 

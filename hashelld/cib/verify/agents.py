@@ -13,12 +13,13 @@ from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.lang.attributes import OPERATION_OPTIONS
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
+from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_promotable
 from hashelld.cib.verify.devices import check_devices
 from hashelld.model.device import NULL, SUICIDE, disks_parameter
-from hashelld.model.duration import parse_duration
+from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.floating import ADDRESS, IPADDR2
-from hashelld.model.metadata import Metadata, Parameter, how_to_ask
+from hashelld.model.metadata import ADVISED, Metadata, Parameter, how_to_ask
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import meta_attribute
 from hashelld.model.resource import (
@@ -59,12 +60,18 @@ _DEFAULT_TIMEOUT: Final = "20s"
 
 
 def verify_agents(
-    cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str] = (), wanted: Container[str] | None = None
+    cib: Cib,
+    metadata_of: MetadataOf,
+    known_agents: Iterable[str] = (),
+    wanted: Container[str] | None = None,
+    *,
+    is_own: bool = True,
 ) -> list[Diagnostic]:
     """Find unknown or missing parameters, unknown operations and short timeouts, according to the agents' meta-data.
 
     `metadata_of` returns None if an agent is not installed, or fails; `known_agents` tell which, and give suggestions.
-    With `wanted`, only the diagnostics of these objects are returned.
+    With `wanted`, only the diagnostics of these objects are returned. `is_own`: hashelld runs the configuration, so
+    some operations get the recommended time by themselves.
     """
     names = cache(lambda: tuple(known_agents))  # To list them takes time, and is rarely needed.
 
@@ -72,7 +79,9 @@ def verify_agents(
         is_wanted = wanted is None or user.id in wanted
         return [_unknown_agent(user, user.agent, names())] if is_wanted and user.agent is not None else []
 
-    default_timeout = cib.property_value("timeout", OP_DEFAULTS) or _DEFAULT_TIMEOUT
+    default = cib.property_value("timeout", OP_DEFAULTS)
+    if not default and properties(cib).has_action_timeout:
+        default = format_duration(properties(cib).action_timeout_ms)
     found: list[Diagnostic] = []
     unique: dict[tuple[Agent, str, str], str] = {}
     templates = {o.id: o for o in cib.objects if isinstance(o, Template)}
@@ -99,7 +108,9 @@ def verify_agents(
         found.extend(_check_parameters(primitive, agent, metadata))
         found.extend(_check_missing(primitive, agent, metadata, sets))
         found.extend(_check_unique(primitive, agent, metadata, unique))
-        found.extend(_check_operations(primitive, metadata, operations, default_timeout, _implied(agent, sets)))
+        extended = ADVISED if is_own and agent.standard == "ocf" and not default else frozenset[str]()
+        implied = _implied(agent, sets)
+        found.extend(_check_operations(primitive, metadata, operations, default or _DEFAULT_TIMEOUT, implied, extended))
     found.extend(check_devices(cib, metadata_of))
     inner: dict[str, Primitive | Group] = {o.id: o for o in cib.objects if isinstance(o, Primitive | Group)}
     for clone in cib.objects:
@@ -259,7 +270,9 @@ def _check_operations(
     operations: tuple[Operation, ...],
     default_timeout: str,
     implied: frozenset[str],
+    extended: frozenset[str],
 ) -> Iterator[Diagnostic]:
+    """The `extended` operations get the recommended time if they have no timeout."""
     advised = {action.name for action in metadata.actions}
     for at, operation in enumerate(operations):
         if advised and operation.name not in advised | implied:
@@ -269,6 +282,8 @@ def _check_operations(
             continue
         wanted = _advised_timeout_ms(metadata, operation)
         written = operation.option("timeout")
+        if not written and operation.name in extended:
+            continue
         timeout = parse_duration(written or default_timeout)
         if wanted is not None and timeout is not None and timeout < wanted[0]:
             source = written or f"{default_timeout} (the default)"
@@ -276,7 +291,13 @@ def _check_operations(
                 f"{primitive.id}: the timeout {source} of {operation.name} is shorter than the recommended {wanted[1]}"
             )
             word = f"timeout={written}" if written else operation.name
-            yield replace(_diagnostic(Severity.WARNING, "short-timeout", message, primitive, word), operation=at)
+            hint = short_stop_hint(primitive) if operation.name == "stop" and not written else ""
+            yield replace(_diagnostic(Severity.WARNING, "short-timeout", message, primitive, word, hint), operation=at)
+
+
+def short_stop_hint(primitive: Primitive) -> str:
+    """What to do about a default timeout that is too short for the stop."""
+    return f"a stop that times out can get its node fenced: run 'configure default-timeouts {primitive.id}'"
 
 
 def _advised_timeout_ms(metadata: Metadata, operation: Operation) -> tuple[int, str] | None:

@@ -23,7 +23,7 @@ from hashelld.model.ids import Millis, NodeId
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
 from hashelld.model.wording import listed, shortened
-from hashelld.policy.pending import pending_operations
+from hashelld.policy.pending import merged, pending_operations
 from hashelld.takeover import watchdog
 from hashelld.wire.work import LEFT_OUT, UnderWay
 
@@ -163,7 +163,7 @@ class Waits:
         Only the oldest operation of a resource counts: the others wait for it.
         """
         oldest: dict[tuple[NodeId, str], UnderWay] = {}
-        for one in (*self._ordered(), *self._reported(now)):
+        for one in merged(self._ordered(), self._reported(now)):
             oldest.setdefault((one.node, one.resource), one)
         for one in oldest.values():
             if self._nodes.is_there(one.node):

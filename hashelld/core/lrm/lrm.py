@@ -18,6 +18,7 @@ from hashelld.cib.document import Cib
 from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.log_events import MESSAGES
+from hashelld.core.lrm.advice import Advice
 from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.crash_loops import CrashLoops
@@ -100,6 +101,7 @@ class Lrm:
         self._orders = Orders()
         self._calls = 0
         self._wakes = Wakes()
+        self.advice = Advice(settings, next_run, read, self._history, self._wakes)
         self._watches = Watches()
         self._refusals = Refusals(self._history.started)
         self._exists = Scripts(read, self.started).exists
@@ -193,6 +195,7 @@ class Lrm:
         self.transient.on_time(now)
         self._loops.on_time(now)
         self._late.on_time(now)
+        self.advice.on_time(now)
         for trial in self._unasked.take_trials(now):
             if not (jobs := self._queue(resource_of(trial)).jobs):
                 jobs.append(Job(trial, None, now))
@@ -213,7 +216,8 @@ class Lrm:
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
         moments = self.transient.deadline(), self._wakes.deadline(), self._loops.deadline(), self._unasked.deadline()
-        return min([at for at in (*moments, self._late.deadline()) if at is not None], default=None)
+        others = self._late.deadline(), self.advice.deadline()
+        return min([at for at in (*moments, *others) if at is not None], default=None)
 
     def drop_queued(self) -> None:
         """Forget the orders that were not begun, because a new epoch was joined; recurring monitors continue."""
@@ -319,8 +323,8 @@ class Lrm:
         """Begin what waits in a queue, as far as possible."""
         queue = self._queue(resource)
         while queue.run is None and queue.jobs:
-            if queue.jobs[0].not_before > now:
-                self._wakes.add(queue.jobs[0].not_before, resource)
+            if (begins_ms := self.advice.begins_ms(now, queue.jobs[0])) > now:
+                self._wakes.add(begins_ms, resource)
                 return
             self._begin(now, wall_ms, queue, queue.jobs.popleft())
         if queue.run is None:
@@ -334,6 +338,7 @@ class Lrm:
                 if recurring.key is None and self._history.newest(operation) is None:
                     self._end_recurring(now, wall_ms, operation)
         action = job.action if job.is_own_trial or job.action.operation == TRIAL else self.started.prepare(job)
+        action = self.advice.applied_to(action)
         self._calls += 1
         run = Run(job, Began(action, self._calls, wall_ms), now)
         is_running = self.started.has(resource_of(action)) or action.resource in self._devices
@@ -571,7 +576,7 @@ class Lrm:
 
     def _flush(self) -> list[LrmOutput]:
         """What was collected; a changed status comes before the answers that depend on it."""
-        out: list[LrmOutput] = [*self.started.take_writes(), *self._out]
+        out: list[LrmOutput] = [*self.started.take_writes(), *self._out, *self.advice.take_calls()]
         self._out = []
         if self.table.serial != self._reported_serial:
             self._reported_serial = self.table.serial

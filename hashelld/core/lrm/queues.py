@@ -122,6 +122,7 @@ class Job:
     """The probe as started, which could not be called, while it runs with the configured secrets instead."""
     repeats: int = 0
     """How often it was put back, because its agent could not be called."""
+    has_awaited_advice: bool = False
     is_outdated: bool = False
     """The node has joined again since it began. It must not begin a second time: the DC may not know of it."""
 

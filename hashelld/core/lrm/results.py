@@ -59,6 +59,7 @@ def result_of(began: Began, ended_wall_ms: int, status: OpStatus, rc: int, reaso
         reason=reason,
         ended_ms=ended_wall_ms,
         digest=action.digest,
+        timeout_ms=action.timeout_ms if status is OpStatus.PENDING else 0,
     )
     return _as_found(action, result)
 

@@ -31,8 +31,10 @@ from hashelld.model.history import (
     StopTerms,
 )
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.metadata import ADVISED
 from hashelld.model.secret import referred
 from hashelld.model.units import FOLLOWS_UNIT
+from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.wire.started import StartRecord
 
 
@@ -110,6 +112,16 @@ class Started:
             timeout_ms=max(action.timeout_ms, least_ms),
             digest=record.digest if is_probe(action) else action.digest,
         )
+
+    def has_default_timeout(self, action: Action) -> bool:
+        """May it get the time that its agent recommends? An order may be ahead of this node's configuration."""
+        if action.operation not in ADVISED:
+            return False
+        resource, record = resource_of(action), self._records.get(resource_of(action))
+        if record is not None and record.terms.stop_ms and action.operation in ("stop", "demote"):
+            return action.operation not in record.terms.written
+        is_usual = action.timeout_ms == DEFAULT_TIMEOUT_MS
+        return is_usual and self._configured.has_default_timeout(resource, action.operation)
 
     def _is_outdated(self, record: StartRecord, action: Action) -> bool:
         if action.operation in _DEFINING or _is_device(record) or not self.has(record.resource):

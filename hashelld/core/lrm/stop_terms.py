@@ -14,7 +14,7 @@ from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
-from hashelld.policy.state.operations import implicit_operation, read_operations
+from hashelld.policy.state.operations import single_operation
 
 
 class ConfiguredTerms:
@@ -33,13 +33,10 @@ class ConfiguredTerms:
         agent, later = effective_agent(cib, source), stopped_after(cib, name)
         former = (one for one in known.before if one not in later and name not in stopped_after(cib, one))
         try:
-            written = read_operations(self._attributes, source, agent, None)
-            stop, demote = (
-                written.get((task, 0)) or implicit_operation(self._attributes, agent, task, 0, {})
-                for task in ("stop", "demote")
-            )
+            stop, demote = (single_operation(self._attributes, source, agent, task) for task in ("stop", "demote"))
         except Unplannable:
             return known
+        written = tuple(op.name for op in (stop, demote) if not op.has_default_timeout)
         was_default = known.follows_unit or known.stop_ms == DEFAULT_TIMEOUT_MS
         if was_default and agent == started_with and FOLLOWS_UNIT not in stop.meta:
             known = StopTerms(demote_ms=known.demote_ms)  # A default gives way to a limit that the user writes.
@@ -47,9 +44,21 @@ class ConfiguredTerms:
             stop_ms=max(known.stop_ms, stop.timeout_ms),
             demote_ms=max(known.demote_ms, demote.timeout_ms),
             follows_unit=known.follows_unit or FOLLOWS_UNIT in stop.meta,
+            written=written if agent == started_with else known.written,
             on_fail=stop.on_fail,
             before=(*later, *former),
         )
+
+    def has_default_timeout(self, resource: ResourceId, operation: str) -> bool:
+        """Does the configuration give this operation no timeout?"""
+        source = self.cib.find(without_number(resource))
+        if not isinstance(source, Primitive):
+            return True
+        try:
+            op = single_operation(self._attributes, source, effective_agent(self.cib, source), operation)
+        except Unplannable:
+            return True
+        return op.has_default_timeout
 
     def changed_since(self, earlier: Cib) -> set[str] | None:
         """The ids whose terms may be different now; None: all. Documents share the objects that no commit changed."""

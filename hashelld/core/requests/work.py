@@ -13,7 +13,7 @@ from hashelld.core.dc.takeovers import Waiting, is_replaceable, takeover
 from hashelld.core.membership.presence import Presence
 from hashelld.core.requests.unknown import is_told
 from hashelld.model.ids import Millis, NodeId
-from hashelld.policy.pending import pending_operations
+from hashelld.policy.pending import merged, pending_operations
 from hashelld.wire.work import (
     ELECTION,
     QUORUM_DISK,
@@ -36,11 +36,12 @@ def under_way_of(
     """The DC's open orders, and what nodes carry out without one: for an earlier DC, or because they have no quorum."""
     state = machines.state
     ordered = summary.under_way if is_told(machines) else ()
-    found = {_key(one): replace(one, began_ms=_from_dc(machines, one.began_ms)) for one in ordered}
     known = (view for view in nodes if view.node == state.node or (view.online and is_told(machines)))
-    for one in pending_operations(state.log.cib, known, now + state.wall_offset_ms):
-        found.setdefault(_key(one), replace(one, began_ms=state.own_wall_ms(one.node, one.began_ms)))
-    return tuple(found.values())
+    reported = pending_operations(state.log.cib, known, now + state.wall_offset_ms)
+    return merged(
+        (replace(one, began_ms=_from_dc(machines, one.began_ms)) for one in ordered),
+        (replace(one, began_ms=state.own_wall_ms(one.node, one.began_ms)) for one in reported),
+    )
 
 
 def replanning_of(machines: Machines, summary: Summary) -> Replanning | None:
@@ -93,10 +94,6 @@ def _waiting(machines: Machines, node: NodeId) -> Waiting | None:
     if has_votes:
         return ELECTION, None
     return machines.claim.waiting(node) if machines.claim.is_wanted() else (QUORUM_DISK, disk_ms)
-
-
-def _key(one: UnderWay) -> tuple[object, ...]:
-    return one.node, one.resource, one.operation, one.interval_ms
 
 
 def _from_dc(machines: Machines, at_ms: int) -> int:

@@ -117,7 +117,7 @@ class NoQuorum:
         is_keeping = policy in ("freeze", "ignore")
         if self.is_applied and not is_keeping:
             only_demote = policy == "demote" and not state.is_leaving
-            if machines.stop_all.is_needed() or self._is_unsure(now):
+            if machines.stop_all.is_needed() or machines.lrm.advice.is_awaited(now) or self._is_unsure(now):
                 lacking = self._lacking(now) if only_demote else frozenset()
                 machines.member.stop_alone(now, only_demote=only_demote, lacking=lacking)
         elif (is_keeping or machines.claim.freezes) and not state.is_leaving and (lacking := self._lacking(now)):

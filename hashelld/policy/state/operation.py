@@ -8,8 +8,8 @@ from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 class Op:
     """One configured operation, with its options parsed."""
 
-    __slots__ = ("interval_ms", "is_enabled", "meta", "name", "on_fail", "params", "role", "start_delay_ms",
-                 "timeout_ms")  # fmt: skip
+    __slots__ = ("has_default_timeout", "interval_ms", "is_enabled", "meta", "name", "on_fail", "params", "role",
+                 "start_delay_ms", "timeout_ms")  # fmt: skip
 
     def __init__(
         self,
@@ -27,6 +27,8 @@ class Op:
         self.name = name
         self.interval_ms = interval_ms
         self.timeout_ms = timeout_ms
+        self.has_default_timeout = False
+        """On hashelld: the user has written none, so the unit or the agent may get more time."""
         self.start_delay_ms = start_delay_ms
         self.role = role
         """As written, in lower case; empty if not set."""

@@ -41,6 +41,12 @@ def read_operations(
     return found
 
 
+def single_operation(attributes: Attributes, source: Primitive, agent: Agent | None, name: str) -> Op:
+    """An operation that does not recur, whether it is written or not."""
+    written = read_operations(attributes, source, agent, None).get((name, 0))
+    return written or implicit_operation(attributes, agent, name, 0, {})
+
+
 def _read(attributes: Attributes, operation: Operation, agent: Agent | None) -> Op:
     facts = Facts(attributes.now_ms, agent=agent, operation=operation.name, interval_ms=operation.interval_ms)
     options = dict(attributes.defaults(OP_DEFAULTS, facts))
@@ -49,7 +55,7 @@ def _read(attributes: Attributes, operation: Operation, agent: Agent | None) -> 
     for pair in operation.options:
         if pair.value is not None:
             options[pair.name] = pair.value
-    op = make_operation(operation.name, operation.interval_ms, _with_timeout(attributes, agent, options))
+    op = _with_timeout(attributes, agent, operation.name, operation.interval_ms, options)
     if operation.params:
         op.params = attributes.resolve(operation.params, facts)
     return op
@@ -61,14 +67,19 @@ def implicit_operation(
     """An operation that is not in the configuration, with these options and the defaults."""
     facts = Facts(attributes.now_ms, agent=agent, operation=name, interval_ms=interval_ms)
     options = {**attributes.defaults(OP_DEFAULTS, facts), **options}
-    return make_operation(name, interval_ms, _with_timeout(attributes, agent, options))
+    return _with_timeout(attributes, agent, name, interval_ms, options)
 
 
-def _with_timeout(attributes: Attributes, agent: Agent | None, options: dict[str, str]) -> dict[str, str]:
-    is_unit = agent is not None and agent.standard in UNIT_CLASSES
-    if is_unit and attributes.has_unit_timeouts and "timeout" not in options:
-        return {"timeout": UNIT_TIMEOUT, FOLLOWS_UNIT: "true", **options}
-    return {"timeout": f"{attributes.action_timeout_ms}ms", **options}
+def _with_timeout(
+    attributes: Attributes, agent: Agent | None, name: str, interval_ms: int, options: dict[str, str]
+) -> Op:
+    is_default = attributes.has_own_timeouts and "timeout" not in options
+    default = {"timeout": f"{attributes.action_timeout_ms}ms"}
+    if is_default and agent is not None and agent.standard in UNIT_CLASSES:
+        default = {"timeout": UNIT_TIMEOUT, FOLLOWS_UNIT: "true"}
+    op = make_operation(name, interval_ms, default | options)
+    op.has_default_timeout = is_default
+    return op
 
 
 def make_operation(name: str, interval_ms: int, options: dict[str, str]) -> Op:

@@ -104,6 +104,9 @@ class Rig:
         run = next(number for number, agent in self.running.items() if agent.label.startswith(label))
         del self.running[run]
         event = AgentEnded(run=run, rc=rc, duration_ms=5, **more)
+        if self.lrm.advice.owns(run):
+            self.lrm.advice.on_agent_ended(self.now, event)
+            return self.at(self.now)
         assert self.lrm.owns(run)
         begun = self.take(self.lrm.on_agent_ended(self.now, WALL_MS + self.now, event))
         assert not self.lrm.owns(run)

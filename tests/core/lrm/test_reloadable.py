@@ -18,6 +18,7 @@ def rig() -> Rig:
 
 def test_a_start_reports_the_digest_of_what_cannot_be_reloaded(rig):
     rig.order(act(parameters={"ip": "x", "fake": "1"}))
+    rig.end("Dummy-metadata")
     rig.end("vip_start")
     wanted = restart_digest(DUMMY, {"ip": "x", "fake": "2"}, "fake")
     assert (rig.done[1].restart_params, rig.done[1].restart_digest) == ("fake", wanted)
