@@ -108,7 +108,7 @@ def dates_in(cib: Cib) -> list[DateTest]:
     rules = [rule for one in cib.objects for part in sections_of(one) for each in part.sets for rule in each.rules]
     for one in cib.constraints:
         rules += (*one.lifetime, *(one.rules if isinstance(one, Location) else ()))
-    return [test for rule in _nested(rules) for test in rule.conditions if isinstance(test, DateTest)]
+    return [test for rule in nested_rules(rules) for test in rule.conditions if isinstance(test, DateTest)]
 
 
 def _index_of(cib: Cib) -> Index:
@@ -149,12 +149,13 @@ def _note_operations(index: Index, owner: Primitive | Template) -> None:
 
 
 def _note_rules(index: Index, rules: Iterable[Rule]) -> None:
-    for rule in _nested(rules):
+    for rule in nested_rules(rules):
         if rule.id is not None and rule.id_ref is None:
             index.rules.setdefault(rule.id, rule)
 
 
-def _nested(rules: Iterable[Rule]) -> Iterator[Rule]:
+def nested_rules(rules: Iterable[Rule]) -> Iterator[Rule]:
+    """These rules, and all rules inside them."""
     for rule in rules:
         yield rule
-        yield from _nested(condition for condition in rule.conditions if isinstance(condition, Rule))
+        yield from nested_rules(condition for condition in rule.conditions if isinstance(condition, Rule))

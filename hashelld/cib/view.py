@@ -121,6 +121,8 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     restarting: tuple[tuple[ResourceId, NodeId], ...] = ()
     """Resources that have to restart on these nodes, because an earlier plan has started what they need."""
     expected: tuple[Expected, ...] = ()
+    recovering: tuple[tuple[ResourceId, str], ...] = ()
+    """`Recoveries.owed` of the plan before. It changes no action."""
     unmanaged: Unmanaged = Unmanaged()
     """According to earlier plans of the DC."""
     has_retries: bool = False

@@ -1,7 +1,7 @@
 """Tells a daemon that was stopped from one that has failed, so that a clean stop causes no warning.
 
-Only the daemon's log and the record of incidents use this. It relies on entries that are not acknowledged yet and on
-what peers say of themselves, so no vote, fencing or takeover may depend on it.
+Only the daemon's log, the record of incidents and the time for a unit's stop use this. It relies on entries that are
+not acknowledged yet and on what peers say of themselves, so no vote, fencing or takeover may depend on it.
 """
 
 from __future__ import annotations

@@ -54,6 +54,7 @@ from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.requests.shells import Requests
 from hashelld.core.requests.status import addresses_of
 from hashelld.core.settings import Settings
+from hashelld.core.shutdown.awaited_stops import limit_stops
 from hashelld.core.shutdown.leave import Leave
 from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.shutdown.self_fence import SelfFencing
@@ -426,6 +427,7 @@ class Node:
         self.requests.answer_held(now)
         self.leaving.react(now)
         self.leaving.go_on(now)
+        limit_stops(machines, now)
         self.self_fencing.on_time(now)
         state.emit(*state.ping_nodes.on_time(now))
         if not machines.pills.is_awaited:
@@ -512,6 +514,10 @@ class Node:
         dc.recorder.remember(now, self.role.picture, self.role.memory, self.role.told_until_ms(now))
         dc.nodes.remember(self.role.picture, self.role.told_until_ms(now))
         dc.nodes.reprobes.merge(last_summary(self.role.summary).unmanaged)
+        lost = (
+            one for one in self.role.picture if one.online and one.node not in {state.node, *state.membership.heard}
+        )
+        dc.controller.recoveries = last_summary(self.role.summary).recoveries.for_next_dc(lost)
         dc.controller.notifications.remember(self.role.picture)
         dc.begin(wall_ms, founding=founding, alone=change, confirmed=confirmed)
         self.role.begin(dc)

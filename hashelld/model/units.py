@@ -30,7 +30,7 @@ UNIT_CLASSES: Final = ("systemd", "service")
 UNIT_TIMEOUT: Final = "100s"
 """For operations of these classes that have no timeout. It is longer than systemd's default of 90 s."""
 FOLLOWS_UNIT: Final = "unit_timeout"
-"""Key in the meta of such an operation. A start or stop then goes on for as long as systemd is at work."""
+"""Key in the meta of such an operation. A start or a planned stop then goes on for as long as systemd is at work."""
 
 
 def unit_name(name: str) -> str:

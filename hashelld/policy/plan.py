@@ -26,6 +26,7 @@ from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
+from hashelld.policy.recoveries import Recoveries, recoveries_in
 from hashelld.policy.reprobes import with_reprobes
 from hashelld.policy.resting.coupling import is_coupled
 from hashelld.policy.resting.find import Rest, rest_after
@@ -156,6 +157,7 @@ class Made(msgspec.Struct, frozen=True):
     """The restarts that the starts of the transition imply."""
     rest: Rest | None = None
     unmanaged: Unmanaged = Unmanaged()
+    recoveries: Recoveries = Recoveries()
 
 
 class Planner:
@@ -199,7 +201,8 @@ def make_plan(view: ClusterView, after: tuple[ClusterView, Made] | None = None) 
     made = planner.plan(view)
     assert planner.last is not None
     transition, unmanaged = with_reprobes(made.situation, made.graph, made.transition)
-    return Made(transition, implied_restarts(made.situation, made.graph), planner.last[1], unmanaged)
+    recoveries = recoveries_in(made.situation, made.graph)
+    return Made(transition, implied_restarts(made.situation, made.graph), planner.last[1], unmanaged, recoveries)
 
 
 def holds_for(planned: ClusterView, made: Made, view: ClusterView) -> bool:

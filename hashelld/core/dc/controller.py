@@ -52,6 +52,7 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
 from hashelld.policy.graph import Transition
+from hashelld.policy.recoveries import Recoveries
 from hashelld.policy.unfinished import Restarts
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
@@ -84,7 +85,7 @@ class Controller:
         self._fencer = fencer
         self._execution: TransitionRun | None = None
         """The transition under way; None between two transitions."""
-        self._transition = Transition()
+        self._transition, self.recoveries = Transition(), Recoveries()
         self.attempts = Attempts(state, cluster_nodes)
         self.transition_number = 0
         """The number of the newest plan.
@@ -172,6 +173,7 @@ class Controller:
             unplanned=unplanned,
             unpromised=unpromised_of(self._state, self.nodes),
             unmanaged=self.nodes.reprobes.told,
+            recoveries=self.recoveries,
             to_fence=self.dc_fencing.targets,
         )
 
@@ -409,6 +411,7 @@ class Controller:
         view = msgspec.structs.replace(
             view, nodes=nodes, notifying=notifying, unmanaged=self.nodes.reprobes.shown(), has_retries=True
         )
+        view = msgspec.structs.replace(view, recovering=self.recoveries.owed)
         made = self.attempts.plan(now, self._restarts.shown(view))
         if made is None:
             return  # The reasons for a plan stay, so the DC is not idle, and comes back here.
@@ -425,7 +428,7 @@ class Controller:
         self._restarts.on_plan(transition, made.implied)
         self.dc_fencing.on_plan(transition.actions, self.plan_reasons)
         self._holds.on_plan(now, transition.actions)
-        self._transition = transition
+        self._transition, self.recoveries = transition, made.recoveries
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
         if transition.actions:

@@ -15,6 +15,7 @@ import msgspec
 
 from hashelld.cib.view import Unmanaged
 from hashelld.model.ids import NO_VERSION, NodeId, ResourceId, Version
+from hashelld.policy.recoveries import Recoveries
 from hashelld.wire.client import Fenced
 from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
 
@@ -68,6 +69,7 @@ class Summary(msgspec.Struct, frozen=True):
     waits: tuple[str, ...] = ()
     """What the DC has been waiting for too long, each with the way out."""
     unmanaged: Unmanaged = Unmanaged()
+    recoveries: Recoveries = Recoveries()
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

@@ -57,6 +57,7 @@ from hashelld.core.lrm.results import (
 from hashelld.core.lrm.scripts import Scripts
 from hashelld.core.lrm.tolerance import tolerated
 from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, why_unasked
+from hashelld.core.lrm.unit_stops import UnitStops, continued, within_limit
 from hashelld.core.lrm.watches import Watches
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
@@ -97,6 +98,7 @@ class Lrm:
         self.transient = Attributes(self._history)
         self._queues: dict[ResourceId, Queue] = {}
         self._runs: dict[int, Run] = {}
+        self.unit_stops = UnitStops(self._runs)
         self._recurring = Monitors()
         self._orders = Orders()
         self._calls = 0
@@ -151,10 +153,11 @@ class Lrm:
         run = self._runs.pop(event.run)
         resource = resource_of(run.job.action)
         queue = self._queues[resource]
+        event = within_limit(now, run, event)
         if run.effect is not None and is_at_work(run.job.action, event.stdout):
             queue.run, run.is_continued = self._next_run(), True
             self._runs[queue.run] = run
-            return [msgspec.structs.replace(run.effect, run=queue.run)]
+            return [continued(now, run, queue.run)]
         queue.run, event = None, _as_one_run(now, run, event)
         self._late.on_ended(now, run)
         self._out += said(run, event)

@@ -15,10 +15,12 @@ from hashelld.core.lrm.results import Began
 from hashelld.core.numbering import Numbering
 from hashelld.model.action import INTERVAL_ORIGIN, Action
 from hashelld.model.history import OCF_ERR_UNIMPLEMENTED, ActionResult
-from hashelld.model.ids import Epoch, Millis, ResourceId
+from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.wire.differences import Operation
 
 
+LOCAL: Final = NodeId("~")
+"""Not the name of a node: orders of this epoch come from this node only."""
 REMEMBERED_MAX: Final = 4_096
 """So many answers are kept for repeated orders; older orders are refused by the sequence of messages."""
 WOKEN_PER_TURN_MAX: Final = 16
@@ -158,6 +160,10 @@ class Run:
     effect: RunAgent | None = None
     is_continued: bool = False
     """Its script has run before, and has left systemd at work."""
+    ends_ms: Millis | None = None
+    """The limit of a unit's stop for which a recovery waits."""
+    is_for_recovery: bool = False
+    """That limit stays."""
 
 
 @dataclass(slots=True, eq=False)

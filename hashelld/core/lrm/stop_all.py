@@ -13,17 +13,18 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.maintenance import may_leave_running
+from hashelld.core import clean_stops
 from hashelld.core.effects import Effect
 from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.own_plans import OwnPlans
 from hashelld.core.lrm.own_probes import OwnProbes
-from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged, resource_of
+from hashelld.core.lrm.queues import LOCAL, OrderDone, OrderKey, StatusChanged, resource_of
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
-from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
+from hashelld.model.ids import Epoch, Millis, ResourceId
 from hashelld.model.unasked import is_not_run
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
@@ -38,8 +39,6 @@ from hashelld.policy.no_quorum import (
 
 RETRY_MS: Final = 5_000
 """The pause before a node plans its own stops again. It never gives up, so this only sets a pace."""
-_LOCAL: Final = NodeId("~")
-"""Not the name of a node: orders of this epoch come from this node only."""
 
 
 class StopAll:
@@ -60,6 +59,7 @@ class StopAll:
         self._retry_ms: Millis | None = None
         self._only_demotes = False
         self._lacking: frozenset[str] = frozenset()
+        self._going_down: frozenset[ResourceId] = frozenset()
         self._is_planning = False
         """`begin` was called, and waits for a plan."""
         self._has_failed = False
@@ -92,6 +92,12 @@ class StopAll:
         """What is still active after an attempt to stop everything has ended."""
         is_over = self._retry_ms is not None and self._execution is None and not self._lrm.in_flight()
         return self._lrm.active() if is_over else frozenset()
+
+    def urgent(self) -> frozenset[ResourceId]:
+        """What it has to stop because of a fault. Nobody waits for a recovery if the whole cluster is being stopped."""
+        state = self._state
+        is_planned = state.is_leaving and not state.is_store_broken and clean_stops.explains_lost_quorum(state)
+        return frozenset() if is_planned else self._going_down
 
     def is_serving(self) -> bool:
         """Is anything active that must not be left behind? A fencing device runs nothing."""
@@ -128,6 +134,7 @@ class StopAll:
             return
         self._is_planning, self._retry_ms = False, now + RETRY_MS
         self._number += 1
+        self._going_down = frozenset(one.resource for one in down.actions if one.resource is not None)
         self._to_probe.extend(probes)
         self._awaited.update(unknown)
         self._execution = TransitionRun(independent_of(down, unknown), Limits(self._state.settings.plan_batch_max))
@@ -211,7 +218,7 @@ class StopAll:
         """A DC is heard: it decides from here on."""
         self._execution, self._retry_ms = None, None
         self._only_demotes = self._has_failed = self.has_failed_stop = self._is_planning = False
-        self._lacking = frozenset()
+        self._lacking = self._going_down = frozenset()
         self.plans.end()
         self._undemotable.clear()
         self._forget_orders()
@@ -233,7 +240,7 @@ class StopAll:
         """One of the stops ended, or a probe that they wait for."""
         if outcome.result.resource in self._awaited and outcome.result.resource not in self._probes.under_way():
             self._on_probed(now, outcome.result.resource)
-        index = self._calls.pop(outcome.key.call, None) if outcome.key.epoch.node == _LOCAL else None
+        index = self._calls.pop(outcome.key.call, None) if outcome.key.epoch.node == LOCAL else None
         if index is None or self._execution is None:
             return
         if outcome.result.is_failed:
@@ -275,5 +282,5 @@ class StopAll:
         self._call += 1
         if index is not None:
             self._calls[self._call] = index
-        key = OrderKey(Epoch(self._number, _LOCAL), self._call)
+        key = OrderKey(Epoch(self._number, LOCAL), self._call)
         self.on_outcomes(now, self._lrm.on_order(now, now + self._state.wall_offset_ms, key, action))

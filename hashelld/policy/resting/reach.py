@@ -57,6 +57,7 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
         notifying=view.notifying,
         restarting=view.restarting,
         expected=view.expected,
+        recovering=view.recovering,
         unmanaged=view.unmanaged,
         has_retries=view.has_retries,
     )

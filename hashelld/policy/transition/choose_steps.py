@@ -39,7 +39,7 @@ Before = dict[int, set[int]]
 def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> Transition:
     """The transition: the required and possible steps in their order, and the reasons for those that are missing."""
     reasons = reasons or Reasons(situation, graph)
-    kept = {step.index: step for step in graph.steps if _is_kept(situation, step)}
+    kept = needed_steps(situation, graph)
     held = [] if situation.view.may_start else _hold_starts(kept)
     if not situation.view.feature_set:
         _drop_announcements(kept)
@@ -64,6 +64,24 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
     blocked += [reasons.obstacles.notice(step, ON_HOLD) for step in held if not _goes_on(graph, step, kept)]
     situation.wake_at(situation.attributes.wake_ms)  # Only now: writing an action evaluates the rules of parameters.
     return Transition(actions, _placement(situation), tuple(blocked), situation.wake_ms)
+
+
+def needed_steps(situation: Situation, graph: Graph) -> dict[int, Step]:
+    """The required and possible steps by index, also those that are under way or cannot be ordered yet."""
+    return {step.index: step for step in graph.steps if _is_kept(situation, step)}
+
+
+def with_predecessors(situation: Situation, needed: dict[int, Step], steps: Iterable[Step]) -> set[int]:
+    """The indexes of these steps, and of the `needed` ones that they wait for, directly or not."""
+    pending = list(steps)
+    found = {step.index for step in pending}
+    while pending:
+        then = pending.pop()
+        for at, edge in _merged(situation, then, needed).items():
+            if at not in found and _counts(situation, needed[at], then, edge):
+                found.add(at)
+                pending.append(needed[at])
+    return found
 
 
 def _is_kept(situation: Situation, step: Step) -> bool:

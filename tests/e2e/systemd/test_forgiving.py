@@ -27,11 +27,17 @@ ExecStart=/bin/sleep 10000
 ExecStop=/bin/sleep 110
 TimeoutStopSec=infinity
 """
+DEAF = """[Service]
+ExecStart=/bin/sh -c "trap '' TERM; exec sleep 10000"
+TimeoutStopSec=0
+"""
 
 
 def prepare(host: Host) -> None:
     host.write(f"{UNITS}/app.service", APP)
     host.write(f"{UNITS}/slow.service", SLOW)
+    host.write(f"{UNITS}/deaf.service", DEAF)
+    host.write(f"{UNITS}/base.service", APP)
 
 
 @pytest.fixture(scope="module")
@@ -99,3 +105,16 @@ def test_a_unit_gets_the_time_that_systemd_gives_it(lab: HashelldLab):
     lab.await_idle()
     assert running(lab, "hashelld") == daemons
     assert "slow:" not in lab.shell(node, "status").out
+
+
+def test_a_unit_that_never_stops_does_not_hold_up_the_recovery_of_its_group(lab: HashelldLab):
+    lab.configure(
+        "primitive base systemd:base op monitor interval=5s meta migration-threshold=1\n"
+        "primitive deaf systemd:deaf op monitor interval=20s\ngroup g base deaf\n"
+    )
+    lab.await_idle()
+    (node,) = running(lab, "deaf")
+    (other,) = set(NODES) - {node}
+    lab.run(node, "systemctl", "kill", "--signal=KILL", "base").ok()
+    wait_until(lambda: lab.run(other, "systemctl", "is-active", "deaf").code == 0, 240, "the group has moved", 5)
+    assert lab.fenced == [node]

@@ -7,7 +7,6 @@ from enum import Enum
 from pathlib import PurePath
 from typing import Final, Protocol
 
-from hashelld.agents.systemd_scripts import PROBE
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.model.history import (
@@ -24,6 +23,7 @@ from hashelld.wire.started import StartRecord
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.equipment import Equipment
 from tests.sim.machines.signs import Signs
+from tests.sim.machines.systemd import Systemd
 from tests.sim.machines.timeline import Timeline
 
 
@@ -125,6 +125,7 @@ class Agents:
         self._surroundings = surroundings
         self.faults = faults
         self.equipment = Equipment(timeline)
+        self.systemd = Systemd(timeline)
         self.signs = Signs(timeline)
         self.running: dict[str, Running] = {}
         self.died: set[str] = set()
@@ -184,8 +185,7 @@ class Agents:
         if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
             self._timeline.after(1, lambda: report(refusal))
             return
-        if PROBE in effect.argv:  # Of systemd, only the probe of a stopped unit is simulated.
-            self._timeline.after(1, lambda: report(AgentEnded(run=effect.run, rc=0, stdout="ActiveState=inactive")))
+        if self.systemd.takes(effect, report):
             return
         self.processes.append(process)
         if process.is_fence:
@@ -235,6 +235,7 @@ class Agents:
         self.died.clear()
         self.devices = frozenset()
         self.records.clear()
+        self.systemd.power_off()
         self.has_failed_stop = self.has_had_daemon = False
 
     # -- resource agents

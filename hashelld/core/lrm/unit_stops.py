@@ -1,0 +1,56 @@
+"""Limits the stop of a unit that has no timeout, from the moment at which a recovery waits for it.
+
+The limit then stays, because the service is down even if the fault heals. Only a planned stop gets systemd's time back
+when the quorum returns.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+
+from msgspec.structs import replace
+
+from hashelld.agents.systemd import is_at_work
+from hashelld.core.effects import RunAgent
+from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.queues import LOCAL, Run, resource_of
+from hashelld.model.ids import Millis, ResourceId
+from hashelld.model.units import FOLLOWS_UNIT
+
+
+class UnitStops:
+    """The stops of one node that follow systemd."""
+
+    def __init__(self, runs: Mapping[int, Run]) -> None:
+        self._runs = runs
+
+    def running(self) -> list[Run]:
+        """Those under way."""
+        stops = (run for run in self._runs.values() if run.job.action.operation == "stop")
+        return [run for run in stops if FOLLOWS_UNIT in run.job.action.meta]
+
+    def limit(self, now: Millis, *, by_dc: Container[ResourceId], alone: Container[ResourceId]) -> None:
+        """A recovery waits for these resources: according to the DC, or because this node has to stop them alone."""
+        for run in self.running():
+            resource, key = resource_of(run.job.action), run.job.key
+            is_own = key is not None and key.epoch.node == LOCAL
+            run.is_for_recovery |= resource in by_dc or (is_own and resource in alone)
+            if not run.is_for_recovery and resource not in alone:
+                run.ends_ms = None
+            elif run.ends_ms is None:
+                run.ends_ms = now + run.job.action.timeout_ms
+
+
+def within_limit(now: Millis, run: Run, event: AgentEnded) -> AgentEnded:
+    """The end of a script as it counts. At its limit, the stop has timed out, whatever the script was doing."""
+    is_unfinished = event.rc is None or is_at_work(run.job.action, event.stdout)
+    if run.ends_ms is not None and now >= run.ends_ms and is_unfinished:
+        return AgentEnded(run=event.run, rc=None, duration_ms=event.duration_ms)
+    return event
+
+
+def continued(now: Millis, run: Run, number: int) -> RunAgent:
+    """The script once more, for no longer than is left."""
+    assert run.effect is not None
+    timeout_ms = run.effect.timeout_ms if run.ends_ms is None else run.ends_ms - now
+    return replace(run.effect, run=number, timeout_ms=timeout_ms)
