@@ -92,6 +92,7 @@ def _on_the_disk(script: str) -> str:
 _INSTALL_NGINX = f"""\
 cat >{NGINX_CONFIG} <<END
 pid /run/nginx.pid;
+error_log /var/log/nginx/error.log;
 events {{}}
 http {{ access_log off; server {{ listen 80; root {PAGES}; }} }}
 END
