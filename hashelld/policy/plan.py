@@ -46,9 +46,20 @@ from hashelld.policy.unasked import cancel_outdated, fence_for_tickets, heed_mar
 class Plan:
     """A transition, with the data that explains it."""
 
-    __slots__ = ("_drawn", "_resting", "_rounds", "_waiting", "colocations", "graph", "situation", "transition")
+    __slots__ = (
+        "_drawn",
+        "_resting",
+        "_rounds",
+        "_waiting",
+        "colocations",
+        "graph",
+        "recoveries",
+        "situation",
+        "transition",
+    )
     colocations: Colocations
     graph: Graph
+    recoveries: Recoveries
     situation: Situation
     transition: Transition
 
@@ -103,6 +114,7 @@ class Plan:
         self.situation = situation
         self.colocations = colocations
         self.graph = graph
+        self.recoveries = recoveries_in(situation, graph)  # Before `emit` blocks what waits for actions under way.
         self.transition = emit(situation, graph)
         return {name: reason for name, reason in kept.items() if name not in held}
 
@@ -201,8 +213,7 @@ def make_plan(view: ClusterView, after: tuple[ClusterView, Made] | None = None) 
     made = planner.plan(view)
     assert planner.last is not None
     transition, unmanaged = with_reprobes(made.situation, made.graph, made.transition)
-    recoveries = recoveries_in(made.situation, made.graph)
-    return Made(transition, implied_restarts(made.situation, made.graph), planner.last[1], unmanaged, recoveries)
+    return Made(transition, implied_restarts(made.situation, made.graph), planner.last[1], unmanaged, made.recoveries)
 
 
 def holds_for(planned: ClusterView, made: Made, view: ClusterView) -> bool:

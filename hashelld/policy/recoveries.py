@@ -53,9 +53,10 @@ class Recoveries(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def recoveries_in(situation: Situation, graph: Graph) -> Recoveries:
-    """The recoveries of a plan. They are not followed in a cluster without units."""
+    """The recoveries of a plan. They are not followed on Pacemaker, or in a cluster without units."""
     view = situation.view
-    if not view.cib.derived(_has_units) and not any(_is_unit(item.agent) for item in situation.items):
+    has_units = view.cib.derived(_has_units) or any(_is_unit(item.agent) for item in situation.items)
+    if view.feature_set or not has_units:
         return Recoveries()
     troubled = {item for item in situation.primitives() if any(_is_troubled(situation, item, at) for at in item.active)}
     if not troubled and not view.recovering:

@@ -308,3 +308,18 @@ def test_apply_keeps_what_pacemakers_tools_did_and_changes_nothing_twice(cluster
         assert "Pacemaker does not accept" in cluster.shell(HERE, "--force", "apply", "-", "--dry-run", text=odd).err
     finally:
         cluster.shell(HERE, "--force", "--wait", "configure", "load", "replace", "-", text=start).ok()
+
+
+@pytest.mark.needs("heartbeat:Delay")
+def test_verify_names_an_unwritten_stop_that_is_too_short(cluster: PacemakerCluster):
+    def verified() -> str:
+        ran = cluster.shell(HERE, "configure", "verify")
+        return ran.out + ran.err
+
+    cluster.shell(HERE, "configure", "primitive", "slow", "ocf:heartbeat:Delay", "meta", "target-role=Stopped").ok()
+    try:
+        assert "slow: the timeout 20s (the default) of stop is shorter than the recommended" in verified()
+        cluster.shell(HERE, "configure", "default-timeouts", "slow").ok()
+        assert "slow:" not in verified()
+    finally:
+        cluster.shell(HERE, "--force", "configure", "delete", "slow").ok()
