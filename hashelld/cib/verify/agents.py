@@ -79,9 +79,7 @@ def verify_agents(
         is_wanted = wanted is None or user.id in wanted
         return [_unknown_agent(user, user.agent, names())] if is_wanted and user.agent is not None else []
 
-    default = cib.property_value("timeout", OP_DEFAULTS)
-    if not default and properties(cib).has_action_timeout:
-        default = format_duration(properties(cib).action_timeout_ms)
+    default = _written_default(cib)
     found: list[Diagnostic] = []
     unique: dict[tuple[Agent, str, str], str] = {}
     templates = {o.id: o for o in cib.objects if isinstance(o, Template)}
@@ -117,6 +115,14 @@ def verify_agents(
         if isinstance(clone, Clone):
             found.extend(_check_promotable(cib, inner, clone, metadata_of))
     return [one for one in found if wanted is None or one.object in wanted]
+
+
+def _written_default(cib: Cib) -> str | None:
+    """The timeout that the user has set for all operations."""
+    written = cib.property_value("timeout", OP_DEFAULTS)
+    if not written and properties(cib).has_action_timeout:
+        return format_duration(properties(cib).action_timeout_ms)
+    return written
 
 
 def _check_promotable(
