@@ -42,10 +42,12 @@ def is_limited(action: Action) -> bool:
 class Load:
     """The actions under way, counted in the cluster and on each node."""
 
-    __slots__ = ("_count", "_limits", "_migrations", "_on_node")
+    __slots__ = ("_count", "_limits", "_migrations", "_on_node", "extra")
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
+        self.extra = 0
+        """Room beyond the limit for the cluster."""
         self._count = 0
         self._on_node: Counter[str | None] = Counter()
         self._migrations: Counter[str | None] = Counter()
@@ -53,7 +55,7 @@ class Load:
     @property
     def is_full(self) -> bool:
         """Is there no room on any node?"""
-        return self._count >= self._limits.in_cluster
+        return self._count >= self._limits.in_cluster + self.extra
 
     def fits(self, place: Place) -> bool:
         """Is there room for one more action?"""

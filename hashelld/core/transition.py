@@ -1,7 +1,8 @@
 """Carries out a transition: which actions may begin, which are under way, and when it is complete.
 
-Rule: an action begins when everything that it waits for is done. After a failure, nothing more begins.
-After a probe that has found something else than the plan assumed, only other probes do.
+Rule: an action begins when everything that it waits for is done; a stop also waits for locks (`relations`).
+After a failure, nothing more begins. After a probe that has found something else than the plan assumed, only other
+probes do.
 Only the making of a `TransitionRun` looks at all actions. After that, a call costs no more in a larger transition.
 """
 
@@ -9,11 +10,11 @@ from __future__ import annotations
 
 import heapq
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from collections.abc import Set as AbstractSet
-from typing import Final, NamedTuple
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
 
 from hashelld.core.load import Key, Limits, Load, Place, is_limited, key_of, place_of
+from hashelld.core.relations import Lock, Relations
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId, ResourceId
@@ -29,21 +30,15 @@ _NEVER: Final = -1
 """In place of the number of actions that an action waits for: counting down does not bring it to zero."""
 
 
-class _Lane(NamedTuple):
-    """Actions that wait for room, and have this in common: if the first of them cannot begin, none can."""
-
-    place: Place
-    is_ending: bool
-    is_restart: bool
-
-
 class TransitionRun:
     """One transition under way. Actions with lower indexes begin first, except for probes: see `_turns`."""
 
-    def __init__(self, transition: Transition, limits: Limits) -> None:
+    def __init__(self, transition: Transition, limits: Limits, relations: Relations | None = None) -> None:
+        """Without `relations`, actions wait only for what the transition says."""
         assert limits.in_cluster > 0
         actions = transition.actions
         self._transition = transition
+        self._relations = relations
         self._blockers = [len(set(action.after)) for action in actions]
         self._unlock: list[list[int]] = [[] for _ in actions]
         for index, action in enumerate(actions):
@@ -52,13 +47,20 @@ class TransitionRun:
                 self._unlock[before].append(index)
         self._free: list[int] = []
         self._waiting: set[int] = set()
-        """The actions that wait for nothing but room, or for the end of probes."""
-        self._lanes: dict[_Lane, list[tuple[int, int]]] = {}
+        """The actions that wait for nothing but room, or were not checked for locks yet."""
+        self._lanes: dict[Place, list[tuple[int, int]]] = {}
         """Heaps of turns and indexes. An action that has left `_waiting` is dropped when it comes to the top."""
         self._in_flight: set[int] = set()
         self._load = Load(limits)
-        self._probes: Counter[NodeId | None] = Counter()
-        """For each node that has any, how many probes wait for room or are under way."""
+        self._locks: Counter[Lock] = Counter()
+        """Those of the probes that wait for room or are under way, and of the orders of earlier transitions."""
+        self._locked: dict[Lock, list[int]] = {}
+        """The actions that wait for each lock."""
+        self._has_endings = any(action.operation in ENDING for action in actions)
+        self._families = [relations.family_of(one.resource) if relations else "" for one in actions]
+        self._left = Counter(family for family, one in zip(self._families, actions, strict=True) if _has_effect(one))
+        self.has_finished_family = False
+        """Everything is done that it changes in some family of resources."""
         self._by_key: dict[Key, list[int]] = {}
         self._restarts = _prompt_restarts(actions, self._unlock)
         self._done = 0
@@ -71,22 +73,21 @@ class TransitionRun:
         for index in roots:
             self._queue(index)
 
+    def heed(self, orders: Iterable[Action]) -> None:
+        """These orders of earlier transitions are open. What they lock is left to a plan that knows their results."""
+        for action in orders:
+            if self._relations is not None and self._has_endings and action.operation in ENDING:
+                self._locks.update(self._relations.locks_of_ending(action))
+            else:
+                self._locks.update(self._locks_of(action))
+
     def ready(
-        self,
-        unsettled: AbstractSet[NodeId | None] = frozenset(),
-        looked_at: AbstractSet[NodeId | None] = frozenset(),
-        earlier: Sequence[Action] = (),
-        most: int | None = None,
+        self, earlier: Sequence[Action] = (), most: int | None = None, extra: int = 0
     ) -> list[tuple[int, Action]]:
         """The actions to dispatch now; they are under way until `on_done`. Pseudo actions complete here.
 
-        Nothing is stopped on the nodes in `unsettled`, nor on a node that is being probed (by this transition, or by an
-        earlier one: `looked_at`): what a probe finds may have to stop first. Until all probes are done, nothing is
-        stopped on other nodes either, unless it can start there again meanwhile: a resource that was not probed yet
-        seems to be stopped, and its node seems to have room, so the reason for the stop may be a mistake.
-
         The actions in `earlier` are under way for transitions before this one, and count against the limits.
-        `most` is a further limit on those of this one.
+        `most` is a further limit on those of this one. `extra` is room beyond the limit for the cluster.
 
         Fencing comes last. It may be refused at once, in every plan, which ends the transition before the rest begins.
         """
@@ -98,34 +99,46 @@ class TransitionRun:
                 self._complete(index)
             else:
                 begun.append(index)
+        self._load.extra = extra
         if self._waiting and (earlier or not self._load.is_full):
-            lanes = {lane for lane in self._lanes if not lane.is_ending or self._may_end(lane, unsettled, looked_at)}
-            begun += self._admit(lanes, earlier, most)
+            begun += self._admit(earlier, most)
         self._in_flight.update(begun)
         begun.sort(key=lambda index: (actions[index].kind is ActionKind.FENCE, index))
         return [(index, actions[index]) for index in begun]
 
-    def _may_end(
-        self, lane: _Lane, unsettled: AbstractSet[NodeId | None], looked_at: AbstractSet[NodeId | None]
-    ) -> bool:
-        node = lane.place[0]
-        if node in unsettled or node in looked_at or node in self._probes:
-            return False
-        return lane.is_restart or not (looked_at or self._probes)
+    def _locks_of(self, action: Action) -> Sequence[Lock]:
+        if self._relations is None or not self._has_endings or not is_probe(action):
+            return ()
+        return self._relations.locks_of_probe(action)
 
-    def _admit(self, lanes: set[_Lane], earlier: Sequence[Action], most: int | None) -> list[int]:
-        """Take from these lanes what there is room for. What an earlier plan has ordered needs none: it runs once."""
+    def _needs_only_room(self, index: int) -> bool:
+        """Could the action begin if there were room? If it has to wait for a lock, it is put aside."""
+        if index not in self._waiting:
+            return False
+        action = self._transition.actions[index]
+        if self._relations is None or not self._locks or action.operation not in ENDING:
+            return True
+        for lock in self._relations.heeded_by(action, is_restart=index in self._restarts):
+            if lock in self._locks:
+                self._waiting.remove(index)
+                self._locked.setdefault(lock, []).append(index)
+                return False
+        return True
+
+    def _admit(self, earlier: Sequence[Action], most: int | None) -> list[int]:
+        """Take what there is room for. What an earlier plan has ordered needs none: it runs once."""
         begun: list[int] = []
         foreign: list[Place] = []
         for action in filter(is_limited, earlier):
-            same = [index for index in self._like(action) if index in self._waiting and self._lane_of(index) in lanes]
+            same = [index for index in self._like(action) if self._needs_only_room(index)]
             begun += map(self._take, same)
             if not same:
                 foreign.append(place_of(action))
         for place in foreign:
             self._load.add(place)
+        lanes = list(self._lanes)
         while not self._load.is_full and (most is None or len(self._in_flight) + len(begun) < most):
-            lanes = {lane for lane in lanes if self._has_waiting(lane) and self._load.fits(lane.place)}
+            lanes = [lane for lane in lanes if self._has_waiting(lane) and self._load.fits(lane)]
             if not lanes:
                 break
             begun.append(self._take(min(self._lanes[lane][0] for lane in lanes)[1]))
@@ -133,9 +146,9 @@ class TransitionRun:
             self._load.add(place, -1)
         return begun
 
-    def _has_waiting(self, lane: _Lane) -> bool:
+    def _has_waiting(self, lane: Place) -> bool:
         heap = self._lanes[lane]
-        while heap and heap[0][1] not in self._waiting:
+        while heap and not self._needs_only_room(heap[0][1]):
             heapq.heappop(heap)
         if not heap:
             del self._lanes[lane]
@@ -145,10 +158,6 @@ class TransitionRun:
         self._waiting.remove(index)
         self._load.add(place_of(self._transition.actions[index]))
         return index
-
-    def _lane_of(self, index: int) -> _Lane:
-        action = self._transition.actions[index]
-        return _Lane(place_of(action), action.operation in ENDING, index in self._restarts)
 
     def like(self, action: Action) -> list[Action]:
         """The actions of this transition that do what this one does, perhaps with other parameters."""
@@ -197,15 +206,18 @@ class TransitionRun:
         action = self._transition.actions[index]
         if is_limited(action):
             self._load.add(place_of(action), -1)
-        if is_probe(action):
-            count_down(self._probes, action.node)
+        for lock in self._locks_of(action):
+            self._locks[lock] -= 1
+            if not self._locks[lock]:
+                del self._locks[lock]
+                for waiting in self._locked.pop(lock, ()):
+                    self._queue(waiting)
         return True
 
     def effects(self) -> Iterator[Action]:
-        """Its actions, but none that was given up, only notifies or tries, or lets a node go with its resources."""
+        """Its actions that change what plans see, but none that was given up."""
         for index, action in enumerate(self._transition.actions):
-            is_idle = action.kind is ActionKind.PSEUDO or action.operation in ("notify", TRIAL)
-            if not is_idle and LEFT_RUNNING not in action.meta and index not in self._left_out:
+            if _has_effect(action) and index not in self._left_out:
                 yield action
 
     def fencing_index(self, target: NodeId, device: ResourceId | None) -> int | None:
@@ -228,6 +240,11 @@ class TransitionRun:
         return len(self._transition.actions) - self._done
 
     @property
+    def lacks_room(self) -> bool:
+        """Did the limits keep `ready` from beginning an action?"""
+        return bool(self._waiting)
+
+    @property
     def is_finished(self) -> bool:
         """Is nothing under way, and can nothing more begin?"""
         if self._in_flight:
@@ -242,12 +259,15 @@ class TransitionRun:
             heapq.heappush(self._free, index)
             return
         self._waiting.add(index)
-        heapq.heappush(self._lanes.setdefault(self._lane_of(index), []), (self._turns[index], index))
-        if is_probe(action):
-            self._probes[action.node] += 1
+        heapq.heappush(self._lanes.setdefault(place_of(action), []), (self._turns[index], index))
+        for lock in self._locks_of(action):
+            self._locks[lock] += 1
 
     def _complete(self, index: int) -> None:
         self._done += 1
+        if (family := self._families[index]) and _has_effect(self._transition.actions[index]):
+            self._left[family] -= 1
+            self.has_finished_family |= not self._left[family]
         for waiting in self._unlock[index]:
             self._blockers[waiting] -= 1
             if self._blockers[waiting] == 0:
@@ -264,11 +284,17 @@ class TransitionRun:
         return reached
 
 
+def _has_effect(action: Action) -> bool:
+    """It has none if it only notifies or tries, or lets a node go with its resources."""
+    is_idle = action.kind is ActionKind.PSEUDO or action.operation in ("notify", TRIAL)
+    return not is_idle and LEFT_RUNNING not in action.meta
+
+
 def _turns(actions: tuple[Action, ...], unlock: list[list[int]], reached: list[int]) -> Sequence[int]:
     """For each action, its turn when there is no room for all: a probe has that of the first action that needs it.
 
     So a resource is probed on all nodes and started before the next one is probed. But if anything is to stop, probes
-    keep their places, because stops wait for all of them.
+    keep their places, because stops may wait for them.
     """
     turns = list(range(len(actions)))
     if any(action.operation in ENDING for action in actions):
@@ -305,10 +331,3 @@ def _prompt_restarts(actions: tuple[Action, ...], unlock: list[list[int]]) -> fr
 def is_probe(action: Action) -> bool:
     """Is it a single look at a resource?"""
     return action.operation == "monitor" and not action.interval_ms and action.kind is ActionKind.RESOURCE
-
-
-def count_down(counter: Counter[NodeId | None], node: NodeId | None) -> None:
-    """Count one less for a node, and remove it at zero."""
-    counter[node] -= 1
-    if not counter[node]:
-        del counter[node]

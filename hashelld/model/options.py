@@ -139,7 +139,11 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         "an action stays pending until its node answers or is lost",
         "set deadtime in hashelld.toml",
     ),
-    _integer("batch-limit", "0", "How many actions may run at the same time in the cluster; 0 means 30."),
+    _integer(
+        "batch-limit",
+        "0",
+        "How many actions may run at the same time in the cluster; 0 means 30, or more if they hang.",
+    ),
     _integer(
         "migration-limit", "-1", "How many live migrations may run at once from and to a node; -1 means no limit."
     ),

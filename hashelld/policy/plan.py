@@ -23,6 +23,7 @@ from hashelld.policy.ordering.renames import note_old_copies
 from hashelld.policy.ordering.steps import Graph
 from hashelld.policy.placing.assign import place
 from hashelld.policy.placing.colocation_scores import Colocations
+from hashelld.policy.placing.displaced import displaced
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
@@ -170,6 +171,7 @@ class Made(msgspec.Struct, frozen=True):
     rest: Rest | None = None
     unmanaged: Unmanaged = Unmanaged()
     recoveries: Recoveries = Recoveries()
+    displaced: frozenset[str] = frozenset()
 
 
 class Planner:
@@ -213,7 +215,8 @@ def make_plan(view: ClusterView, after: tuple[ClusterView, Made] | None = None) 
     made = planner.plan(view)
     assert planner.last is not None
     transition, unmanaged = with_reprobes(made.situation, made.graph, made.transition)
-    return Made(transition, implied_restarts(made.situation, made.graph), planner.last[1], unmanaged, made.recoveries)
+    implied = implied_restarts(made.situation, made.graph)
+    return Made(transition, implied, planner.last[1], unmanaged, made.recoveries, displaced(made.situation))
 
 
 def holds_for(planned: ClusterView, made: Made, view: ClusterView) -> bool:

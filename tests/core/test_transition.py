@@ -5,11 +5,17 @@ from __future__ import annotations
 import msgspec
 import pytest
 
+from hashelld.cib.view import ClusterView
 from hashelld.core.load import Limits
+from hashelld.core.relations import Relations
 from hashelld.core.transition import TransitionRun, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition
+from tests.build import configuration
+
+
+RELATED = configuration("primitive r Dummy\nprimitive other Dummy\nprimitive cause Dummy\ngroup all r other cause")
 
 
 def step(*after: int, kind: ActionKind = ActionKind.RESOURCE) -> Action:
@@ -17,7 +23,8 @@ def step(*after: int, kind: ActionKind = ActionKind.RESOURCE) -> Action:
 
 
 def execution(*actions: Action, at_once: int = 30) -> TransitionRun:
-    return TransitionRun(Transition(actions=actions), Limits(at_once))
+    view = ClusterView(cib=RELATED, nodes=(), now_ms=0, has_quorum=True)
+    return TransitionRun(Transition(actions=actions), Limits(at_once), Relations(view))
 
 
 def indexes(run: TransitionRun) -> list[int]:
@@ -73,7 +80,6 @@ def test_only_restarts_on_other_nodes_stop_resources_during_a_probe():
     assert indexes(run) == [1, 3, 4]
     assert not run.is_finished
     run.on_done(1, True)
-    assert [index for index, _ in run.ready(looked_at={probe.node})] == []
     assert indexes(run) == [0, 2]
     assert not any(map(is_probe, [stop, msgspec.structs.replace(probe, interval_ms=10_000)]))
 

@@ -175,6 +175,8 @@ def test_plans_that_are_replaced_again_and_again_are_told_with_what_changes() ->
     for turn in range(30):
         world.ask(member, SetAttribute(node=NodeId(member), name="link", value=str(turn % 2)))
         world.run(1_000)
+        if all(status_of(world, viewer).replanning for viewer in world.names):
+            break  # An action that chance has prevented so far would count as progress, and begin a new row.
     for viewer in world.names:
         status = status_of(world, viewer)
         assert status.replanning is not None

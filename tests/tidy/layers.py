@@ -57,7 +57,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("off_nodes", "absences", "tickets", "watchdog_promises"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox", "repeats"),
         ("events", "effects", "settings", "log", "transition", "planning"),
-        ("backoff", "earlier", "load", "numbering", "write_times"),
+        ("backoff", "earlier", "load", "numbering", "relations", "write_times"),
     ),
 }
 """The files and folders of a package from top to bottom: each uses only what stands in a lower group.

@@ -44,6 +44,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP, REFRESH, asks_refresh
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
+from hashelld.core.relations import Relations
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun, is_probe
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
@@ -101,7 +102,7 @@ class Controller:
         self._disproof = ""
         """Which probe has disproved the transition under way; empty if none has."""
         self._has_news = False
-        """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
+        """An order of an earlier transition ended since the newest plan was made: another plan has to follow."""
         self.orders = cluster_nodes.orders
         self.notifications = Notifications(self.orders, cluster_nodes.is_there, state.off_nodes.is_off)
         self.reports = Reports(state.node, cluster_nodes, lrm, lambda: self._execution is not None)
@@ -201,19 +202,15 @@ class Controller:
 
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
-        again_ms = self.orders.sent.deadline()
-        moments = [] if again_ms is None else [again_ms]
-        if (told_ms := self.migration_targets.deadline()) is not None:
-            moments.append(told_ms)
+        moments = [self.orders.sent.deadline(), self.migration_targets.deadline(), self.dc_fencing.retry_ms]
+        moments.append(self._pace.replacement_ms(self._execution, has_news=self._has_news))
         if self._has_to_plan:
             moments.append(max(self._earliest_plan_ms, now))
-        if self.dc_fencing.retry_ms is not None:
-            moments.append(self.dc_fencing.retry_ms)
         if self._disproof:
             moments.append(self._probing_ends_ms)
         if self._wake_wall_ms is not None:
             moments.append(self._wake_wall_ms - self._state.wall_offset_ms)
-        return min(moments, default=None)
+        return min((one for one in moments if one is not None), default=None)
 
     # -- events
 
@@ -226,7 +223,7 @@ class Controller:
             self._refresh_singly(order.ordered_ms, peer)
         is_probed = is_probe(order.action) and result.operation == "monitor"
         is_awaited = is_probed and self.nodes.reprobes.on_probed(result.resource, peer, call)
-        if self.orders.is_news(order, self.transition_number) or (is_awaited and not self.orders.looked_at):
+        if self.orders.is_news(order, self.transition_number) or (is_awaited and not self.orders.has_probes):
             self.nodes.replan("the last probe ended", is_routine=True)
         self.nodes.take_result(peer, order.action, result)
         is_ok = order.is_expected(result)
@@ -359,7 +356,7 @@ class Controller:
         `is_news` is false if the action leaves nothing in its node's history, so that its success needs no new plan.
         """
         if self._execution is None or transition != self.transition_number:
-            # A success does not abort the transition under way: `_has_news` brings a new plan at its end.
+            # A success does not abort the transition under way: `_has_news` brings a new plan when it ends or stalls.
             self._has_news = self._has_news or is_news
             if not is_ok:
                 self.nodes.replan("an action of an earlier plan failed")
@@ -388,6 +385,10 @@ class Controller:
             and (self._execution.is_finished or now >= self._probing_ends_ms)
         ):
             self.nodes.replan(self._disproof)
+        self._pace.on_progress(now)
+        replacement_ms = self._pace.replacement_ms(self._execution, has_news=self._has_news)
+        if replacement_ms is not None and now >= replacement_ms:
+            self.nodes.replan("a part of the last plan was carried out", is_routine=True)
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         self._pace.on_time(now)
@@ -432,7 +433,8 @@ class Controller:
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
         if transition.actions:
-            self._execution = TransitionRun(transition, self._pace.limits(view))
+            self._execution = TransitionRun(transition, self._pace.limits(view), Relations(view, made.displaced))
+            self._execution.heed(self.orders.outside(self._execution))
             self._state.note(
                 "plan.made",
                 self.dc_fencing.plan_level,
@@ -456,9 +458,8 @@ class Controller:
     def _walk(self, now: Millis, wall_ms: int) -> None:
         """Begin the actions that are ready, and those that become ready because others end at once."""
         while not self.disk_wait.holds(now) and (execution := self._execution) is not None:
-            ending = self.orders.unsettled(self.transition_number, execution, self._state.log.cib)
             earlier = self._pace.left_over(self.transition_number)
-            ready = execution.ready(ending, self.orders.looked_at, earlier, self._pace.most(now, execution))
+            ready = execution.ready(earlier, self._pace.most(now, execution), self._pace.extra_room(now))
             for index, action in ready:
                 if self._execution is not execution:
                     return  # An action before this one failed at once, which ended the transition.

@@ -9,25 +9,21 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Container, Iterator
-from collections.abc import Set as AbstractSet
 from typing import Final, TypeVar
 
 import msgspec
 
-from hashelld.cib.document import Cib
-from hashelld.cib.resources import is_promotable
 from hashelld.cib.view import NodeView
 from hashelld.core.load import is_limited
 from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
-from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
+from hashelld.core.transition import ENDING, TransitionRun, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_FAILED_PROMOTED, ActionResult, OpStatus
-from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, without_number
+from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.model.unasked import is_not_run
 from hashelld.wire.work import UnderWay
 
@@ -89,7 +85,7 @@ class Orders:
         self._cleanups: dict[int, Ordered] = {}
         self.sent = Unanswered(repeats or Repeats())
         """Those that can get lost."""
-        self._probes: Counter[NodeId | None] = Counter()
+        self._probes = 0
 
     def __iter__(self) -> Iterator[Ordered]:
         return iter(self._orders.values())
@@ -112,7 +108,7 @@ class Orders:
         if is_cleanup(action):
             self._cleanups[call] = order
         if is_probe(action):
-            self._probes[action.node] += 1
+            self._probes += 1
         return call
 
     def _remove(self, call: int) -> Ordered:
@@ -123,7 +119,7 @@ class Orders:
         self.sent.discard(call)
         self._cleanups.pop(call, None)
         if is_probe(action):
-            count_down(self._probes, action.node)
+            self._probes -= 1
         return order
 
     def _list(self, call: int, order: Ordered) -> None:
@@ -157,18 +153,18 @@ class Orders:
         """Has the node an open order?"""
         return bool(self._about.get(node))
 
+    def limited(self) -> list[Ordered]:
+        """The orders that count against the limits."""
+        return [order for orders in self._limited.values() for order in orders.values()]
+
     def earlier(self, number: int) -> list[Ordered]:
         """The orders that count against the limits, of other transitions than the one with this number."""
         return [order for other, orders in self._limited.items() if other != number for order in orders.values()]
 
-    def unsettled(self, number: int, execution: TransitionRun, cib: Cib) -> frozenset[NodeId | None]:
-        """The nodes on which the transition with this number must not begin a stop, a demote or a migration yet.
-
-        There, such an order of an earlier transition is still open, and is no action of this one. So this transition
-        cannot make its own actions wait for it, and resources could stop in the wrong order.
-        """
-        ending = (order for order in self.earlier(number) if _holds_its_node(order.action, cib))
-        return frozenset(one.action.node for one in ending if not any(map(one.is_same, execution.like(one.action))))
+    def outside(self, execution: TransitionRun) -> list[Action]:
+        """The open probes, stops, demotes and migrations that a new transition does not take over."""
+        orders = (one for one in self if is_probe(one.action) or one.action.operation in ENDING)
+        return [one.action for one in orders if not any(map(one.is_same, execution.like(one.action)))]
 
     def take_endings(self) -> list[Action]:
         """The stops and demotions that were ordered since this was last called, for the record of incidents."""
@@ -185,16 +181,16 @@ class Orders:
         return self._remove(call) if self.get(node, call) is not None else None
 
     @property
-    def looked_at(self) -> AbstractSet[NodeId | None]:
-        """The nodes on which probes are under way."""
-        return self._probes.keys()
+    def has_probes(self) -> bool:
+        """Is any probe under way?"""
+        return bool(self._probes)
 
     def is_news(self, answered: Ordered, number: int) -> bool:
         """Was this the last open probe, and did an earlier transition than the one with this number order it?
 
         The newest plan was made without the results of such probes. One new plan after the last of them is enough.
         """
-        return answered.transition != number and is_probe(answered.action) and not self.looked_at
+        return answered.transition != number and is_probe(answered.action) and not self.has_probes
 
     def calls_on(self, node: NodeId) -> list[int]:
         """The numbers of a node's orders."""
@@ -254,16 +250,6 @@ class Orders:
         kept = (r for r in view.status.operations if r.interval_ms or (r.resource, r.operation) not in pending)
         status = msgspec.structs.replace(view.status, operations=(*kept, *pending.values()))
         return msgspec.structs.replace(view, status=status)
-
-
-def _holds_its_node(action: Action, cib: Cib) -> bool:
-    """A demote does not: a crashed database may recover in it for minutes, and its address must not wait for that.
-
-    Plans leave out what has to follow a demote (`policy.ordering.under_way`), for as long as its clone is configured.
-    """
-    if action.operation == "demote":
-        return not is_promotable(cib, without_number(action.resource or ""))
-    return action.operation in ENDING
 
 
 def _discard(groups: dict[_Group, dict[int, Ordered]], group: _Group, call: int) -> None:

@@ -34,6 +34,18 @@ NEXT_STOP_MS: Final = 1_000
 
 Each result would outdate the plan, and on a slow machine the plans would hold up the stops. It only sets a pace.
 """
+SLOW_PLAN_MS: Final = 1_000
+"""A resource that needs the next plan does not wait for an order of this age. It only sets a pace."""
+STALLED_MS: Final = 200
+"""It waits until nothing has ended for this long, so that not every result costs a plan. It only sets a pace."""
+SLOW_ACTION_MS: Final = 5_000
+"""Without a `batch-limit`, there is `SPARE_ROOM` beside the actions that are this old. It only sets a pace.
+
+They still count, because they may be slow for lack of processor time, and as many again would make that worse.
+"""
+SPARE_ROOM: Final = 5
+EXTRA_BATCHES: Final = 3
+"""The spare room adds no more than so many times the usual limit."""
 
 
 class Pace:
@@ -53,6 +65,10 @@ class Pace:
         """
         self._allowed_ms = LONG_AGO_MS
         self._starved_ms: Millis | None = None
+        self._planned_ms: Millis = 0
+        self._progress_ms: Millis = 0
+        self._progress = 0, 0
+        self._has_batch_limit = False
         self._has_planned = False
         """The first plan does not wait: the election has taken time already."""
 
@@ -63,10 +79,37 @@ class Pace:
         if self._stops and (left := self._stops & {action.label for action in self._in_flight()}) != self._stops:
             self._stops, self._next_stop_ms = left, now + NEXT_STOP_MS if len(left) >= MANY_STOPS else 0
 
+    def on_progress(self, now: Millis) -> None:
+        """Notice whether an order was given or answered."""
+        progress = self._nodes.orders.newest, len(self._nodes.orders)
+        if progress != self._progress:
+            self._progress, self._progress_ms = progress, now
+
     def on_planned(self, now: Millis, *, is_starved: bool) -> None:
         """A plan has seen all changes."""
         self._changed_ms, self._has_planned = None, True
         self._starved_ms = now if is_starved else None
+        self._planned_ms = self._progress_ms = now
+
+    def replacement_ms(self, execution: TransitionRun | None, *, has_news: bool) -> Millis | None:
+        """When to plan again without waiting for the end of the transition, whose remaining actions may hang.
+
+        `has_news`: an order of an earlier transition has ended.
+        """
+        if execution is None or execution.lacks_room or not (has_news or execution.has_finished_family):
+            return None
+        oldest = next(iter(self._nodes.orders), None)
+        began_ms = self._planned_ms if oldest is None else oldest.ordered_ms
+        return max(began_ms + SLOW_PLAN_MS, self._progress_ms + STALLED_MS)
+
+    def extra_room(self, now: Millis) -> int:
+        """How many actions may run beyond the usual limit, because slow ones fill it. Each heartbeat asks again."""
+        if self._has_batch_limit:
+            return 0
+        usual = self._state.settings.plan_batch_max
+        slow = [one.action for one in self._nodes.orders.limited() if now - one.ordered_ms >= SLOW_ACTION_MS]
+        needed = sum(map(self._takes_room, slow)) + min(SPARE_ROOM, usual)
+        return min(max(needed - usual, 0), EXTRA_BATCHES * usual)
 
     def most(self, now: Millis, execution: TransitionRun) -> int | None:
         """How many actions may be under way by now; None if only the limits count.
@@ -98,17 +141,15 @@ class Pace:
     def limits(self, view: ClusterView) -> Limits:
         """The limits for the plan that is made from this view."""
         given = settings_of(view)
+        self._has_batch_limit = bool(given.batch_limit)
         in_cluster = given.batch_limit or self._state.settings.plan_batch_max
         is_apart = given.placement != "default" or view.cib.derived(keeps_apart)
         return Limits(in_cluster, given.node_action_limit, given.migration_limit, starts_early=not is_apart)
 
     def left_over(self, transition: int) -> list[Action]:
-        """The open orders of other transitions than the one with this number.
+        """The open orders of other transitions than the one with this number, if they take room."""
+        return [order.action for order in self._nodes.orders.earlier(transition) if self._takes_room(order.action)]
 
-        Those of a lost node do not count: they stay open until it is fenced, and must not hold up the other nodes.
-        """
-        actions = (order.action for order in self._nodes.orders.earlier(transition))
-        own, is_joined = self._state.node, self._nodes.is_joined
-        return [
-            action for action in actions if action.node is not None and (action.node == own or is_joined(action.node))
-        ]
+    def _takes_room(self, action: Action) -> bool:
+        """An order to a lost node does not: it stays open until the fencing, and must not hold up the other nodes."""
+        return action.node is not None and (action.node == self._state.node or self._nodes.is_joined(action.node))

@@ -21,13 +21,14 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
+from hashelld.core.relations import Relations
 from hashelld.core.settings import Settings
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NodeId, ResourceId
 from hashelld.policy.graph import Transition
-from hashelld.policy.plan import plan
+from hashelld.policy.plan import make_plan
 from tests.build import NO_FENCING, NOW_MS, configuration
 from tests.e2e.liverun.judge import Judge
 from tests.e2e.liverun.toy import AGENT, Line
@@ -152,11 +153,13 @@ class DryRun:
         for _ in range(RESULTS_MAX):
             if self._execution is None or (self._execution.is_finished and any(self._execution.effects())):
                 self._plans += 1
-                self._transition = plan(self.view())
-                self._execution = TransitionRun(self._transition, Limits(RESULTS_MAX))
+                view = self.view()
+                made = make_plan(view)
+                self._transition = made.transition
+                self._execution = TransitionRun(self._transition, Limits(RESULTS_MAX), Relations(view, made.displaced))
+                self._execution.heed(self._orders.outside(self._execution))
                 self.log.append(f"- plan {self._plans}")
-            ending = self._orders.unsettled(self._plans, self._execution, self._cib)
-            ready = self._execution.ready(ending, self._orders.looked_at)
+            ready = self._execution.ready()
             for index, action in ready:
                 self._order(index, action)
             if not ready and not (self._execution.is_finished and any(self._execution.effects())):

@@ -314,7 +314,10 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
         (choose_steps, "hold_back", _holds_next_back),
         (collectives, "_order_successors", _silent),  # It puts a promotion directly after the demote.
     ),
-    Guard.BEHIND_DEMOTE: ((choose_steps, "hold_back", _holds_back_until_demote),),
+    Guard.BEHIND_DEMOTE: (
+        (choose_steps, "hold_back", _holds_back_until_demote),
+        (transition.TransitionRun, "heed", _silent),  # It holds the stop back, too.
+    ),
     Guard.ONE_AGENT: ((Lrm, "_pump", _pump_at_once),),
     Guard.OWED_NOTIFICATIONS: ((Notifications, "unfinished", _none_unfinished),),
     Guard.PROBES_FIRST: ((transition, "_prompt_restarts", _all_prompt),),
