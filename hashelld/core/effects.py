@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from enum import Enum
+from typing import Final
 
 import msgspec
 
@@ -276,6 +277,10 @@ class CutOff(msgspec.Struct, frozen=True):
     """Until then, send nothing to peers and drop what they send, as if every cable were unplugged."""
 
     until_ms: Millis
+
+
+FALL_SILENT: Final = CutOff(until_ms=1 << 62)
+"""The clock never reaches that moment, so the peers fence this node."""
 
 
 class Reply(msgspec.Struct, frozen=True):

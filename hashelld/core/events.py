@@ -65,6 +65,10 @@ class StoreFailed(msgspec.Struct, frozen=True):
     reason: str
 
 
+class StopsOverdue(msgspec.Struct, frozen=True):
+    """Follows `StoreFailed` if the disk hangs or returns errors: stops that need it may never end."""
+
+
 class DiskRead(msgspec.Struct, frozen=True):
     """A `DiskRound` is done: this was read after this node's sector was on the quorum disk."""
 
@@ -216,6 +220,7 @@ Event = (
     | MessageHeard
     | Persisted
     | StoreFailed
+    | StopsOverdue
     | DiskRead
     | DiskFailed
     | AgentEnded

@@ -17,6 +17,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "node.leaving": (Level.INFO, "SIGTERM: the daemon leaves once its resources have moved or stopped"),
     "node.kept": (Level.WARNING, "this node was told to leave and cannot: a resource still runs on it"),
     "node.left": (Level.INFO, "the daemon left the cluster cleanly"),
+    "node.silent": (Level.ERROR, "the disk failed, and resources are not stopped: this node sends no more heartbeats"),
     "node.store-failed": (Level.ERROR, "the disk failed: this node leaves the cluster"),
     "node.slow": (
         Level.WARNING,

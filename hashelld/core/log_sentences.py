@@ -14,6 +14,7 @@ SENTENCES: Final = {
     "node.leaving": "This node is leaving the cluster: its resources move or stop first.",
     "node.kept": "{reason}.",
     "node.left": "This node has left the cluster.",
+    "node.silent": "This node has not stopped its resources, and sends no more heartbeats so that it is fenced.",
     "node.store-failed": "The disk failed, so this node leaves the cluster: {reason}.",
     "peer.alive": "{peer} is up.",
     "peer.suspect": "The heartbeats of {peer} are late.",

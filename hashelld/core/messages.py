@@ -179,6 +179,8 @@ class Messages:
         match body:
             case Append() | Install() if self._machines.state.is_store_broken:
                 pass  # It would show versions that its next daemon does not have.
+            case JoinRequest() | Order() if self._machines.state.is_store_broken:
+                pass  # The DC would get no answer, and these would interfere with the node's own stops.
             case Append():
                 self._yield_to(now, epoch)
                 self._machines.state.leases.take(now, body.leases)

@@ -38,6 +38,7 @@ from hashelld.core.events import (
     PortRefused,
     SbdSeen,
     SignGone,
+    StopsOverdue,
     StoreFailed,
     Terminate,
     Woken,
@@ -137,6 +138,10 @@ class Node:
         if self.state.is_writing:
             self.state.write_times.on_writing(now)
         return self.state.take()
+
+    def is_in_maintenance(self) -> bool:
+        """Is this node in maintenance, or the whole cluster?"""
+        return self.leaving.is_in_maintenance
 
     def deadline(self) -> Millis | None:
         """When `Woken` is due at the latest. The loop turns at least twice in a deadtime, or it counts as blocked."""
@@ -256,6 +261,8 @@ class Node:
                 machines.election.on_stored(now)
             case StoreFailed(reason=reason):
                 self.leaving.on_store_failed(now, reason)
+            case StopsOverdue():
+                self.leaving.are_stops_overdue = True
             case DiskRead() | DiskFailed():
                 machines.election.on_disk(now, event)
             case AgentEnded() | SignGone() | LinkBack():
@@ -461,7 +468,7 @@ class Node:
             self._pulse_ms = now
             # Every node that hears a DC expects its messages, even before it has joined.
             expecting = expected if role.dc is None else state.membership.heard
-            waiting = expecting if state.is_writing else frozenset()
+            waiting = expecting if state.is_writing or state.is_store_broken else frozenset()
             for peer in sorted(waiting | state.membership.still):
                 self.machines.message_checks.ask(now, peer)
         election = self.machines.election

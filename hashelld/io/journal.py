@@ -17,7 +17,7 @@ from hashelld.config.limits import KILL_AFTER_MS, ORPHANS_GONE_MS
 from hashelld.config.marks import JOURNAL_NAME
 from hashelld.config.reading import content_of, text_in
 from hashelld.io.clock import Clock
-from hashelld.io.stored.disk_errors import is_disk_error
+from hashelld.io.stored.disk_errors import is_broken_disk, is_disk_error
 from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis
 
@@ -89,6 +89,8 @@ class Journal:
         self._size = 0
         self.failure = ""
         """Why the file is not up to date; empty if it is."""
+        self.has_broken_disk = False
+        """Does the `failure` of the last write show that?"""
         self._handle: int | None = None
         try:
             self._handle = os.open(self._path, _FLAGS, 0o600)
@@ -203,7 +205,9 @@ class Journal:
             self._size = len(data)
         except OSError as failure:
             self.failure = f"{self._path}: {failure.strerror}"
+            self.has_broken_disk = is_broken_disk(failure)
         else:
+            self.has_broken_disk = False
             self.failure = "" if data else self.failure  # An empty file fits on a full disk.
 
 

@@ -27,6 +27,7 @@ from hashelld.core.events import (
     LinksHeard,
     MessageHeard,
     Persisted,
+    StopsOverdue,
     StoreFailed,
     Terminate,
     Woken,
@@ -64,6 +65,9 @@ class Machine(Protocol):
     def deadline(self) -> Millis | None:
         """When the next step is due at the latest."""
 
+    def is_in_maintenance(self) -> bool:
+        """Is this node in maintenance, or the whole cluster?"""
+
 
 MakeMachine = Callable[[Millis, Settings, Stored, Draw], Machine]
 
@@ -87,7 +91,8 @@ class Loop:
         self._idle_ms = min(world.config.deadtime_ms // 3, 2 * world.config.keepalive_ms, POLL_MS_HIGHEST)
         self._turned_ms = self._clock.now()
         self._offset_ms = self._clock.offset_ms()
-        self._is_store_lost = False
+        self._is_store_lost = self._are_stops_overdue = False
+        self._disk_lost_ms: Millis | None = None
         self._drops: tuple[Dropped, ...] = ()
         self._foreign: tuple[tuple[NodeId, str], ...] = ()
         self._links: tuple[Link, ...] = ()
@@ -279,13 +284,22 @@ class Loop:
             self._report_links(now)
 
     def _judge_disk(self, now: Millis) -> None:
-        """A node whose disk hangs stops its resources. Their stops may hang with it, so it soon falls silent, too."""
+        """A node whose disk hangs or returns errors leaves. In maintenance, errors wait for a write of the store."""
         world, config = self._world, self._world.config
-        silent_ms = world.disk_silent_ms(now)
-        if silent_ms > config.initdead_ms and not self._is_store_lost:
-            self._on_event(StoreFailed(f"the disk has not answered for {silent_ms} ms"))
-        if silent_ms > config.initdead_ms + config.deadtime_ms:
-            world.fall_silent()
+        silent_ms, broken = world.disk_silent_ms(now), world.broken_disk(now)
+        if silent_ms > config.initdead_ms:
+            self._give_up_disk(now, f"the disk has not answered for {silent_ms} ms", config.deadtime_ms)
+        if broken is not None and (self._is_store_lost or not self._machine.is_in_maintenance()):
+            self._give_up_disk(now, broken.reason, 0 if broken.has_system else config.initdead_ms)
+
+    def _give_up_disk(self, now: Millis, reason: str, stops_ms: Millis) -> None:
+        """The node stops its resources. Their stops may need the disk, so they get only this time."""
+        self._on_event(StoreFailed(reason))
+        if self._disk_lost_ms is None:
+            self._disk_lost_ms = now
+        if now >= self._disk_lost_ms + stops_ms and not self._are_stops_overdue:
+            self._are_stops_overdue = True
+            self._step(StopsOverdue())
 
     def _report_links(self, now: Millis) -> None:
         links = self._world.beats.links(now)

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from functools import partial
 from pathlib import Path
-from typing import Final
 
 import msgspec
 import zmq
@@ -19,6 +18,7 @@ from hashelld.config.limits import AGENTS_MAX, FLUSH_MS, TURN_SHARE_MS, handshak
 from hashelld.config.marks import mark_of
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import (
+    FALL_SILENT,
     Announce,
     Arm,
     CheckMachine,
@@ -72,6 +72,7 @@ from hashelld.io.beats import BeatThread
 from hashelld.io.calls import Call, Calls, file_wait_ms
 from hashelld.io.clients import ClientSocket, SocketTaken
 from hashelld.io.clock import Clock
+from hashelld.io.disk_watch import Broken, DiskWatch
 from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
 from hashelld.io.key_changes import KeyChanges, Keys
@@ -97,8 +98,6 @@ from hashelld.wire.drops import Dropped
 
 Draw = Callable[[int, int], int]
 """Returns a random integer between two others, both included."""
-_FOR_EVER_MS: Final[Millis] = 1 << 62
-"""A moment that the clock never reaches."""
 
 
 class StartFailed(Exception):
@@ -141,6 +140,7 @@ class World:
             self._prepare_for_agents()
             self._life = life_of_machine()
             self.stored = self._inherit()
+            self._disks = opened.enter_context(closing(DiskWatch(config.state, self._calls)))
             _end_orphans(self.journal)
             self._open_agents(opened)
             self.pings = opened.enter_context(closing(Pinger()))
@@ -263,7 +263,7 @@ class World:
         and again, its peers must still lose it and take over.
         """
         if self.failure:
-            self.fall_silent()
+            self._do(FALL_SILENT)
         else:
             self.store.start(self.inbox.put)
         if self.qdisk is not None and not self.failure:
@@ -307,6 +307,13 @@ class World:
     def disk_silent_ms(self, now: Millis) -> Millis:
         """For how long a write to the state directory has been waiting."""
         return max(self.store.silent_ms(now), self.journal.writer.silent_ms(now))
+
+    def broken_disk(self, now: Millis) -> Broken | None:
+        """The disk that returns errors, if there is one. Call it in every turn of the loop."""
+        broken = self._disks.broken(now)
+        if broken is None and self.journal.has_broken_disk:
+            return Broken(self.journal.failure, has_system=False)
+        return broken
 
     def carry_out(self, effects: list[Effect]) -> list[Event]:
         """Carry out effects in order. Returns events for those that failed or ended at once."""
@@ -378,12 +385,8 @@ class World:
             case Exit():
                 self.exit = effect
 
-    def fall_silent(self) -> None:
-        """Have the peers lose this node, and take over."""
-        self._cut_off(_FOR_EVER_MS)
-
     def _cut_off(self, until_ms: Millis) -> None:
-        if self._cut_off_until_ms != _FOR_EVER_MS:
+        if self._cut_off_until_ms != FALL_SILENT.until_ms:
             self._cut_off_until_ms = until_ms
             self.beats.cut_off(until_ms)
 

@@ -67,6 +67,9 @@ class Recorder:
     def deadline(self) -> Millis | None:
         return None
 
+    def is_in_maintenance(self) -> bool:
+        return False
+
 
 def run(config: DaemonConfig, first: list[Effect], answer: Answer) -> tuple[int, list[Event], str]:
     """Run the loop. Returns its exit code, the events (without those that only time brings) and the log."""

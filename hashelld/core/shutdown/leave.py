@@ -8,9 +8,9 @@ from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.properties import properties
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
-from hashelld.core.effects import Exit
+from hashelld.core.effects import FALL_SILENT, Exit
 from hashelld.core.lrm.member import Goodbye
-from hashelld.core.properties import counts_on_watchdogs
+from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 
 
 if TYPE_CHECKING:
@@ -29,6 +29,15 @@ class Leave:
         self._kept = ""
         """The reason that was logged last why the DC does not let this node leave."""
         self._left_running: frozenset[ResourceId] = frozenset()
+        self.are_stops_overdue = False
+        """See `StopsOverdue`."""
+        self._is_silent = False
+
+    @property
+    def is_in_maintenance(self) -> bool:
+        """Is this node in maintenance, or the whole cluster?"""
+        state = self._machines.state
+        return may_leave_running(state.log.cib, state.node, has_watchdog=False)
 
     def on_terminate(self, now: Millis) -> None:
         """SIGTERM: leave the cluster; a DC hands its role over first."""
@@ -98,7 +107,7 @@ class Leave:
         if state.is_store_broken or is_unheard or is_outside or is_blank or is_deleted:
             if self._has_to_stop(now):
                 if state.is_store_broken:
-                    machines.stop_all.begin(now)
+                    self._stop_without_store(now)
                 else:
                     machines.member.stop_alone(now)
                 self._tell_left_running()
@@ -111,11 +120,33 @@ class Leave:
                 why = ", because the disk failed: repair it or make room on it" if state.is_store_broken else ""
                 state.emit(Exit(int(state.is_store_broken), f"{done} without a DC{why}"))
 
+    def _stop_without_store(self, now: Millis) -> None:
+        """This node cannot tell the DC that a stop has failed. It falls silent instead, and is fenced.
+
+        Without fencing or a watchdog it keeps beating, or the others would start what may still run here.
+        """
+        state, stop_all = self._machines.state, self._machines.stop_all
+        has_failed = stop_all.has_failed_stop or bool(stop_all.left_running())
+        gives_up = self.are_stops_overdue or (has_failed and not self.is_in_maintenance)
+        is_fenced = properties(state.log.cib).has_fencing or (
+            self._self_fencing.ends_itself
+            and waits_for_watchdogs(state.log.cib, state.settings, two_node=state.electorate.two_node)
+        )
+        if gives_up and is_fenced and not self._is_silent:
+            self._is_silent = True
+            state.emit(FALL_SILENT)
+            state.note("node.silent")
+        stop_all.begin(now)
+
     def _has_to_stop(self, now: Millis) -> bool:
         """Is anything left to stop? In maintenance, only an operation that is under way has to end."""
         state, stop_all = self._machines.state, self._machines.stop_all
         has_watchdog = counts_on_watchdogs(state.log.cib, state.settings, state.electorate)
-        if may_leave_running(state.log.cib, state.node, has_watchdog=has_watchdog):
+        # Without its store, it cannot tell its peers what it leaves running. They would start that without fencing.
+        cluster = properties(state.log.cib)
+        would_run_twice = bool(state.membership.heard) and not (cluster.has_fencing or cluster.is_in_maintenance)
+        has_to_stay = state.is_store_broken and would_run_twice
+        if may_leave_running(state.log.cib, state.node, has_watchdog=has_watchdog) and not has_to_stay:
             return stop_all.is_owing(only_demote=False)
         return stop_all.is_needed() or stop_all.is_unsure(now)
 

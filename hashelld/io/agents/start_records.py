@@ -21,7 +21,7 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 
 _FOLDER: Final = "hashelld.started"
-_LAST_BOOT: Final = "last-boot"
+LAST_BOOT: Final = "last-boot"
 _OWNER: Final = "owner"
 _FLAGS: Final = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC
 
@@ -50,7 +50,7 @@ def inherit_started(
 
 def is_first_since_boot(state: Path, previous: int, counter: int, life: str) -> bool:
     """Is it certain that the daemon before ran in an earlier `life_of_machine`? Notes this one for the next."""
-    file, is_first = state / _LAST_BOOT, False
+    file, is_first = state / LAST_BOOT, False
     with suppress(OSError, *UNDECODABLE):
         noted, noted_life = msgspec.json.decode(content_of(file), type=tuple[int, str])
         is_first = noted == previous and noted_life != life

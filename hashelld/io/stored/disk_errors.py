@@ -7,12 +7,21 @@ from pathlib import Path
 from typing import Final
 
 
-_OF_DISKS: Final = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EIO})
+_OF_DEVICES: Final = frozenset({errno.EIO, errno.ENXIO, errno.ENODATA, errno.ENOLINK, errno.EREMOTEIO})
+"""A read past the cache tells errors of the medium, the link and the target apart."""
+_OF_BROKEN_DISKS: Final = _OF_DEVICES | {errno.EROFS, errno.EUCLEAN, errno.EBADMSG}
+"""The last two mean a damaged file system."""
+_OF_DISKS: Final = _OF_BROKEN_DISKS | {errno.ENOSPC, errno.EDQUOT}
 
 
 def is_disk_error(failure: BaseException | None) -> bool:
     """Is the disk full, read-only or broken?"""
     return getattr(failure, "errno", None) in _OF_DISKS
+
+
+def is_broken_disk(failure: OSError) -> bool:
+    """Is the disk read-only or broken, and not merely full?"""
+    return failure.errno in _OF_BROKEN_DISKS
 
 
 def failure_text(path: Path, failure: Exception) -> str:

@@ -19,7 +19,7 @@ from tests.needs import SYSTEM_PATH
 
 
 _SHUTDOWN, _WITHOUT_FLUSH = 0x8004587D, 2
-"""EXT4_IOC_SHUTDOWN: from then on, the file system answers like one whose device is gone."""
+"""The same for ext4 and XFS: from then on, the file system answers like one whose device is gone."""
 
 
 class SmallDisk:
@@ -58,12 +58,18 @@ class SmallDisk:
         self.run("mount", "-o", "remount,abort", str(self.path))
 
     def lose_device(self) -> None:
-        """Every use of the ext4 fails with EIO."""
+        """Every use of the file system fails with EIO."""
         handle = os.open(self.outside, os.O_RDONLY)
         try:
             fcntl.ioctl(handle, _SHUTDOWN, struct.pack("I", _WITHOUT_FLUSH))
         finally:
             os.close(handle)
+
+    def empty_device(self) -> None:
+        """The device has no blocks any more. The file system does not know it, and still answers from its cache."""
+        self.run("sync", "--file-system", str(self.path))
+        os.truncate(f"{self.path}.image", 0)
+        self.run("sh", "-c", 'losetup --set-capacity "$(findmnt -n -o SOURCE --mountpoint "$0")"', str(self.path))
 
     @contextmanager
     def frozen(self) -> Iterator[None]:
@@ -88,7 +94,7 @@ class SmallDisk:
 
 @contextmanager
 def small_disk(path: Path, kind: str = "tmpfs") -> Iterator[SmallDisk]:
-    """Mount a tmpfs, or an ext4 on a loop device, at this path."""
+    """Mount a tmpfs, or an ext4 or XFS on a loop device, at this path."""
     path.mkdir(parents=True, exist_ok=True)
     command = ["unshare", "--mount", "--propagation", "private", "sh", "-c", "echo; read -r _"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env={"PATH": SYSTEM_PATH}) as holder:
@@ -100,9 +106,9 @@ def small_disk(path: Path, kind: str = "tmpfs") -> Iterator[SmallDisk]:
         else:
             image = f"{path}.image"
             Path(image).write_bytes(b"")
-            os.truncate(image, 16 << 20)
-            disk.run("mkfs.ext4", "-q", image)
-            disk.run("mount", "-o", "loop,errors=remount-ro", image, str(path))
+            os.truncate(image, (300 if kind == "xfs" else 16) << 20)
+            disk.run(f"mkfs.{kind}", "-q", image)
+            disk.run("mount", "-o", "loop" if kind == "xfs" else "loop,errors=remount-ro", image, str(path))
         yield disk
 
 

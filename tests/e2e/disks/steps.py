@@ -23,7 +23,8 @@ ONE, THREE = ("node1",), ("node1", "node2", "node3")
 AGENT = """#!/bin/sh
 node=$OCF_RESKEY_CRM_meta_on_node
 case $1 in
-meta-data) echo '<resource-agent name="Noting"><parameters/><actions/></resource-agent>' ;;
+meta-data) echo '<resource-agent name="Noting"><parameters/>
+    <actions><action name="start" timeout="20s"/></actions></resource-agent>' ;;
 start) : >"{folder}/runs-$node"; echo "start $node" >>"{folder}/deeds" ;;
 stop)
     [ -e "{folder}/runs-$node" ] || exit 0
@@ -60,6 +61,13 @@ def move_to(disk: SmallDisk, daemon: Daemon, what: str = "state") -> None:
 def run_resource(cluster: LoopbackCluster, node: str, more: str = "property stonith-enabled=false") -> None:
     load(cluster[node], f"{RESOURCE}\nlocation home db 100: {node}\n{more}")
     wait_until(lambda: deeds(cluster) == [f"start {node}"] and monitors(cluster) > 1, LIMIT_S, "db runs")
+
+
+def fencing_of(cluster: LoopbackCluster, node: str) -> str:
+    """The configuration of a device that says that it has switched this node off."""
+    (power := cluster.folder / "power").write_text("on")
+    device = f"primitive power stonith:fence_dummy params status_file={power} pcmk_host_list={node}"
+    return f"{device}\nproperty stonith-enabled=true"
 
 
 def load(daemon: Daemon, text: str) -> None:

@@ -25,6 +25,7 @@ from tests.e2e.disks.steps import (
     commit,
     dc_of,
     deeds,
+    fencing_of,
     load,
     move_to,
     run_resource,
@@ -79,10 +80,8 @@ def test_others_take_over_after_the_node_has_stopped_its_resources(
         dc = dc_of(cluster)
         failing = dc if is_dc else next(name for name in THREE if name != dc)
         other = next(name for name in THREE if name != failing)
-        (tmp_path / "power").write_text("on")
-        device = f'primitive power stonith:fence_dummy params status_file={tmp_path}/power pcmk_host_list="{failing}"'
-        fencing = f"{device}\nproperty stonith-enabled={str(has_fencing).lower()}"
-        run_resource(cluster, failing, fencing if has_fencing else fencing.splitlines()[1])
+        fencing = fencing_of(cluster, failing) if has_fencing else "property stonith-enabled=false"
+        run_resource(cluster, failing, fencing)
         fault(disks[failing])
         commit(cluster[other])
         assert "event=node.store-failed" in await_failure(cluster[failing])

@@ -26,6 +26,7 @@ from tests.e2e.disks.steps import (
     commit,
     dc_of,
     deeds,
+    fencing_of,
     load,
     monitors,
     move_to,
@@ -85,8 +86,11 @@ def test_a_freeze_of_20_seconds_only_delays_a_commit_and_a_monitor(tmp_path: Pat
         assert harm(cluster) == before
 
 
+@pytest.mark.needs("fence_dummy")
 def test_a_node_whose_disk_stays_frozen_loses_its_resources_although_their_stops_hang(tmp_path: Path) -> None:
     with serving(tmp_path, is_dc=False, line=WRITES, initdead="8s") as (cluster, node, disk):
+        load(cluster[node], fencing_of(cluster, node))
+        wait_until(lambda: cluster.places("power", node), LIMIT_S, "the device is started", 0.5)
         with disk.frozen():
             await_log(cluster[dc_of(cluster)], f"event=peer.lost peer={node}")
             wait_until(lambda: len(deeds(cluster)) > 1, LIMIT_S, "another node takes over", 0.1)

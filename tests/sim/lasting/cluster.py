@@ -121,6 +121,7 @@ class Cluster:
                 self.kill(node, name)
             if fault.is_of_store and host.daemon is not None:
                 host.daemon.store_failed("I/O error")
+                host.daemon.disk_broke(has_system=fault.symptom is Symptom.ROOT_DISK)
 
     def kill(self, node: NodeId, resource: str) -> None:
         """An instance dies, if it runs."""

@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from hashelld.core.effects import (
+    FALL_SILENT,
     Arm,
     CheckMachine,
+    CutOff,
     DiskRound,
     Effect,
     Exit,
@@ -49,6 +51,7 @@ from hashelld.core.events import (
     Persisted,
     PingAnswered,
     PortRefused,
+    StopsOverdue,
     StoreFailed,
     Woken,
 )
@@ -117,7 +120,7 @@ class Daemon:
         self._wake_ms: Millis | None = None
         self._woken_ms: Millis = 0
         self._spins = 0
-        self.has_store_failed = False
+        self.has_store_failed = self.is_silent = False
         self.node = Node(
             host.local_now, settings, stored, self._timeline.between, planning=Worker(world, host, self.take)
         )
@@ -148,7 +151,7 @@ class Daemon:
 
     def _take_now(self, item: Waiting) -> None:
         """A paused loop leaves the item in its queue."""
-        if self.is_gone:
+        if self.is_gone or (self.is_silent and isinstance(item, Envelope | BeatsHeard)):
             return
         if self._host.is_paused or self._host.is_stuck:
             self._waiting.append(item)
@@ -259,15 +262,10 @@ class Daemon:
     def _perform_one(self, effect: Effect) -> None:  # noqa: C901, PLR0912 - one case an effect
         host, world = self._host, self._world
         match effect:
-            case Send() if isinstance(effect.envelope.body, SELF_CHECKS):
-                world.network.send_check(effect.envelope)
+            case CutOff() if effect == FALL_SILENT:
+                self.is_silent = True
             case Send():
-                _, sequence = self.heartbeats.newest_from(effect.envelope.receiver)
-                envelope = msgspec.structs.replace(effect.envelope, beat=sequence)
-                self._timeline.record(host.name, f"> {type(envelope.body).__name__}", envelope)
-                world.checkers.on_send(host, envelope)
-                world.promises.on_send(host, envelope)
-                world.network.send(envelope)
+                self._send(effect)
             case SetBeat(content=content):
                 self.content = content
                 world.checkers.on_beat(host, content)
@@ -312,6 +310,20 @@ class Daemon:
                 host.daemon_exited(effect.code)
             case _:
                 self._timeline.record(host.name, type(effect).__name__, effect)
+
+    def _send(self, effect: Send) -> None:
+        host, world = self._host, self._world
+        if self.is_silent:
+            return
+        if isinstance(effect.envelope.body, SELF_CHECKS):
+            world.network.send_check(effect.envelope)
+            return
+        _, sequence = self.heartbeats.newest_from(effect.envelope.receiver)
+        envelope = msgspec.structs.replace(effect.envelope, beat=sequence)
+        self._timeline.record(host.name, f"> {type(envelope.body).__name__}", envelope)
+        world.checkers.on_send(host, envelope)
+        world.promises.on_send(host, envelope)
+        world.network.send(envelope)
 
     def _keep(self, effect: Effect) -> None:
         host = self._host
@@ -363,6 +375,21 @@ class Daemon:
             return
         if self._host.disk.has_pending(token, self.persisted):
             self.store_failed("silent for initdead")
+            self._timeline.after(self._settings.deadtime_ms, partial(self._end_patience, token))
+
+    def _end_patience(self, token: int) -> None:
+        if self._host.disk.has_pending(token, self.persisted):
+            self.take(StopsOverdue())
+
+    def disk_broke(self, *, has_system: bool) -> None:
+        """A disk returns errors from now on, and the daemon notices that without a write."""
+        if self.is_gone:
+            return
+        if self.node.is_in_maintenance() and not self.has_store_failed:
+            self._timeline.after(1_000, partial(self.disk_broke, has_system=has_system))
+            return
+        self.store_failed("Input/output error")
+        self._timeline.after(0 if has_system else self._settings.initdead_ms, partial(self.take, StopsOverdue()))
 
     # -- the beat thread
 
@@ -374,7 +401,7 @@ class Daemon:
     def send_beats(self) -> None:
         """Send heartbeats every keepalive, but not when the loop has been stuck for deadtime."""
         host, world = self._host, self._world
-        if host.is_paused or self.content is None:
+        if host.is_paused or self.is_silent or self.content is None:
             return
         now = host.local_now
         if host.is_stuck and now - self._last_turn > self._settings.deadtime_ms:

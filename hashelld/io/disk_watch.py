@@ -1,0 +1,82 @@
+"""Notices a disk that returns errors, also on an idle node: that of the state directory, or that of the system.
+
+It writes nothing, so a full or frozen disk passes. Only errors of a device or file system count: a file that is missing
+or forbidden says nothing about its disk, and neither does a lack of handles, threads or memory.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import mmap
+import os
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from hashelld.io.agents.start_records import LAST_BOOT
+from hashelld.io.calls import Call, Calls
+from hashelld.io.stored.disk_errors import is_broken_disk
+from hashelld.model.ids import Millis
+
+
+_PAUSE_MS: Final = 1_000
+"""The time between two looks. It only sets a pace."""
+_SHELL: Final = "/bin/sh"
+"""Hardly any agent can run without it."""
+
+
+class Broken(NamedTuple):
+    """A disk that returns errors."""
+
+    reason: str
+    has_system: bool
+    """Does it hold the programs that a stop needs?"""
+
+
+class DiskWatch:
+    """Looks in another thread. An error counts when the next look, which follows at once, finds one too."""
+
+    def __init__(self, state: str, calls: Calls) -> None:
+        self._state, self._calls = state, calls
+        self._folder = os.open(state, os.O_PATH | os.O_CLOEXEC)
+        self._is_on_system_disk = False
+        with suppress(OSError):
+            self._is_on_system_disk = os.fstat(self._folder).st_dev == Path(_SHELL).stat().st_dev
+        self._call: Call[None] = Call.ended(None)
+        self._due_ms: Millis = 0
+        self._suspected: Broken | None = None
+        self._confirmed: Broken | None = None
+
+    def broken(self, now: Millis) -> Broken | None:
+        """What the last two looks have found. Call it in every turn of the loop."""
+        is_in_doubt = self._suspected is not None and self._confirmed is None
+        if self._call.has_ended and (is_in_doubt or now >= self._due_ms):
+            self._call, self._due_ms = self._calls.begin(self._look), now + _PAUSE_MS
+        return self._confirmed
+
+    def close(self) -> None:
+        """Free the handle, without waiting for a look."""
+        os.close(self._folder)
+
+    def _look(self) -> None:
+        found = None
+        if error := self._error_of(_SHELL, os.O_RDONLY):
+            found = Broken(f"{_SHELL}: {error}", has_system=True)
+        elif error := self._error_of(LAST_BOOT, os.O_RDWR):  # This fails on a file system that has turned read-only.
+            found = Broken(f"{self._state}: {error}", self._is_on_system_disk)
+        self._confirmed = None if self._suspected is None else found
+        self._suspected = found
+
+    def _error_of(self, path: str, access: int) -> str:
+        """Read a block past the cache. A file system does not know that its device is gone until it needs it."""
+        try:
+            handle = os.open(path, access | os.O_CLOEXEC, dir_fd=self._folder)
+            try:
+                fcntl.fcntl(handle, fcntl.F_SETFL, os.O_DIRECT)
+                with mmap.mmap(-1, mmap.PAGESIZE) as aligned:
+                    os.readv(handle, [aligned])
+            finally:
+                os.close(handle)
+        except OSError as failure:
+            return str(failure.strerror) if is_broken_disk(failure) else ""
+        return ""
