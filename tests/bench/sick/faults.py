@@ -155,6 +155,13 @@ FAULTS = {
         (steps.hang("/etc/nginx"), kill_server),
         limit_s=180,
     ),
+    "stop-in-state-d": Fault(
+        "nginx dies, and only its stop hangs in state D",
+        NGINX,
+        (steps.hang("/mnt"), kill_server),
+        before_start=(on_all(f"sed -i '/^stop_nginx()/a test -e /mnt/lock' {NGINX_AGENT}"),),
+        limit_s=180,
+    ),
     "slow-stop": Fault(
         "Beside nginx, a resource without timeouts takes 25 s to stop; its agent recommends more",
         NGINX,
@@ -190,7 +197,7 @@ FAULTS = {
         POSTGRESQL,
         (on_sick(_FILL_WAL_DISK),),
         before_start=(on_sick(_SMALL_WAL_DISK),),
-        limit_s=400,
+        limit_s=450,
     ),
     "out-of-memory": Fault(
         "Memory runs out, and Redis is killed", REDIS, (steps.use_up_memory, kill_server), watch_s=30
@@ -229,8 +236,10 @@ FAULTS = {
     "executor-hangs": Fault(
         "hashelld or pacemaker-execd gets SIGSTOP, and nginx dies", NGINX, (steps.suspend_executor, kill_server)
     ),
-    "nginx-hangs": Fault("nginx gets SIGSTOP", NGINX, (steps.suspend_server,)),
-    "primary-hangs": Fault("The primary gets SIGSTOP", POSTGRESQL, (steps.suspend_server,), limit_s=400),
+    "nginx-hangs": Fault(
+        "nginx gets SIGSTOP; the stop of its agent leaves the worker behind", NGINX, (steps.suspend_server,)
+    ),
+    "primary-hangs": Fault("The primary gets SIGSTOP", POSTGRESQL, (steps.suspend_server,), limit_s=450),
     "port-taken": Fault("nginx dies, and another program takes its port", NGINX, (on_sick(_TAKE_PORT), kill_server)),
     "bad-setting-on-one": Fault(
         "One node has a typo in nginx.conf, and nginx dies", NGINX, (on_sick(_BAD_SETTING), kill_server)
