@@ -22,6 +22,8 @@ class Block(msgspec.Struct, frozen=True, kw_only=True):
     """False: it, or a member of its group, is active on several nodes, and multiple-active is block."""
     is_paused: bool
     """It is also unmanaged by choice."""
+    spared: tuple[str, ...] = ()
+    """The nodes that try its failed stop again, and are fenced only for a gain."""
 
 
 def blocks_in(situation: Situation) -> dict[str, Block]:
@@ -31,7 +33,10 @@ def blocks_in(situation: Situation) -> dict[str, Block]:
         if not item.is_blocked:
             continue
         failed = {one.operation for one in item.failures.values() if not one.is_ignored}
-        block = Block(reason=item.block_reason, has_failed=bool(failed), is_paused=is_paused(situation, item))
+        spared = tuple(map(situation.node_id, item.spared_on))
+        block = Block(
+            reason=item.block_reason, has_failed=bool(failed), is_paused=is_paused(situation, item), spared=spared
+        )
         if (not block.is_paused or "stop" in failed) and (block.has_failed or item.base_id not in found):
             found[item.base_id] = block
     return found

@@ -7,7 +7,7 @@ from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings
 from hashelld.agents.signs import MarkedSign, Sign, address_sign, pid_files, process_sign
 from hashelld.model.action import Action
 from hashelld.model.floating import ADDRESS
-from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, ActionResult
+from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, REFUSALS, ActionResult
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.unsupported import never_run
@@ -62,6 +62,14 @@ def last_words(action: Action, stdout: str, stderr: str) -> str:
     """The part of an agent's output that may say why it has failed."""
     is_device = action.agent is not None and action.agent.standard == "stonith"
     return fence.reason_of(stdout, stderr) if is_device else ocf.last_words(stdout, stderr)
+
+
+def refusal_of(action: Action, rc: int | None, stdout: str, stderr: str, exists: Exists) -> tuple[int, str] | None:
+    """The code and the words of a script that has refused to work. systemd always tells the state of a unit."""
+    if not rc or _standard(action, exists) in ("systemd", "stonith"):
+        return None
+    code, _ = interpret(action, rc, stdout, stderr, exists)
+    return (code, ocf.last_words(stdout, stderr)) if code in REFUSALS else None
 
 
 def sign_of(action: Action, result: ActionResult, stdout: str, exists: Exists = exists_nowhere) -> Sign | None:

@@ -46,6 +46,10 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Resources that it has reported as stopped, but that a live migration may have brought here since."""
     unstoppable: tuple[ResourceId, ...] = ()
     """Primitives whose stop still fails here after several fencings. They are blocked, and it is not fenced again."""
+    fenced_for: dict[ResourceId, int] = {}
+    """The primitives for whose failed stops it was fenced last, with the times of the failures."""
+    keeps_holds: bool = False
+    """Its daemon is of 0.3.0 or older, and does not know `Action.ends_hold`."""
     lacks_pauses: bool = False
     """Its daemon is of 0.1, which cannot slow down a row of failures. So nothing is tried again here."""
     was_fenced: bool = False
@@ -106,6 +110,8 @@ class Unmanaged(msgspec.Struct, frozen=True, omit_defaults=True):
     """The probes that are due: for each resource, the nodes that have not answered yet."""
     leaving: tuple[NodeId, ...] = ()
     """The nodes that want to leave, and whose probes have become due for that reason."""
+    resumed: tuple[ResourceId, ...] = ()
+    """In the DC's summary: those of `resources` that are managed again, and only lack probes."""
 
 
 class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

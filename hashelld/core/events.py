@@ -106,6 +106,15 @@ class SignGone(msgspec.Struct, frozen=True):
     sign: Sign
     reason: str
     """What has happened, for the log."""
+    is_main: bool = True
+    """False: the resource has several processes, and its first one lives."""
+
+
+class SignFound(msgspec.Struct, frozen=True):
+    """The search for the processes of a `Watch` has found one."""
+
+    resource: ResourceId
+    sign: Sign
 
 
 class LinkBack(msgspec.Struct, frozen=True):
@@ -225,6 +234,7 @@ Event = (
     | DiskFailed
     | AgentEnded
     | SignGone
+    | SignFound
     | LinkBack
     | PingAnswered
     | SbdSeen

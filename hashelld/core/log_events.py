@@ -124,6 +124,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "agent.callable": (Level.INFO, "an agent that could not be run can be run again"),
     "agent.tolerated": (Level.WARNING, "a monitor failed, but not more often than monitor-retries allows"),
     "agent.refused": (Level.ERROR, "an agent cannot be run; the reason"),
+    "watch.still-running": (Level.WARNING, "a forced cleanup did not count a resource as stopped: its process runs"),
     "watch.noticed": (Level.INFO, "something that a resource needs has gone: its monitor runs at once"),
     "watch.link-back": (Level.INFO, "an address has its link again: its failures on this node are cleared"),
     "fence.requested": (Level.WARNING, "the DC has decided to fence a node"),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hashelld.agents.kinds import Read
+from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.core.alerts.alerts import Alerts
 from hashelld.core.attributes.shared import SharedAttributes
 from hashelld.core.clients.access_tokens import AccessTokens
@@ -33,7 +34,7 @@ from hashelld.core.self_check.shared import SelfChecks
 from hashelld.core.settings import Settings
 from hashelld.core.slowness import Slowness
 from hashelld.core.state import Draw, NodeState
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.takeover.priority_delay import claim_delay_ms
 
 
@@ -55,7 +56,7 @@ class Machines:
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
         inherited = with_secrets(stored.started, (stored.checkpoint, stored.entries))
-        self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited)
+        self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited, self._is_unmanaged)
         self.pills = Pills(state)
         self.delegates = Delegates(state, self._is_joined)
         self.fencer = Fencer(
@@ -72,6 +73,11 @@ class Machines:
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
         self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills))
         self.moves = Moves(state, self._last_node)
+
+    def _is_unmanaged(self, resource: ResourceId) -> bool:
+        told = last_summary(self.role.summary).unmanaged
+        is_told = resource in told.resources and resource not in told.resumed
+        return is_told or is_in_maintenance(self.state.log.cib, self.state.node)
 
     def _unread(self, node: NodeId) -> str:
         return self.pills.objection(node)

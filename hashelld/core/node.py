@@ -37,6 +37,7 @@ from hashelld.core.events import (
     PingAnswered,
     PortRefused,
     SbdSeen,
+    SignFound,
     SignGone,
     StopsOverdue,
     StoreFailed,
@@ -265,7 +266,7 @@ class Node:
                 self.leaving.are_stops_overdue = True
             case DiskRead() | DiskFailed():
                 machines.election.on_disk(now, event)
-            case AgentEnded() | SignGone() | LinkBack():
+            case AgentEnded() | SignGone() | SignFound() | LinkBack():
                 self._on_agent(now, event)
             case PingAnswered():
                 state.ping_nodes.on_answered(event.address, event.sent_ms)
@@ -341,10 +342,12 @@ class Node:
         if addresses:
             self.state.emit(Announce(addresses))
 
-    def _on_agent(self, now: Millis, event: AgentEnded | SignGone | LinkBack) -> None:
+    def _on_agent(self, now: Millis, event: AgentEnded | SignGone | SignFound | LinkBack) -> None:
         machines, wall_ms = self.machines, now + self.state.wall_offset_ms
         if isinstance(event, SignGone):
             self._on_lrm(now, machines.lrm.on_sign_gone(now, wall_ms, event))
+        elif isinstance(event, SignFound):
+            machines.lrm.watches.on_found(event)
         elif isinstance(event, LinkBack):
             # Otherwise the restart of a switch would ban the address from one node after the other, for good.
             self.state.note("watch.link-back", resource=event.resource, interface=event.interface)

@@ -15,7 +15,7 @@ LEFT_RUNNING: Final = "left-running"
 INTERVAL_ORIGIN: Final = "interval_origin"
 """Key in the meta of a recurring monitor: its interval-origin, as it is written."""
 UNWATCHED: Final = "unwatched"
-"""Key in the meta of a recurring monitor: its resource has `watch=false`."""
+"""Key in the meta of an operation: its resource has `watch=false`."""
 MONITOR_RETRIES: Final = "monitor_retries"
 """Key in the meta of a recurring monitor: the monitor-retries of its resource."""
 FINAL_STOP: Final = "final-stop"
@@ -77,6 +77,8 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The DC sets this when it orders the action; plans do not have it."""
     is_precaution: bool = False
     """Also set by the DC: a probe of what is known to be stopped. A node that lacks the agent may answer "stopped"."""
+    ends_hold: bool = False
+    """A stop or demote for which a recovery waits. If the agent does not answer it, it fails."""
 
     @property
     def label(self) -> str:

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.pattern import pattern
 from hashelld.model.resource import Agent
 
@@ -63,6 +63,9 @@ OCF_RUNNING_PROMOTED = 8
 OCF_FAILED_PROMOTED = 9
 CANNOT_RUN = frozenset({OCF_ERR_ARGS, OCF_ERR_INSTALLED})
 """From a probe, these mean that the resource is stopped, and cannot run on this node."""
+REFUSALS: Final = CANNOT_RUN | {OCF_ERR_CONFIGURED}
+PROVEN_MS: Final[Millis] = 30_000
+"""A resource that has worked for so long since its start is in no loop. That depends on services, not on timers."""
 LAST_WORDS: Final = "; its last words: "
 """In the reason of an operation that timed out, this stands before its last output. Other nodes match the text."""
 
@@ -131,7 +134,7 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     def finds_stopped(self) -> bool:
         """Is this a probe or monitor that shows that the resource is not running?
 
-        A missing program shows this only to a probe: a resource that was started may run on without its files.
+        A refusal shows this only for a probe, and hashelld reports none for what has run (`core.lrm.meanings`).
         """
         if self.operation != "monitor":
             return False

@@ -331,7 +331,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "fence-hung-primary",
         "false",
         "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
-        "instance. Not with Pacemaker.",
+        "instance. After another failure, the first timeout counts. Not with Pacemaker.",
     ),
     _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _text(
@@ -413,7 +413,7 @@ OPERATION_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "on-fail",
         "restart",
         "restart ignore block stop demote fence standby restart-container",
-        "What to do if the operation fails (default: restart; for stop: fence).",
+        "What to do if the operation fails (default: restart; for stop: fence, on hashelld only for a gain).",
     ),
     _enum(
         "role",

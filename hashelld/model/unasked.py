@@ -17,6 +17,11 @@ BARRED: Final = "cannot-start"
 UNPROBED: Final = "cannot-probe"
 """The node has not started the resource, but cannot tell whether somebody else has. `rc` is 5 if a file is gone."""
 MARKS: Final = frozenset({HELD, BARRED, UNPROBED})
+REFUSES: Final = "refuses to work, with code"
+"""So begins the reason if the agent could be called."""
+
+NOTIFY_TIMED_OUT: Final = "notify-timed-out"
+"""Reported in the same way, for a primary whose monitor has failed. Notifications have no results."""
 
 TRIAL: Final = "meta-data"
 """The operation that shows whether an OCF agent can be called with some parameters. It changes nothing."""
@@ -37,4 +42,6 @@ def is_not_run(answer: ActionResult) -> bool:
 
 def mark_text(mark: ActionResult, node: str) -> str:
     """What a mark says, as a clause about its resource."""
+    if mark.reason.startswith(REFUSES):
+        return f"its agent on {node} {mark.reason}"
     return f"{node} cannot call its agent ({mark.reason})"

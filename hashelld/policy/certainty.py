@@ -21,6 +21,7 @@ from hashelld.model.history import (
     Role,
 )
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.unasked import HELD
 from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.on_fail import on_fail_of
 from hashelld.policy.history.read_all import observe
@@ -100,6 +101,8 @@ class _Judge:
     def _role(self, item: Item, at: int) -> Role | None:
         """Its state on a node where it counts as active; None: it may have ended, or not have begun."""
         if self._situation.node_id(at) in self._unseen:
+            return None
+        if any(one.operation == HELD for one in item.results.get(at, ())):
             return None
         last = self._cancelled_failure(item, at)
         if last is not None:

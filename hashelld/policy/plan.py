@@ -16,6 +16,7 @@ from hashelld.policy.actions.notifications import add_notifications, complete_no
 from hashelld.policy.actions.start_stop import add_actions
 from hashelld.policy.active import observed
 from hashelld.policy.crash_loops import keep_seats
+from hashelld.policy.gains import Choices, avoid, choose
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.ordering.between_items import add_orderings
@@ -48,6 +49,7 @@ class Plan:
     """A transition, with the data that explains it."""
 
     __slots__ = (
+        "_choices",
         "_drawn",
         "_resting",
         "_rounds",
@@ -65,10 +67,29 @@ class Plan:
     transition: Transition
 
     def __init__(
-        self, view: ClusterView, ledger: Ledger | None = None, resting: Mapping[str, Resting] | None = None
+        self,
+        view: ClusterView,
+        ledger: Ledger | None = None,
+        resting: Mapping[str, Resting] | None = None,
+        trial: Choices | None = None,
     ) -> None:
         """With `resting`, the plan may be wrong: `Planner` finds that out."""
         self._resting, self._rounds = resting, 0
+        self._settle(view, ledger, trial or Choices())
+        if trial is not None:
+            return
+        chosen = choose(self.situation, self.transition, self._try)
+        if chosen != Choices():
+            self._settle(view, ledger, chosen)
+        elif self.situation.wake_ms != self.transition.wake_ms:
+            self.transition = replace(self.transition, wake_ms=self.situation.wake_ms)
+
+    def _try(self, view: ClusterView, choices: Choices) -> tuple[Situation, Transition]:
+        made = Plan(view, None, self._resting, choices)
+        return made.situation, made.transition
+
+    def _settle(self, view: ClusterView, ledger: Ledger | None, choices: Choices) -> None:
+        self._choices = choices
         held: dict[str, str] = {}
         broken: frozenset[str] = frozenset()
         self._drawn: frozenset[str] = frozenset()
@@ -131,10 +152,13 @@ class Plan:
     ) -> tuple[Situation, Colocations]:
         self._rounds += 1
         situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
+        for node in situation.nodes:
+            node.is_fencing_useful = node.id in self._choices.fenced
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
         note_old_copies(situation)
         if has_marks:
-            heed_marks(situation, self._waiting)
+            heed_marks(situation, self._waiting, self._choices.released)
+        avoid(situation, self._choices.avoided)
         resume_restarts(situation)
         keep_seats(situation)
         for item in situation.primitives() if retries else ():

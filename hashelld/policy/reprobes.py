@@ -64,7 +64,7 @@ def _follow(situation: Situation) -> tuple[Unmanaged, dict[ResourceId, _Places]]
     due: dict[ResourceId, _Places] = {}
     for name, items in _by_name(situation).items():
         owed = released.union(before.probes.get(name, ()))
-        is_unmanaged = not all(item.is_managed or item.why_held or item.why_unasked for item in items)
+        is_unmanaged = not all(item.is_managed or item.why_held or item.why_unasked or item.spared_on for item in items)
         if name in before.probes and _is_busy(_places(situation, items, owed)):
             is_unmanaged = name in were_unmanaged  # A pending probe hides the one before it, which may decide this.
         if is_unmanaged:

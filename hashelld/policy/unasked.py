@@ -1,12 +1,12 @@
 """What a plan does about nodes that cannot call an agent (hashelld-safety(7), "Could not ask" is no answer).
 
 A resource that such a node runs is stuck: it stays, and so does what it needs, or what could only move with it.
-Any other avoids the node.
+That ends when it has failed, or when a recovery waits for it (`gains`). Any other resource avoids the node.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
@@ -20,14 +20,21 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 
 
-def heed_marks(situation: Situation, waiting: Mapping[str, str]) -> None:
+def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Collection[tuple[str, str]]) -> None:
     """Hold or ban the resources that have a mark, and hold those of `waiting_to_move`. Call it after `observe`."""
     for name, text in waiting.items():
         _hold(situation.by_id[name], text)
     for item, node, mark in _marked(situation):
         text, is_active = mark_text(mark, node.id), node.index in item.active
         if mark.operation == HELD and item.is_managed and (is_active or node.index in _to_stop(item)):
-            _hold(item, text)
+            failure = item.failures.get(node.index)
+            if node.view is not None and node.view.keeps_holds:
+                _hold(item, text)
+            elif (failure is not None and not failure.is_ignored) or (item.history_id, node.id) in released:
+                item.released_on += (node.index,)
+            else:
+                item.awaits_answer_on += (node.index,)
+                _hold(item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
             ban(item, node.index, text)
 

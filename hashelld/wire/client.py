@@ -98,6 +98,8 @@ class Cleanup(msgspec.Struct, frozen=True, tag="cleanup"):
     node: NodeId | None = None
     is_refresh: bool = False
     """Without a resource: also those that have not failed. An older daemon drops this; see `Done.is_refreshed`."""
+    is_confirmed: bool = False
+    """With a node: the resource, or without one all that were deleted, was stopped there by hand."""
 
 
 FENCE_OPERATIONS: Final = ("off", "reboot")

@@ -41,6 +41,8 @@ LARGE_PACKETS: Final = "large-packets"
 """It takes padded beats, and answers a padded `Pulse`."""
 RETRIES: Final = "monitor-retries"
 """It carries out the meta attribute of this name."""
+ENDS_HOLDS: Final = "ends-holds"
+"""It obeys `Action.ends_hold`."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -57,6 +59,7 @@ FEATURES: Final = frozenset(
         COMMAND_RECORDS,
         DEVICE_CALLS,
         DIFFERENCES,
+        ENDS_HOLDS,
         FORECASTS,
         LARGE_PACKETS,
         RETRIES,

@@ -24,3 +24,5 @@ class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     is_promoted: bool = False
     is_doubtful: bool = False
     """The start, the first probe or a stop has failed, so a parameter may be wrong."""
+    has_worked: bool = True
+    """False: no operation has shown it running."""

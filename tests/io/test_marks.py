@@ -15,6 +15,7 @@ from hashell.client.processes import processes_of
 from hashelld.agents.signs import MarkedSign, pid_files
 from hashelld.config.marks import MARK_HANDLE
 from hashelld.core.effects import RunAgent, Watch
+from hashelld.core.events import SignFound, SignGone
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.signs import Signs
 from hashelld.io.clock import Clock
@@ -37,6 +38,7 @@ class Node:
         self._folder, self._stack = folder, stack
         journal = stack.enter_context(closing(Journal(str(folder), Clock())))
         self._agents = stack.enter_context(closing(Processes(journal)))
+        self.events: list[SignGone | SignFound] = []
         self.signs = stack.enter_context(closing(Signs(OpenFiles(), str(folder))))
 
     def start(self, script: str, resource: ResourceId | None = WEB) -> int:
@@ -68,7 +70,9 @@ class Node:
 
     def _reasons(self) -> list[str]:
         assert select.select([self.signs], [], [], LIMIT_S)[0]
-        return [event.reason for event in self.signs.on_ready()]
+        events = self.signs.on_ready()
+        self.events += events
+        return [event.reason for event in events if isinstance(event, SignGone)]
 
 
 @pytest.fixture
@@ -87,6 +91,15 @@ def test_a_server_that_drops_its_environment_or_its_files_is_watched(node: Node,
     pid = node.serve(script)
     node.watch(pid)
     node.kill(pid)
+
+
+@pytest.mark.parametrize("dying", [0, 1])
+def test_only_the_first_process_of_a_resource_is_its_main_one(node: Node, dying: int):
+    pids = node.serve(), node.serve()
+    node.watch(pids[1])
+    node.kill(pids[dying])
+    assert node.events[0] == SignFound(WEB, MarkedSign())
+    assert [one.is_main for one in node.events if isinstance(one, SignGone)] == [not dying]
 
 
 def test_a_crash_test_finds_a_server_without_an_environment(node: Node):

@@ -124,13 +124,17 @@ def resource_cleanup(
 
     The cluster then probes the resources to find out where they are running. By default, the command applies to all
     resources that have failed, on all nodes. You can also give just a node.
+
+    If you have stopped or removed a service by hand because its agent no longer works, name its node and add `--force`.
+    It then counts as stopped there, unless the node still sees its process. Without a resource, this applies to deleted
+    resources. If the service is still running, it may then run twice.
     """
     meant, node = _meant(session, resource, node)
     names = (meant,) if meant else _failed(session, node)
     session.running.goals = tuple(Goal(Want.RUNNING, name, is_implied=True, is_cleaned=True) for name in names)
     if session.options.wait and session.client.has_cluster:
         session.running.before = session.status()
-    done = session.expect(Cleanup(meant, node), Done)
+    done = session.expect(Cleanup(meant, node, is_confirmed=session.options.is_forced_by_user), Done)
     if wait or session.options.wait:
         settle(session)
     where = f" on {node}" if node else ""

@@ -155,14 +155,15 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
     status, nodes = session.status(), {name: active_nodes(session, name) for name in names}
     try:
         carry_out(session, stop, "", wait=True)
-        if found := troubles(session):
-            raise Failed("\n".join((f"{listed(names)} {'were' if names[1:] else 'was'} not restarted:", *found)))
+        found = troubles(session)
     finally:
         now = session.applied().cib
-        session.commit(tuple(edit for name in names for edit in with_meta(now, name, _ROLE, roles[name])))
+        _take_back(session, tuple(edit for name in names for edit in with_meta(now, name, _ROLE, roles[name])))
     settle(session)
     for name in names:
-        _tell_fencing(session, name, nodes[name], status)
+        _tell_fencing(session, name, nodes[name], status)  # A failed stop fences only when the start is due.
+    if found:
+        raise Failed("\n".join((f"{listed(names)} {'were' if names[1:] else 'was'} not restarted:", *found)))
     text = "\n".join(f"{name} was restarted; it runs {whereabouts(session, name)}." for name in names)
     return Message(text=text, data={"resource": names[0], "resources": list(names)})
 
@@ -183,12 +184,21 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     finally:
         session.forget()
         if session.applied().cib.find(name) is not None:
-            session.commit((Delete(name),))
+            _take_back(session, (Delete(name),))
     settle(session, session.running.committed)
     _tell_fencing(session, resource, (node,), status)
     if node not in active_nodes(session, resource):
         complain(session, f"{resource} has not started on {node} again; it runs {whereabouts(session, resource)}.")
     return Message(text=f"{resource} was restarted on {node}.", data={"resource": resource, "node": node})
+
+
+def _take_back(session: Session, edits: tuple[Edit, ...]) -> None:
+    """End the stop without a question, even if the start gets a node fenced: the service must not stay stopped."""
+    given, session.options.is_force_given = session.options.is_force_given, True
+    try:
+        session.commit(edits)
+    finally:
+        session.options.is_force_given = given
 
 
 def _tell_fencing(session: Session, resource: ResourceId, nodes: Collection[str], before: StatusIs) -> None:

@@ -12,14 +12,17 @@ from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, is_planned, service_of
 from hashell.views.times import local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
+from hashelld.cib.properties import properties
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.cib.unsupported import unsupported
 from hashelld.model.duration import format_duration
+from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.score import INFINITY
+from hashelld.model.unasked import HELD
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
@@ -146,9 +149,20 @@ def blocked_by_failure(facts: Facts) -> Iterator[Finding]:
         parts = [one for one in facts.instances if one.resource == name]
         if parts and block.has_failed:
             is_missed = any(_is_down(facts, one) or _is_in_doubt(facts, one) for one in parts)
-            text = f"{name} is blocked: {block.reason}. The cluster does not stop, restart or move it"
-            text += f": fix the cause, then run resource cleanup {name}"
+            text = f"{name} is blocked: {block.reason}. {_while_blocked(facts, name)}"
             yield _about(name, parts, CRITICAL, "stopped" if is_missed else "blocked", "BLOCKED", text)
+
+
+def _while_blocked(facts: Facts, name: str) -> str:
+    nodes = facts.blocks[name].spared
+    if not nodes:
+        return f"The cluster does not stop, restart or move it: fix the cause, then run resource cleanup {name}"
+    if fenced := [node for node in nodes if node in facts.status.fencing]:
+        return f"The cluster fences {listed(fenced)} for that"
+    text = "The stop is tried again"
+    if properties(facts.cib).has_fencing:
+        text += "; a node is fenced only if that lets a service start elsewhere"
+    return f"{text}. Fix the cause, then run resource cleanup {name}"
 
 
 def not_running(facts: Facts) -> Iterator[Finding]:
@@ -303,6 +317,10 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
         first = running[0].resource
         if first in facts.waiting.to_be_promoted:
             continue  # The finding of the ticket tells it.
+        if nodes := _held_primaries(facts, first):
+            text = f"it is not known whether {name} is still promoted on {listed(nodes)}"
+            yield _about(name, running, CRITICAL, "unknown", "UNKNOWN", text)
+            continue
         goal = facts.prospects.planned(first, is_promoted=True)
         is_meant = first not in outages and name not in outages and _is_calm(facts, parts)
         if goal and is_meant and _is_working(facts):
@@ -315,6 +333,16 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
         why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first) or _awaited_fencing(facts)
         text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"
         yield replace(_about(name, running, CRITICAL, "stopped", "DOWN", text), advice=_last_resort(first, why))
+
+
+def _held_primaries(facts: Facts, primitive: str) -> list[str]:
+    """The nodes on which it was promoted when its agent last answered."""
+    marks = ((view, one) for view in facts.status.nodes for one in view.status.operations if one.operation == HELD)
+    return [
+        view.node
+        for view, mark in marks
+        if view.online and mark.rc == OCF_RUNNING_PROMOTED and without_number(mark.resource) == primitive
+    ]
 
 
 def _last_resort(primitive: str, why: str) -> str:

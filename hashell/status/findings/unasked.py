@@ -7,6 +7,7 @@ from typing import Final
 
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts
+from hashelld.cib.properties import properties
 from hashelld.model.history import OCF_ERR_INSTALLED
 from hashelld.model.ids import without_number
 from hashelld.model.unasked import BARRED, HELD, MARKS, UNPROBED, mark_text
@@ -28,6 +29,15 @@ def unasked(facts: Facts) -> Iterator[Finding]:
             advice = f"correct that on {view.node}; the cluster then goes on by itself"
             if mark.operation == HELD and mark.reason.startswith("secret"):
                 text += f". If you have configured another secret instead: resource cleanup {name}"
+            if mark.operation == HELD:
+                text += _ways_out(facts, name, view.node)
             elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
                 text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, view.node, advice=advice)
+
+
+def _ways_out(facts: Facts, name: str, node: str) -> str:
+    """A deleted resource cannot be named in a command."""
+    where = node if facts.cib.find(name) is None else f"{name} {node}"
+    text = f". To give it up, stop it by hand in maintenance mode, then: resource cleanup {where} --force"
+    return f"{text}. To force a failover: node fence {node}" if properties(facts.cib).has_fencing else text

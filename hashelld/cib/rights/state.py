@@ -61,7 +61,9 @@ def _seen(view: NodeView, rights: Rights) -> NodeView | None:
         past_failures=tuple(one for one in status.past_failures if reader.operation(one)),
     )
     if is_own:
-        return replace(view, unstoppable=tuple(filter(resources.__contains__, view.unstoppable)), status=seen)
+        unstoppable = tuple(filter(resources.__contains__, view.unstoppable))
+        fenced_for = {name: at_ms for name, at_ms in view.fenced_for.items() if name in resources}
+        return replace(view, unstoppable=unstoppable, fenced_for=fenced_for, status=seen)
     is_empty = not (seen.operations or seen.failures or seen.attributes or seen.agents)
     if is_empty:
         return None

@@ -41,7 +41,7 @@ from hashelld.core.effects import Effect, Level
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.agent_log import move_notes
 from hashelld.core.lrm.lrm import Lrm
-from hashelld.core.lrm.member import CLEANUP, REFRESH, asks_refresh
+from hashelld.core.lrm.member import CLEANUP, CONFIRMED, REFRESH, asks_refresh
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
 from hashelld.core.relations import Relations
@@ -574,15 +574,15 @@ class Controller:
             if self.nodes.is_joined(action.node):
                 self._state.send(action.node, Order(call, action))
 
-    def clean_up(
-        self, now: Millis, resource: ResourceId | None, nodes: tuple[NodeId, ...], *, is_refresh: bool = False
-    ) -> None:
+    def clean_up(self, now: Millis, resource: ResourceId | None, nodes: tuple[NodeId, ...], kind: str = "") -> None:
         """Have these nodes forget failures and history, so that resources are probed again; see `Lrm.cleanup`."""
-        meta = {REFRESH: "true"} if is_refresh else {}
+        meta = {kind: "true"} if kind else {}
         action = Action(kind=ActionKind.CLEAR_FAILURES, operation=CLEANUP, resource=resource, meta=meta)
         for node in nodes:
             if node == self._state.node:
-                self.on_own(now, [*self._lrm.cleanup(resource, is_refresh=is_refresh)])
+                if kind == CONFIRMED:
+                    self._lrm.confirm_stopped(now, now + self._state.wall_offset_ms, resource)
+                self.on_own(now, [*self._lrm.cleanup(resource, is_refresh=kind == REFRESH)])
                 continue
             addressed = msgspec.structs.replace(action, node=node)
             call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now), is_sent=True)

@@ -47,7 +47,7 @@ from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.model.unasked import HELD
 from hashelld.policy.graph import Transition
-from hashelld.wire.features import FORECASTS
+from hashelld.wire.features import ENDS_HOLDS, FORECASTS
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -538,6 +538,7 @@ class ClusterNodes:
                 online=True,
                 is_leaving=leaving,
                 fence_requested=wanted_off,
+                keeps_holds=not state.membership.shares(node, ENDS_HOLDS),
                 lacks_pauses=is_old,
                 status=status,
             )

@@ -37,7 +37,8 @@ class Reprobes:
             name: {node: before.get(name, {}).get(node, newest_call) for node in nodes}
             for name, nodes in unmanaged.probes.items()
         }
-        self.told = _joined(unmanaged, Unmanaged(tuple(self._due)))
+        resumed = tuple(sorted(self._due.keys() - set(unmanaged.resources)))
+        self.told = replace(_joined(unmanaged, Unmanaged(resumed)), resumed=resumed)
 
     def on_probed(self, resource: ResourceId, node: NodeId, call: int) -> bool:
         """A probe was answered. Returns whether the newest plan has left anything out for the sake of probes."""

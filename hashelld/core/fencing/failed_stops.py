@@ -35,8 +35,19 @@ def count_fencing(state: NodeState, status: NodeStatus, *, may_stay_off: bool) -
     before = {} if known is None else known.times
     times = {name: before.get(name, 0) + 1 for name in sorted(failed)}
     is_last = may_stay_off and max(times.values()) >= FENCINGS_TOLERATED
-    counted = StopFencings(times=before | times, incarnation=incarnation, stays_off=is_last)
+    stops = (one for one in status.operations if one.operation == "stop" and one.is_failed)
+    last_ms = {without_number(one.resource): one.ended_ms for one in stops}
+    counted = StopFencings(times=before | times, incarnation=incarnation, stays_off=is_last, last_ms=last_ms)
     state.absences.write_stop_fencings(state.epoch.number, status.node, counted)
+
+
+def forgive(state: NodeState, nodes: Iterable[NodeId], resource: ResourceId | None) -> None:
+    """After a cleanup, a resource (None: each) has no longer just failed on the nodes that were fenced for it."""
+    for node in nodes:
+        known = state.absences.stop_fencings(node)
+        if known is not None and known.last_ms:
+            kept = {name: at_ms for name, at_ms in known.last_ms.items() if resource not in (None, name)}
+            state.absences.write_stop_fencings(state.epoch.number, node, replace(known, last_ms=kept))
 
 
 def stays_off(state: NodeState, node: NodeId) -> bool:
@@ -56,7 +67,8 @@ def with_unstoppable(state: NodeState, now: Millis, view: NodeView) -> NodeView:
     times = {name: count for name, count in known.times.items() if name not in ended}
     if times != known.times:
         state.absences.write_stop_fencings(state.epoch.number, node, replace(known, times=times) if times else None)
-    return replace(view, unstoppable=tuple(sorted(name for name in failed if times.get(name, 0) >= FENCINGS_TOLERATED)))
+    unstoppable = tuple(sorted(name for name in failed if times.get(name, 0) >= FENCINGS_TOLERATED))
+    return replace(view, unstoppable=unstoppable, fenced_for=known.last_ms)
 
 
 def told_of_failed_stops(state: NodeState, views: Iterable[NodeView]) -> Iterator[str]:

@@ -15,13 +15,11 @@ from hashelld.core.backoff import backoff_ms
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.statuses.table import operation_of
 from hashelld.model.action import Action
-from hashelld.model.history import ActionResult
+from hashelld.model.history import PROVEN_MS, ActionResult
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.differences import Operation
 
 
-PROVEN_MS: Final[Millis] = 30_000
-"""A resource that has worked for so long since its start is in no loop. That depends on services, not on timers."""
 FIRST_PAUSE_MS: Final[Millis] = 1_000
 """The pause after the second failure in a row; each further one doubles it. It spares the machine, not the network."""
 

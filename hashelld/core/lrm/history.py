@@ -13,6 +13,7 @@ from hashelld.core.lrm.started import Started
 from hashelld.core.statuses.table import StatusTable, operation_of
 from hashelld.model.action import Action
 from hashelld.model.history import (
+    OCF_RUNNING_PROMOTED,
     ActionResult,
     FailureCount,
     NodeStatus,
@@ -20,11 +21,13 @@ from hashelld.model.history import (
 )
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, add
+from hashelld.model.unasked import NOTIFY_TIMED_OUT
 from hashelld.wire.differences import Operation
 from hashelld.wire.started import StartRecord
 
 
 _COUNTED: Final = frozenset({"start", "stop", "promote", "demote"})
+_RECOVERING: Final = frozenset({"start", "migrate_from", "promote", "monitor"})
 
 
 class OperationHistory:
@@ -43,11 +46,34 @@ class OperationHistory:
         """The newest result of an operation."""
         return self._results.items.get(operation)
 
+    def has_failed_stop(self, resource: ResourceId) -> bool:
+        """Has its last stop failed?"""
+        stop = self.newest((resource, "stop", 0))
+        return stop is not None and stop.is_failed
+
+    def failure_of(self, resource: ResourceId) -> ActionResult | None:
+        """Its last failure, unless an operation has shown it working since."""
+        failed = self._last_failed.get(resource)
+        if failed is None:
+            return None
+        later = (one for one in self._results.of(resource) if one.call > failed.call and one.operation in _RECOVERING)
+        return None if any(one.status is OpStatus.COMPLETE and not one.is_failed for one in later) else failed
+
+    def note_timed_out_notify(self, result: ActionResult) -> None:
+        """Report that for a failed primary, once for each failure: it causes a new plan."""
+        failed, told = self.failure_of(result.resource), self.newest((result.resource, NOTIFY_TIMED_OUT, 0))
+        if failed is None or (told is not None and told.call > failed.call):
+            return
+        if failed.expected_rc == OCF_RUNNING_PROMOTED or result.resource in self.started.promoted():
+            self.put(msgspec.structs.replace(result, operation=NOTIFY_TIMED_OUT, status=OpStatus.CANCELLED))
+
     def take(self, action: Action, result: ActionResult, wall_ms: int, *, is_counted: bool = True) -> None:
         """Remember how an operation ended."""
         if action.agent is not None and action.agent != self.table.agents.items.get(result.resource):
             self.table.agents.put(result.resource, action.agent)
         self.started.on_result(action, result)
+        if action.operation in _COUNTED and not result.is_failed:
+            self.drop((result.resource, NOTIFY_TIMED_OUT, 0))
         if action.operation in RELOADS and not result.is_failed:
             self._reload(result)
             return

@@ -15,7 +15,7 @@ from hashelld.agents.kinds import AgentRefused, Read, read_nothing
 from hashelld.agents.no_answer import NoAnswer
 from hashelld.agents.systemd import is_at_work
 from hashelld.cib.document import Cib
-from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
+from hashelld.core.effects import Level, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.lrm.advice import Advice
@@ -23,24 +23,22 @@ from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.crash_loops import CrashLoops
 from hashelld.core.lrm.devices import StartedDevices
-from hashelld.core.lrm.first_run import AWAITED_MAX_MS, first_delay_ms
+from hashelld.core.lrm.evidence import Judge
+from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.late import LateMonitors
+from hashelld.core.lrm.meanings import Meaning
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
-    Monitors,
     OrderDone,
     OrderKey,
-    Orders,
     Queue,
     Recurring,
     Run,
     StatusChanged,
-    Wakes,
     resource_of,
 )
-from hashelld.core.lrm.refusals import Refusals
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
     UNRECORDED,
@@ -54,15 +52,17 @@ from hashelld.core.lrm.results import (
     result_of_agent,
     with_reloadable,
 )
+from hashelld.core.lrm.schedule import Schedule
 from hashelld.core.lrm.scripts import Scripts
+from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.tolerance import tolerated
-from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, why_unasked
+from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, as_probe, why_unasked
 from hashelld.core.lrm.unit_stops import UnitStops, continued, within_limit
-from hashelld.core.lrm.watches import Watches
+from hashelld.core.lrm.watches import DEAD_MS
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, ActionResult, NodeStatus, OpStatus
+from hashelld.model.history import OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
 from hashelld.model.unasked import TRIAL, not_run
 from hashelld.wire.differences import Operation, StatusChange
@@ -76,7 +76,7 @@ _LOOKING: Final = UNRECORDED | {"monitor"}
 _URGENCIES: Final = {"monitor": Urgency.MONITOR, "stop": Urgency.STOP, "demote": Urgency.STOP}
 
 
-class Lrm:
+class Lrm(Schedule):
     """Give it orders and the results of agents; carry out what it returns, in order."""
 
     def __init__(
@@ -86,31 +86,26 @@ class Lrm:
         read: Read = read_nothing,
         devices: frozenset[ResourceId] = frozenset(),
         inherited: Sequence[StartRecord] = (),
+        is_unmanaged: Callable[[ResourceId], bool] = lambda _: False,
     ) -> None:
+        self._is_unmanaged = is_unmanaged
         self._settings = settings
         self._next_run = next_run
         self._read = read
-        self._history = OperationHistory(settings.node, inherited)
+        super().__init__(OperationHistory(settings.node, inherited))
         self.table = self._history.table
         """The status of this node, to be read in parts."""
         self.started = self._history.started
         self._devices = StartedDevices(devices)
         self.transient = Attributes(self._history)
-        self._queues: dict[ResourceId, Queue] = {}
-        self._runs: dict[int, Run] = {}
         self.unit_stops = UnitStops(self._runs)
-        self._recurring = Monitors()
-        self._orders = Orders()
-        self._calls = 0
-        self._wakes = Wakes()
         self.advice = Advice(settings, next_run, read, self._history, self._wakes)
-        self._watches = Watches()
-        self._refusals = Refusals(self._history.started)
         self._exists = Scripts(read, self.started).exists
         self._unasked = Unasked(self._history)
+        self._judge = Judge(self.started, self._unasked, self.watches, self._exists)
+        self._stops = StopRepeats(self._history)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._late = LateMonitors(self._history)
-        self._out: list[LrmOutput] = []
         self._reported_serial = 0
         self.last_words = LastWords(settings.node)
         self.news: list[ActionResult] = []
@@ -132,6 +127,7 @@ class Lrm:
             case ActionKind.RESOURCE:
                 self._accept(now, wall_ms, key, action)
             case ActionKind.CANCEL:
+                self._out += self.watches.forget(action.resource, keeps_name=self._unasked.is_held(action.resource))
                 self._end_recurring(now, wall_ms, (action.resource, action.operation, action.interval_ms))
                 self._history.drop((action.resource, action.operation, action.interval_ms))
                 self._answer(key, local_result(action, wall_ms))
@@ -161,20 +157,11 @@ class Lrm:
         queue.run, event = None, _as_one_run(now, run, event)
         self._late.on_ended(now, run)
         self._out += said(run, event)
-        if not run.is_cancelled:
-            self.last_words.take(run.job.action, event, wall_ms)
-        why = why_unasked(run.job.action, event) or self._refusals.missing_program(run.job.action, event)
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
-        elif run.job.is_own_trial:
-            self._on_called(now, run.job.action, why)
-        elif why is not None and run.job.first_result is None:
-            self._on_unasked(now, wall_ms, run, why)
-        elif run.job.needs_older_word(event.rc):
-            run.job.word = "reload"
-            queue.jobs.appendleft(run.job)
         else:
-            self._on_answer(now, wall_ms, run, self._refusals.judge(run.job.action, event))
+            self.last_words.take(run.job.action, event, wall_ms)
+            self._on_ended(now, wall_ms, run, event)
         if run.job not in queue.jobs:
             self._schedule_next(now, run)
         self._pump(now, wall_ms, resource)
@@ -182,12 +169,16 @@ class Lrm:
 
     def on_sign_gone(self, now: Millis, wall_ms: int, event: SignGone) -> list[LrmOutput]:
         """Make the resource's monitor due. If it is running already, it soon runs again if it succeeds."""
-        watched = self._watches.on_gone(now, event)
+        watched = self.watches.on_gone(now, event)
         if watched is None:
             return []
-        watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
-        if watched.monitor.due is not None:
-            self._wake_at(min(watched.monitor.due, now + watched.pause_ms), event.resource, watched.monitor)
+        self._unasked.try_by(event.resource, now + DEAD_MS)
+        if watched.monitor is not None:
+            watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
+            if watched.monitor.due is not None:
+                self._wake_at(min(watched.monitor.due, now + watched.pause_ms), event.resource, watched.monitor)
+        if self._is_unmanaged(event.resource) and self._unasked.is_held(event.resource):
+            return [*self.watches.forget(event.resource)]  # People may stop it by hand.
         is_busy = any(one.resource == event.resource and one.operation != "monitor" for one in self.in_flight())
         if watched.alarms > 1 or is_busy:  # A reload or a notification may restart the server.
             return []
@@ -203,6 +194,10 @@ class Lrm:
             if not (jobs := self._queue(resource_of(trial)).jobs):
                 jobs.append(Job(trial, None, now))
                 self._pump(now, wall_ms, resource_of(trial))
+        for stop in self._stops.take(now):
+            if stop.resource not in self._queues and not self._is_unmanaged(resource_of(stop)):
+                self._queue(resource_of(stop)).jobs.append(Job(stop, None, now))
+                self._pump(now, wall_ms, resource_of(stop))
         for wake in self._wakes.take(now):
             recurring = wake.recurring
             if recurring is not None:
@@ -218,21 +213,8 @@ class Lrm:
 
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
-        moments = self.transient.deadline(), self._wakes.deadline(), self._loops.deadline(), self._unasked.deadline()
-        others = self._late.deadline(), self.advice.deadline()
-        return min([at for at in (*moments, *others) if at is not None], default=None)
-
-    def drop_queued(self) -> None:
-        """Forget the orders that were not begun, because a new epoch was joined; recurring monitors continue."""
-        for run in self._runs.values():
-            run.job.is_outdated = True
-        for queue in self._queues.values():
-            for job in queue.take(lambda job: job.key is not None):
-                assert job.key is not None
-                self._drop(job.key, job.recurring)
-        for recurring in list(self._recurring):
-            if recurring.key is not None and recurring.due is not None:
-                self._drop(recurring.key, recurring)
+        parts = self.transient, self._wakes, self._loops, self._unasked, self._late, self._stops, self.advice
+        return min([at for part in parts if (at := part.deadline()) is not None], default=None)
 
     def cleanup(self, resource: ResourceId | None, *, is_refresh: bool = False) -> list[LrmOutput]:
         """Forget failures and history of a resource (of all its instances), so that it is probed again.
@@ -246,6 +228,16 @@ class Lrm:
             meant = set(self._history.resources() if is_refresh else self._history.failed())
         self._history.forget(meant)
         return self._flush()
+
+    def confirm_stopped(self, now: Millis, wall_ms: int, name: ResourceId | None) -> None:
+        """An administrator has stopped by hand what its agent cannot stop. Call `cleanup` afterwards."""
+        for resource in sorted(one for one in self._history.resources() if name in (one, without_number(one))):
+            if not (self._unasked.is_held(resource) or self._history.has_failed_stop(resource)):
+                continue
+            if self.watches.is_alive(resource):
+                self._out.append(Note("watch.still-running", {"resource": resource}, Level.WARNING))
+            else:
+                self._forget(now, wall_ms, resource)
 
     def set_attribute(
         self, now: Millis, name: str, value: str | None, delay_ms: Millis = 0, *, is_private: bool = False
@@ -334,7 +326,8 @@ class Lrm:
             del self._queues[resource]
 
     def _begin(self, now: Millis, wall_ms: int, queue: Queue, job: Job) -> None:
-        if job.action.operation in CHANGING:
+        job.first_ms = now if job.first_ms is None else job.first_ms
+        if job.action.operation in CHANGING and not job.is_own_stop:
             self._end_all_recurring(now, wall_ms, resource_of(job.action))
         elif job.action.operation == "monitor" and job.recurring is None:  # A probe ends what a cleanup has hidden.
             for operation, recurring in self._recurring.of(resource_of(job.action)).items():
@@ -360,7 +353,7 @@ class Lrm:
         self._runs[queue.run] = run
         self.started.on_begun(action)
         self._late.on_begun(run)
-        if action.operation in CHANGING:
+        if action.operation in CHANGING and not job.is_own_stop:
             run.replaced = self._history.newest((resource_of(action), action.operation, 0))
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._out += move_notes(action, is_done=False)
@@ -370,14 +363,66 @@ class Lrm:
         run.effect = msgspec.structs.replace(effect, resource=action.resource, operation=action.operation)
         self._out.append(run.effect)
         if job.recurring is not None and job.key is not None:
-            self._out += self._watches.on_first_run(now, run, marked_sign(action, self._exists))
+            self._out += self.watches.on_first_run(now, run, marked_sign(action, self._exists))
 
     # Results.
 
+    def _on_ended(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded) -> None:
+        """Do what the table of `meanings` says."""
+        job, action, resource = run.job, run.job.action, resource_of(run.job.action)
+        meant, why = self._judge.judge(now, job, event)
+        if why is None and action.operation not in MERELY_TOLD and not job.is_own_stop:
+            self._out += self.watches.forget(resource, keeps_name=action.operation == "monitor" or event.rc != OCF_OK)
+        if job.is_own_stop:
+            self._on_own_stop(now, wall_ms, run, event, why)
+        elif job.is_own_trial:
+            self._on_called(now, action, why)
+        elif why is None or job.first_result is not None:
+            self._on_answer(now, wall_ms, run, event)
+        elif meant is Meaning.STOPPED and action.operation == "stop":
+            self._on_answer(now, wall_ms, run, msgspec.structs.replace(event, rc=OCF_OK))
+        elif meant is Meaning.STOPPED:
+            self._finish(now, run, wall_ms, self._unasked.on_absent(now, run.began, wall_ms, why))
+        elif meant is Meaning.FAILED:
+            self._fail(now, wall_ms, run, why.reason)
+        else:
+            self._on_unasked(now, wall_ms, run, why)
+        if why is not None and meant is Meaning.DEAD:
+            self._on_dead(now, wall_ms, action, why)
+        if (why is not None or action.operation == "stop") and self.started.has(resource):
+            self._out += self.watches.on_unanswered(now, action, marked_sign(action, self._exists))
+
+    def _on_own_stop(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded, why: NoAnswer | None) -> None:
+        """Only a success is news."""
+        if why is None and not result_of_agent(run.began, wall_ms, event, self._exists).is_failed:
+            self._end_all_recurring(now, wall_ms, resource_of(run.job.action))
+            self._out += self.watches.forget(resource_of(run.job.action))
+            self._on_answer(now, wall_ms, run, event)
+
+    def _on_dead(self, now: Millis, wall_ms: int, action: Action, why: NoAnswer) -> None:
+        """Report the failure that the monitor would have found. After a maintenance, there is only the probe."""
+        resource = resource_of(action)
+        if not self._unasked.is_held(resource) or self._history.failure_of(resource) is not None:
+            return
+        monitor = next((one for one in self._recurring.of(resource).values() if one.key is None), None)
+        job = Job(as_probe(action) if monitor is None else monitor.action, None, now, monitor)
+        self._calls += 1
+        run = Run(job, Began(job.action, self._calls, wall_ms), now)
+        self._fail(now, wall_ms, run, f"{self.watches.why_dead(now, resource)}; agent: {why.reason}")
+
+    def _fail(self, now: Millis, wall_ms: int, run: Run, reason: str) -> None:
+        self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, OCF_ERR_GENERIC, reason))
+
     def _on_answer(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded) -> None:
         job, action = run.job, run.job.action
+        if job.needs_older_word(event.rc):
+            job.word = "reload"
+            self._queue(resource_of(action)).jobs.appendleft(job)
+            return
         result = result_of_agent(run.began, wall_ms, event, self._exists)
         if job.recurring is None:
+            if action.operation == "notify" and result.status is OpStatus.TIMED_OUT:
+                self._history.note_timed_out_notify(result)
             self._on_called(now, job.with_old_secrets or action, None)
             settled = self.started.settle(job, with_reloadable(result, action, self._settings, self._read))
             if settled is None:
@@ -385,31 +430,30 @@ class Lrm:
             else:
                 self._finish(now, run, wall_ms, settled)
             return
-        is_plain = self._watches.has_lost(result.resource) or fails_only_when_down(action, self._exists)
+        is_plain = self.watches.has_lost(result.resource) or fails_only_when_down(action, self._exists)
         instead = tolerated(job.recurring, result, is_plain=is_plain)
         self._finish(now, run, wall_ms, instead or result)
         if instead is None:
-            self._out += self._watches.on_monitored(now, run, sign_of(action, result, event.stdout, self._exists))
+            self._out += self.watches.on_monitored(now, run, sign_of(action, result, event.stdout, self._exists))
         else:
             self._note("agent.tolerated", action, {"reason": instead.reason})
 
     def _on_unasked(self, now: Millis, wall_ms: int, run: Run, why: NoAnswer) -> None:
         """The agent could not be called: try the job again, or give it back."""
         job, action, resource = run.job, run.job.action, resource_of(run.job.action)
-        if self._unasked.is_absent(action, why):
-            self._finish(now, run, wall_ms, self._unasked.on_absent(now, run.began, wall_ms, why))
-            return
         self._unasked.take_back(run)
-        if (pause_ms := self._unasked.pause_ms(job)) is not None:
-            job.repeats, job.not_before = job.repeats + 1, now + pause_ms
+        pause_ms = self._unasked.pause_ms(now, job)
+        if why.is_lack and (pause_ms is None or job.refusal) and self.started.try_new_secrets(job):
             self._queue(resource).jobs.appendleft(job)
             return
-        if why.is_lack and self.started.try_new_secrets(job):
+        if pause_ms is not None:
+            job.repeats, job.not_before = job.repeats + 1, now + pause_ms
             self._queue(resource).jobs.appendleft(job)
             return
         mark = self._unasked.mark(now, Began(job.with_old_secrets or action, run.began.call, run.began.wall_ms), why)
         if mark.call == run.began.call:
             self._note("agent.refused", action, {"reason": why.reason})
+            self.news.append(result_of(run.began, wall_ms, OpStatus.ERROR, OCF_ERR_INSTALLED, why.reason))
         if self._unasked.has_to_keep(job):
             job.not_before = now + MARKED_PAUSE_MS
             self._queue(resource).jobs.appendleft(job)
@@ -432,6 +476,7 @@ class Lrm:
         job = run.job
         result = job.with_last_good(result)
         self._out += self._devices.on_result(job.action, result)
+        self._stops.on_result(now, job.action, result)
         self._loops.on_result(now, job.action, result)
         if not self._is_repeated(job, result):
             self._record(job, wall_ms, result)
@@ -446,7 +491,7 @@ class Lrm:
     def _is_in_doubt(self, resource: ResourceId) -> bool:
         """Is an agent at work, or could the resource have died without that being noticed before its next monitor?"""
         is_monitored = bool(self._recurring.of(resource))
-        return resource in self._queues or (is_monitored and not self._watches.has_sign(resource))
+        return resource in self._queues or (is_monitored and not self.watches.has_sign(resource))
 
     def _is_repeated(self, job: Job, result: ActionResult) -> bool:
         """Does a recurring monitor give the result that is on record?
@@ -471,104 +516,12 @@ class Lrm:
         if not result.is_failed:
             self._out += move_notes(action, is_done=True)
 
-    def _answer(self, key: OrderKey, result: ActionResult) -> None:
-        self._orders.end(key, result)
-        self._out.append(OrderDone(key, result))
-
-    # Recurring monitors.
-
-    def _postpone(self, now: Millis, wall_ms: int, recurring: Recurring, delay_ms: Millis) -> None:
-        """Let the first run wait. If that takes long, the history says meanwhile that the monitor is set up."""
-        action, key = recurring.action, recurring.key
-        self._wake_at(now + delay_ms, resource_of(action), recurring)
-        if delay_ms > AWAITED_MAX_MS and key is not None:
-            self._calls += 1
-            result = result_of(Began(action, self._calls, wall_ms), wall_ms, OpStatus.COMPLETE, action.expected_rc)
-            self._history.put(result)
-            recurring.key = recurring.last = None  # Even a failure like the last one differs from this result.
-            self._answer(key, result)
-
-    def _schedule_next(self, now: Millis, run: Run) -> None:
-        recurring = run.job.recurring
-        if recurring is None or recurring.is_ended:
-            return
-        recurring.key = None
-        at = max(now, run.started + recurring.action.interval_ms)
-        if (recheck_ms := self._watches.take_recheck(recurring)) is not None:
-            self._wake_at(min(at, now + recheck_ms), resource_of(recurring.action), recurring)
-        else:
-            self._wake_at(at, resource_of(recurring.action), recurring, recurring.early_ms)
-
-    def _wake_at(self, at: Millis, resource: ResourceId, recurring: Recurring, early_ms: Millis = 0) -> None:
-        recurring.due = at
-        self._wakes.add(at, resource, recurring, early_ms)
-
-    def _interrupt(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
-        """Make way for a change: end the monitor that is running, and take waiting ones out of the queue."""
-        queue = self._queue(resource)
-        for job in queue.take(lambda job: job.recurring is not None):
-            self._give_up(job, wall_ms)
-            assert job.recurring is not None
-            job.recurring.key = None
-            self._wake_at(now + job.action.interval_ms, resource, job.recurring)
-        self._kill(queue, None)
-
-    def _kill(self, queue: Queue, only: Recurring | None) -> None:
-        """End the monitor that is running (only this one, if given); it has no result."""
-        run = None if queue.run is None else self._runs[queue.run]
-        if run is None or queue.run is None or run.job.recurring is None or run.is_cancelled:
-            return
-        if only is None or run.job.recurring is only:
-            run.is_cancelled = True
-            self._out.append(KillAgent(queue.run))
-
-    def _end_recurring(self, now: Millis, wall_ms: int, operation: Operation) -> None:
-        """End a recurring monitor."""
-        recurring = self._recurring.pop(operation)
-        if recurring is None:
-            return
-        recurring.is_ended = True
-        self._out += self._watches.end(recurring)
-        resource = operation[0]
-        if recurring.due is not None and recurring.key is not None:
-            self._give_up(Job(recurring.action, recurring.key, now, recurring), wall_ms)
-        queue = self._queues.get(resource)
-        if queue is None:
-            return
-        for job in queue.take(lambda job: job.recurring is recurring):
-            self._give_up(job, wall_ms)
-        self._kill(queue, recurring)
-
-    def _end_all_recurring(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
-        """Before a change of the role: no monitor is left; failed results remain visible."""
-        for operation in self._recurring.of(resource):
-            self._end_recurring(now, wall_ms, operation)
-            last = self._history.newest(operation)
-            if last is not None and not last.is_failed:
-                self._history.drop(operation)
-
-    def _give_up(self, job: Job, wall_ms: int) -> None:
-        """Answer a run that will have no result, if somebody waits for it."""
-        if job.key is not None and self._orders.is_open(job.key):
-            cancelled = local_result(job.action, wall_ms)
-            self._answer(job.key, msgspec.structs.replace(cancelled, status=OpStatus.CANCELLED))
-
-    def _drop(self, key: OrderKey, recurring: Recurring | None) -> None:
-        """Forget an order that was not begun; the DC orders it again if it is still needed."""
-        self._orders.drop(key)
-        if recurring is not None:
-            recurring.is_ended = True
-            action = recurring.action
-            self._recurring.pop((resource_of(action), action.operation, action.interval_ms))
-
     def _forget(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         self._end_all_recurring(now, wall_ms, resource)
         self._history.remove(resource)
         self._unasked.forget(resource)
+        self._out += self.watches.forget(resource)
         self.last_words.forget(resource)
-
-    def _queue(self, resource: ResourceId) -> Queue:
-        return self._queues.setdefault(resource, Queue())
 
     def _note(self, event: str, action: Action, fields: dict[str, object]) -> None:
         operation = "probe" if action.operation == "monitor" and not action.interval_ms else action.operation

@@ -29,6 +29,8 @@ CLEANUP = "cleanup"
 """The operation of a CLEAR_FAILURES action by which the administrator clears failures and history."""
 REFRESH = "refresh"
 """In the `meta` of such an action: all resources are meant. A daemon that knows this answers with it as operation."""
+CONFIRMED = "confirmed"
+"""In its `meta`, too: the administrator says that the resource does not run on the node."""
 
 _ALL = ResourceId("")
 _ACTIVATING = frozenset({"start", "promote", "migrate_from"})
@@ -168,6 +170,8 @@ class Member:
             self.newest_order = (OrderKey(epoch, call), now)
         wall_ms = now + self._state.wall_offset_ms
         if is_cleanup(action):
+            if CONFIRMED in action.meta:
+                self._lrm.confirm_stopped(now, wall_ms, action.resource)
             self.on_outcomes(now, self.clean_up(action, OrderKey(epoch, call)))
             return
         is_older = not self._state.membership.shares(peer, RETRIES)  # The marks have come with the same release.

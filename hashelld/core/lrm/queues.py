@@ -121,7 +121,11 @@ class Job:
     first_result: ActionResult | None = None
     """The result of that run, if it counts although the probe runs again as ordered."""
     with_old_secrets: Action | None = None
-    """The probe as started, which could not be called, while it runs with the configured secrets instead."""
+    """The probe as started, which got no answer, while it runs with configured secrets or parameters instead."""
+    refusal: tuple[int, str] | None = None
+    """How the agent has refused that probe."""
+    first_ms: Millis | None = None
+    """When it began for the first time."""
     repeats: int = 0
     """How often it was put back, because its agent could not be called."""
     has_awaited_advice: bool = False
@@ -131,7 +135,12 @@ class Job:
     @property
     def is_own_trial(self) -> bool:
         """Does it only show this node whether the agent can be called again?"""
-        return self.key is None and self.recurring is None
+        return self.key is None and self.recurring is None and not self.is_own_stop
+
+    @property
+    def is_own_stop(self) -> bool:
+        """Does it repeat a failed stop?"""
+        return self.key is None and self.action.operation == "stop"
 
     def needs_older_word(self, rc: int | None) -> bool:
         """Has an OCF 1.0 agent rejected the OCF 1.1 name for reloading parameters?"""

@@ -66,6 +66,10 @@ class Started:
         """Was it started or seen running here, and not seen stopped since?"""
         return resource in self.active or resource in self._unprobed
 
+    def has_worked(self, resource: ResourceId) -> bool:
+        """Has an operation shown it running since its record began?"""
+        return resource in self._records and self._records[resource].has_worked
+
     def promoted(self) -> frozenset[ResourceId]:
         """The instances that are promoted, or may be."""
         return frozenset(name for name, record in self._records.items() if record.is_promoted)
@@ -140,12 +144,17 @@ class Started:
         return job.action
 
     def try_new_secrets(self, job: Job) -> bool:
-        """A probe as started lacks a file. Give it the configured secrets, if they differ: the old ones may be gone."""
+        """A probe as started lacks a file. Give it the configured secrets, if they differ: the old ones may be gone.
+
+        If the agent has refused it, give it all configured parameters: a file that they name may have moved.
+        """
         action, ordered = job.action, job.ordered
         if ordered is None or ordered.agent != action.agent:
             return False
         old = {name for name, value in action.parameters.items() if referred(value) is not None}
         parameters = action.parameters | {name: value for name, value in ordered.parameters.items() if name in old}
+        if job.refusal is not None:
+            parameters = ordered.parameters
         if parameters == action.parameters:
             return False
         job.with_old_secrets, job.action = action, replace(action, parameters=parameters)
@@ -156,7 +165,7 @@ class Started:
 
         That is needed if the old copy is gone, because the new one may have been started by hand. It also lets an
         administrator mend a parameter after a failure: the new ones count if they find the service, or if the old
-        ones do not even work for a probe.
+        ones have never worked, not even for a probe.
         """
         ordered, job.ordered = job.ordered, None
         replaced, job.with_old_secrets = job.with_old_secrets, None
@@ -169,9 +178,9 @@ class Started:
             if not (result.is_failed or result.finds_stopped):
                 self._set(resource, replace(record, parameters=job.action.parameters, hidden={}))
             return job.first_result
-        if ordered is None or result.status is OpStatus.ERROR:
+        if ordered is None or job.refusal is not None or result.status is OpStatus.ERROR:
             return result
-        if result.finds_stopped or (record.is_doubtful and result.is_failed and result.status is OpStatus.COMPLETE):
+        if result.finds_stopped or (not record.has_worked and result.is_failed and result.status is OpStatus.COMPLETE):
             self.remove(resource)
         elif record.is_doubtful and ordered.agent == record.agent:
             job.first_result = result
@@ -227,6 +236,8 @@ class Started:
             self._set(record.resource, replace(record, parameters=action.parameters, hidden={}, digest=action.digest))
         elif action.operation == "stop" or (action.interval_ms and not result.is_failed):
             self._set(record.resource, replace(record, is_doubtful=result.is_failed))
+        if action.operation == "monitor" and not result.is_failed and not record.has_worked:
+            self._set(record.resource, replace(self._records[record.resource], has_worked=True))
         if action.operation == "monitor":
             self.active.setdefault(record.resource, action)
 
@@ -248,6 +259,7 @@ class Started:
             digest=_definition_of(action),
             terms=terms if terms.stop_ms else self._configured.added_to(terms, resource, action.agent),
             is_doubtful=is_doubtful,
+            has_worked=not is_doubtful,
         )
         self._set(resource, record)
 

@@ -1,4 +1,4 @@
-"""Operations whose agent could not be called (hashelld-safety(7), "Could not ask" is no answer).
+"""Operations whose agent has not answered (hashelld-safety(7), "Could not ask" is no answer).
 
 Rule: such an operation has no result. The node tries an order a few times, and then gives it back, because an open
 order would hold up other resources. It reports a mark (`hashelld.model.unasked`), and goes on to try the agent with a
@@ -19,7 +19,7 @@ from hashelld.core.backoff import backoff_ms
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Job, Run, resource_of
-from hashelld.core.lrm.results import RELOADS, Began, result_of
+from hashelld.core.lrm.results import MERELY_TOLD, RELOADS, Began, result_of
 from hashelld.core.statuses.table import operation_of
 from hashelld.core.transition import ENDING, is_probe
 from hashelld.model.action import Action
@@ -39,6 +39,8 @@ from hashelld.model.unasked import BARRED, HELD, MARKS, TRIAL, UNPROBED
 ORDER_REPEATS: Final = 2
 FIRST_PAUSE_MS: Final[Millis] = 250
 """An order is given back after 0.75 seconds. A package replaces a file faster than that."""
+ATTEMPTS_MS: Final[Millis] = 5_000
+"""No order is tried again after this time. A stop that ends a hold gets all of it: the alternative is a fencing."""
 MARKED_PAUSE_MS: Final[Millis] = 4_000
 """The longest pause between trials. They never end, so this only sets a pace."""
 ABSENT_PAUSE_MS: Final[Millis] = 16_000
@@ -67,16 +69,23 @@ class Unasked:
         self.is_dc_older = False
         """The orders come from a DC that knows no marks."""
 
-    def is_absent(self, action: Action, why: NoAnswer) -> bool:
-        """Is it the probe of a resource that this node has not started, and cannot have got? That counts as stopped."""
-        is_stopped = is_probe(action) and (self._never_had(action, why) or (why.is_lack and action.is_precaution))
-        return is_stopped and not self._history.started.has(resource_of(action))
+    def has_never_called(self, action: Action) -> bool:
+        """Can nobody have started the resource here, because the node has always lacked what this call needs?
 
-    def _never_had(self, action: Action, why: NoAnswer) -> bool:
-        """An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway."""
+        An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway.
+        """
         self._case(resource_of(action))  # This notices a cleanup.
         worked = self._worked.get(resource_of(action))
-        return why.is_lack and (self.is_dc_older or worked is None or not _is_alike(action, worked))
+        return self.is_dc_older or action.is_precaution or worked is None or not _is_alike(action, worked)
+
+    def is_held(self, resource: ResourceId) -> bool:
+        """Is it active here, while its agent does not answer?"""
+        return self._history.newest((resource, HELD, 0)) is not None
+
+    def try_by(self, resource: ResourceId, due_ms: Millis) -> None:
+        """Let the next trial of a resource be at this time."""
+        if (case := self._case(resource)) is not None:
+            case.due_ms = due_ms
 
     def forget(self, resource: ResourceId) -> None:
         """From now on, it is as if this node had never called the agent."""
@@ -96,11 +105,15 @@ class Unasked:
         if run.replaced is not None and run.replaced.call > max(calls, default=0):
             self._history.put(run.replaced)  # It still tells the state of the resource.
 
-    def pause_ms(self, job: Job) -> Millis | None:
+    def pause_ms(self, now: Millis, job: Job) -> Millis | None:
         """How soon an order is tried again; None if it is given back. An older DC orders it again at once."""
         case = self._case(resource_of(job.action))
         is_in_vain = case is not None and job.action.operation == "notify"  # Its whole clone would wait each time.
-        if job.key is None or job.is_outdated or job.repeats >= ORDER_REPEATS or is_in_vain:
+        if job.key is None or job.is_outdated or is_in_vain:
+            return None
+        if job.action.ends_hold:
+            return backoff_ms(FIRST_PAUSE_MS, min(job.repeats, ORDER_REPEATS))
+        if job.repeats >= ORDER_REPEATS or _has_lasted(now, job):
             return None
         return backoff_ms(
             FIRST_PAUSE_MS, job.repeats + (case.repeats if case and self.is_dc_older else 0), MARKED_PAUSE_MS
@@ -129,6 +142,8 @@ class Unasked:
         else:
             kind = HELD if is_as_started or action.operation not in _DISPENSABLE else BARRED
         if (case := self._case(resource)) is not None and case.told.operation in (kind, HELD):
+            if why.needs_probe and not is_probe(case.trial):
+                case.trial = _trial_of(action, why)
             return case.told
         role = OCF_RUNNING_PROMOTED if resource in started.promoted() else OCF_OK
         mark = ActionResult(
@@ -156,6 +171,8 @@ class Unasked:
             self._worked[resource_of(action)] = action
         if case is None or not _is_alike(action, case.trial):
             return False
+        if is_probe(case.trial) and action.operation in MERELY_TOLD:
+            return False  # An agent that refuses to look at its resource may still take a notification.
         was_shortage = case.told.operation == UNPROBED and case.told.rc != OCF_ERR_INSTALLED
         if why is not None and not (why.is_lack and was_shortage):
             return False
@@ -194,6 +211,20 @@ class Unasked:
         return case
 
 
+def is_overdue(now: Millis, job: Job) -> bool:
+    """Is the time over for an order that ends a hold? A demote gets none, because the stop comes after it."""
+    return job.action.ends_hold and (job.action.operation == "demote" or _has_lasted(now, job))
+
+
+def _has_lasted(now: Millis, job: Job) -> bool:
+    return job.first_ms is not None and now - job.first_ms >= min(job.action.timeout_ms, ATTEMPTS_MS)
+
+
+def as_probe(action: Action) -> Action:
+    """The probe with the same agent and parameters."""
+    return replace(action, operation="monitor", interval_ms=0, expected_rc=OCF_NOT_RUNNING, move=None)
+
+
 def why_unasked(action: Action, event: AgentEnded) -> NoAnswer | None:
     """None if the run has a result. A fencing device is nothing but its agent: without that, it has failed."""
     if action.agent is None or action.agent.standard == "stonith":
@@ -214,6 +245,6 @@ def _trial_of(action: Action, why: NoAnswer) -> Action:
     """A call that needs the same files, and changes nothing. Our own agents print their meta-data without Python."""
     assert action.agent is not None, action.label
     if action.agent.standard != "ocf" or why.needs_probe:
-        return replace(action, operation="monitor", interval_ms=0, expected_rc=OCF_NOT_RUNNING, move=None)
+        return as_probe(action)
     operation = "validate-all" if action.agent.provider == OWN_PROVIDER else TRIAL
     return replace(action, operation=operation, interval_ms=0, move=None)

@@ -1,7 +1,8 @@
 """Which signs of life are watched between monitors, and which monitor runs early when one has gone.
 
-Rule: a sign that has gone decides nothing. Only the result of the monitor counts, so a watch cannot fail a resource
-that works, and there is none where no monitor runs: in maintenance, or from the beginning of a stop.
+Rule: while the agent answers, a sign that has gone decides nothing. Only the result of the monitor counts, and there is
+no watch where no monitor runs: in maintenance, or from the beginning of a stop. If the agent does not answer, the sign
+is watched in any case, because it is the only evidence.
 """
 
 from __future__ import annotations
@@ -11,9 +12,9 @@ from typing import Final
 
 from hashelld.agents.signs import MarkedSign, Sign
 from hashelld.core.effects import Watch
-from hashelld.core.events import SignGone
+from hashelld.core.events import SignFound, SignGone
 from hashelld.core.lrm.queues import Recurring, Run, resource_of
-from hashelld.model.action import UNWATCHED
+from hashelld.model.action import UNWATCHED, Action
 from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import Millis, ResourceId
 
@@ -22,6 +23,8 @@ STEADY_MS: Final[Millis] = 1_000
 """A sign that goes sooner than this after the monitor saw it continues a series of alarms."""
 PAUSE_MS: Final[Millis] = 20
 """From the third alarm of a series, the monitor waits: so long at first, then twice as long each time."""
+DEAD_MS: Final[Millis] = 1_000
+"""So long after a sign has gone, it counts without an answer. A package replaces agent and server faster than that."""
 RECHECKS_MS: Final = (100, 1_000, 5_000)
 """A monitor that succeeds after the end of a marked process runs again after each of these pauses.
 
@@ -34,12 +37,14 @@ this: the monitor names it again, which is the next alarm.
 class Watched:
     """The watch of one resource."""
 
-    monitor: Recurring
+    monitor: Recurring | None
+    """None: it is watched because its agent does not answer."""
     sign: Sign | None
     """None: it has gone, and the monitor has not answered since."""
     since: Millis
     alarms: int = 0
     rechecks_ms: tuple[Millis, ...] = ()
+    is_found: bool = False
 
     @property
     def pause_ms(self) -> Millis:
@@ -48,7 +53,9 @@ class Watched:
         The second alarm is usual: the monitor was running at the first one, and had already looked.
         """
         doublings = self.alarms - 3
-        return 0 if doublings < 0 else PAUSE_MS << min(doublings, self.monitor.action.interval_ms.bit_length())
+        if doublings < 0 or self.monitor is None:
+            return 0
+        return PAUSE_MS << min(doublings, self.monitor.action.interval_ms.bit_length())
 
 
 class Watches:
@@ -56,6 +63,10 @@ class Watches:
 
     def __init__(self) -> None:
         self._watched: dict[ResourceId, Watched] = {}
+        self._named: dict[ResourceId, Watch] = {}
+        """The sign that a monitor has named last."""
+        self._gone: dict[ResourceId, tuple[Millis, str]] = {}
+        """When and how the main sign has gone, if the agent has not answered since."""
 
     def on_first_run(self, now: Millis, run: Run, sign: MarkedSign | None) -> list[Watch]:
         """A recurring monitor begins. A process that ends right after it has looked could not be found afterwards."""
@@ -72,19 +83,60 @@ class Watches:
             return self.end(monitor)
         resource = resource_of(monitor.action)
         known = self._watched.setdefault(resource, Watched(monitor, None, now))
-        if monitor.action.interval_ms < known.monitor.action.interval_ms:
+        if known.monitor is None or monitor.action.interval_ms < known.monitor.action.interval_ms:
             known.monitor = monitor
         if known.sign == sign:
             return []
-        known.sign, known.since = sign, now
-        return [Watch(resource, sign, run.started)]
+        known.sign, known.since, known.is_found = sign, now, False
+        self._named[resource] = Watch(resource, sign, run.started)
+        return [self._named[resource]]
+
+    def on_unanswered(self, now: Millis, action: Action, marked: MarkedSign | None) -> list[Watch]:
+        """The resource may be active, and its agent has said nothing of it, or has failed to stop it."""
+        resource = resource_of(action)
+        watch = self._named.get(resource) or Watch(resource, marked, now)
+        if watch.sign is None or UNWATCHED in action.meta or resource in self._gone:
+            return []
+        known = self._watched.setdefault(resource, Watched(None, None, now))
+        if known.sign is not None:
+            return []
+        known.sign, known.since, known.is_found = watch.sign, now, False
+        return [watch]
+
+    def forget(self, resource: ResourceId, *, keeps_name: bool = False) -> list[Watch]:
+        """What was seen is no evidence any more: the agent has answered, or people may have restarted the resource."""
+        self._gone.pop(resource, None)
+        if not keeps_name:
+            self._named.pop(resource, None)
+        known = self._watched.get(resource)
+        if known is None or known.monitor is not None:
+            return []
+        del self._watched[resource]
+        return [Watch(resource, None)]
+
+    def on_found(self, event: SignFound) -> None:
+        """A process has the mark of a resource."""
+        known = self._watched.get(event.resource)
+        if known is not None and known.sign == event.sign:
+            known.is_found = True
+
+    def is_alive(self, resource: ResourceId) -> bool:
+        """Does the node see a process or an address of this resource?"""
+        return self.has_sign(resource) or (resource in self._watched and self._watched[resource].is_found)
+
+    def why_dead(self, now: Millis, resource: ResourceId) -> str:
+        """What has happened to its main sign; empty if nothing has, or only just."""
+        gone_ms, reason = self._gone.get(resource, (now, ""))
+        return reason if now >= gone_ms + DEAD_MS else ""
 
     def on_gone(self, now: Millis, event: SignGone) -> Watched | None:
         """The watch that has raised this alarm; None if it was ended or replaced meanwhile."""
         known = self._watched.get(event.resource)
         if known is None or known.sign != event.sign:
             return None
-        known.sign = None
+        known.sign, known.is_found = None, False
+        if event.is_main:
+            self._gone[event.resource] = now, event.reason
         known.alarms = known.alarms + 1 if now - known.since < STEADY_MS else 1
         if isinstance(event.sign, MarkedSign):
             known.rechecks_ms = RECHECKS_MS

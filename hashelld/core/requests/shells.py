@@ -17,7 +17,9 @@ from hashelld.core.dc.locks import release
 from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
+from hashelld.core.fencing.failed_stops import forgive
 from hashelld.core.fencing.pills import AWAITED
+from hashelld.core.lrm.member import CONFIRMED, REFRESH
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.forecasts import Forecasts
@@ -25,7 +27,7 @@ from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.sizes import oversize
 from hashelld.core.requests.status import can_forecast, status_of
 from hashelld.core.requests.transient import TransientCommands, done
-from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId
+from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId, without_number
 from hashelld.model.wording import counted
 from hashelld.takeover.upgrades import may_need_features, too_early
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
@@ -370,8 +372,14 @@ class Requests:
             return released or Refused("unknown-node", f"node '{request.node}' is not online")
         nodes = tuple(joined) if request.node is None else (request.node,)
         meant = (None,) if request.resource is None else primitives_of(state.log.cib, request.resource)
+        if request.is_confirmed and request.node is not None:
+            started = sorted(set(map(without_number, dc.nodes.status_of(request.node).started)))
+            for name in started:
+                if name in meant or (request.resource is None and state.log.cib.find(name) is None):
+                    dc.controller.clean_up(now, name, nodes, CONFIRMED)
         for resource in meant:
-            dc.controller.clean_up(now, resource, nodes, is_refresh=request.is_refresh and resource is None)
+            forgive(state, nodes, resource)
+            dc.controller.clean_up(now, resource, nodes, REFRESH if request.is_refresh and resource is None else "")
         verb = "refreshed" if request.is_refresh else "cleaned up"
         text = f"{verb} {request.resource or 'all resources'} on {', '.join(nodes)}"
         self._record(now, dc, author, text)

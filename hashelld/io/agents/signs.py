@@ -11,7 +11,7 @@ from typing import Final
 from hashelld.agents.signs import MarkedSign, ProcessSign
 from hashelld.config.marks import mark_of
 from hashelld.core.effects import Watch
-from hashelld.core.events import SignGone
+from hashelld.core.events import SignFound, SignGone
 from hashelld.io.agents.main_processes import MainProcess
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.searching import Search, Searcher
@@ -91,17 +91,18 @@ class Signs:
         self._search(resource, 0)
         return None
 
-    def on_ready(self) -> list[SignGone]:
-        """The signs that have gone. They are not watched any more."""
+    def on_ready(self) -> list[SignGone | SignFound]:
+        """The signs that were found, and those that have gone and are not watched any more."""
         ready = self._epoll.poll(0)
-        gone = [self._gone(*self._processes[handle]) for handle, _ in ready if handle in self._processes]
+        events: list[SignGone | SignFound] = []
+        events += (self._gone(*self._processes[handle]) for handle, _ in ready if handle in self._processes)
         for search, found in self._searcher.take().items():
             try:
                 if (event := self._on_found(search, found)) is not None:
-                    gone.append(event)
+                    events.append(event)
             except OSError as failure:
                 self._on_failure(search.resource, failure)
-        return gone
+        return events
 
     def close(self) -> None:
         """End all watches."""
@@ -116,7 +117,7 @@ class Signs:
         watched.search = Search(resource, mark_of(self._state, resource), watched.sign.pid_files, due_ms)
         self._searcher.ask(watched.search)
 
-    def _on_found(self, search: Search, found: list[MainProcess]) -> SignGone | None:
+    def _on_found(self, search: Search, found: list[MainProcess]) -> SignGone | SignFound | None:
         watched = self._watched.get(search.resource)
         if watched is None or watched.search is not search:
             return None
@@ -126,7 +127,7 @@ class Signs:
         if not watched.is_searched:  # Once more, for a server that was too young, or was just detaching itself.
             watched.is_searched = True
             self._search(search.resource, max(watched.age_ms, _SETTLED_MS))
-        return None
+        return SignFound(search.resource, watched.sign) if watched.handles else None
 
     def _add(self, resource: ResourceId, process: MainProcess) -> SignGone | None:
         if len(self._processes) >= self._files.limit // _SHARE_OF_FILES:
@@ -145,8 +146,10 @@ class Signs:
         if any(other < process for other in watched.handles):
             is_young = self._clock.now() - process.started_ms < _AGES_MS[-1]
             watched.young_ends = watched.young_ends + 1 if is_young else 0
+        first = next(iter(watched.handles), process)
+        is_main = first == process or _has_ended(watched.handles[first])
         self._release(watched)
-        return SignGone(resource, watched.sign, f"process {process.pid} has ended")
+        return SignGone(resource, watched.sign, f"process {process.pid} has ended", is_main)
 
     def _release(self, watched: _Watched) -> None:
         for handle in watched.handles.values():
@@ -154,3 +157,9 @@ class Signs:
             self._epoll.unregister(handle)
             os.close(handle)
         watched.handles, watched.search = {}, None
+
+
+def _has_ended(handle: int) -> bool:
+    poller = select.poll()
+    poller.register(handle, select.POLLIN)
+    return bool(poller.poll(0))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.unasked import HELD, MARKS
 from hashelld.policy.history.observation import block
+from hashelld.policy.history.on_fail import is_slow_to_end
 from hashelld.policy.history.operations import IGNORED, Reading
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.stages import Stage
@@ -25,6 +26,7 @@ def conclude(reading: Reading) -> None:
         _doubt_node(reading)
     if reading.failure is not None:
         item.failures[at] = reading.failure
+    _weigh(reading)
     _heed_failure(reading)
     if reading.stage > Stage.STOPPED:
         _be_active(reading)
@@ -51,6 +53,24 @@ def _take_mark(reading: Reading) -> None:
         node.unasked[item.history_id] = item, mark
         if mark.operation == HELD and reading.stage is Stage.UNKNOWN:
             reading.stage = Stage.PROMOTED if mark.rc == OCF_RUNNING_PROMOTED else Stage.STARTED
+
+
+def _weigh(reading: Reading) -> None:
+    """Note a failure that fences only for a gain. After a failed stop, the resource is blocked until then."""
+    item, node, stop = reading.item, reading.node, reading.failed_stop
+    if reading.stage <= Stage.STOPPED or node.is_unclean or reading.on_fail == "fence":
+        return
+    is_managed = (item.is_managed or bool(item.spared_on)) and not node.is_maintenance
+    if stop is not None:
+        item.failures.setdefault(node.index, stop)
+        item.is_failed, item.awaits_gain = True, reading.notes.situation.settings.has_fencing
+        block(item, stop.text(node.id))
+    elif reading.on_fail not in ("restart", "demote") or not is_slow_to_end(reading.notes.situation, item, node):
+        return
+    if is_managed and node.is_fencing_useful:
+        node.condemn(f"{item.called} has failed there, and does not end in time")
+    elif is_managed:
+        item.spared_on += (node.index,)
 
 
 def _doubt_node(reading: Reading) -> None:

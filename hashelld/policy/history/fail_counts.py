@@ -17,7 +17,7 @@ from hashelld.model.history import (
 from hashelld.model.score import add
 from hashelld.policy.digests import all_digest
 from hashelld.policy.history.observation import Observation
-from hashelld.policy.history.on_fail import on_fail_of
+from hashelld.policy.history.on_fail import is_weighed, on_fail_of
 from hashelld.policy.state.failures import Tally
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.operation import Op
@@ -49,7 +49,7 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
         if is_own and on_fail_of(notes.situation, item, count.operation, count.interval_ms) == "ignore":
             ignored = add(ignored, count.count)
     last_ms = max(count.last_ms for count in counts)
-    span_ms = item.failure_timeout_ms
+    span_ms = _span_ms(notes, item, at)
     is_expired = bool(span_ms and total > 0 and last_ms) and notes.situation.now_ms > last_ms + span_ms
     if total > 0 and span_ms and last_ms and not is_expired:
         notes.situation.wake_at(last_ms + span_ms + PAST_MS)
@@ -57,6 +57,15 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
     is_overcome = notes.situation.view.is_of_hashelld and any(_runs_after(one, last_ms) for one in results)
     item.tallies[at] = tally = Tally(total, last_ms, is_expired, ignored=ignored, is_overcome=is_overcome)
     return tally
+
+
+def _span_ms(notes: Observation, item: Item, at: int) -> int:
+    """The failure-timeout on a node. Time does not prove that a resource has stopped, so a failed stop has none."""
+    is_stuck = False
+    for one in notes.histories[at].get(item.history_id, ()) if item.failure_timeout_ms else ():
+        if not one.interval_ms and (one.finds_stopped or one.operation in ("start", "stop")):
+            is_stuck = is_weighed(notes.situation, item, one)
+    return 0 if is_stuck else item.failure_timeout_ms
 
 
 def _runs_after(result: ActionResult, failed_ms: int) -> bool:
@@ -77,7 +86,7 @@ def is_expired(notes: Observation, item: Item, at: int, result: ActionResult) ->
     if result.status is OpStatus.NOT_INSTALLED or not result.ended_ms:
         return False
     tally = count_failures(notes, item, at)
-    span_ms = item.failure_timeout_ms
+    span_ms = _span_ms(notes, item, at)
     if not span_ms or _awaits_fencing(notes, item, result):
         return False
     if notes.situation.now_ms < result.ended_ms + span_ms:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
-from hashelld.model.history import OCF_RUNNING_PROMOTED, ActionResult, OpStatus
+from hashelld.model.history import OCF_FAILED_PROMOTED, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import without_number
+from hashelld.model.unasked import NOTIFY_TIMED_OUT
 from hashelld.policy.settings import truth
 from hashelld.policy.state.failures import SEVERITY
 from hashelld.policy.state.items import Item
@@ -53,6 +54,30 @@ def is_hung_primary(situation: Situation, item: Item, node: Node, result: Action
     if any(one.operation != "notify" and one.status is OpStatus.COMPLETE for one in later):
         return False
     return item.is_managed and not item.obstacle and not node.is_maintenance and can_fence(situation, node)
+
+
+def is_slow_to_end(situation: Situation, item: Item, node: Node) -> bool:
+    """`fence-hung-primary` again: has an operation timed out after the primary had failed, and none succeeded since?"""
+    if situation.view.feature_set or not truth(item.meta.get("fence-hung-primary"), default=False):
+        return False
+    has_failed = is_slow = False
+    for one in item.results.get(node.index, ()):
+        if one.status is OpStatus.TIMED_OUT or one.operation == NOTIFY_TIMED_OUT:
+            has_failed = is_slow = has_failed or one.operation in ("promote", "demote")
+        elif one.is_failed or one.rc == OCF_FAILED_PROMOTED:
+            is_of_primary = one.expected_rc == OCF_RUNNING_PROMOTED or one.rc == OCF_FAILED_PROMOTED
+            has_failed |= is_of_primary or one.operation in ("promote", "demote")
+        elif one.status is OpStatus.COMPLETE:
+            has_failed = is_slow = False
+    return is_slow
+
+
+def is_weighed(situation: Situation, item: Item, result: ActionResult) -> bool:
+    """Is it a failed stop that fences only for a gain? A written on-fail holds, and Pacemaker always fences."""
+    if result.operation != "stop" or situation.view.feature_set or not situation.view.is_of_hashelld:
+        return False
+    is_plain = not (item.obstacle or item.container or item.is_remote_connection)
+    return result.is_failed and is_plain and not _written(item, "stop", situation.operation(item, "stop", 0))
 
 
 def is_fenced_in_vain(situation: Situation, item: Item, node: Node) -> bool:

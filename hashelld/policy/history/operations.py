@@ -20,7 +20,14 @@ from hashelld.model.history import (
 from hashelld.policy.history.fail_counts import heed_parameters, is_expired
 from hashelld.policy.history.migrations import Migrating
 from hashelld.policy.history.observation import Observation, ban, block, call_order
-from hashelld.policy.history.on_fail import can_fence, is_fenced_in_vain, is_graver, is_hung_primary, on_fail_of
+from hashelld.policy.history.on_fail import (
+    can_fence,
+    is_fenced_in_vain,
+    is_graver,
+    is_hung_primary,
+    is_weighed,
+    on_fail_of,
+)
 from hashelld.policy.state.failures import Failure, failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -48,7 +55,7 @@ _DONE: Final = {
 class Reading:
     """Reads one history. `consequences.conclude` then applies the result to the item."""
 
-    __slots__ = ("failure", "item", "last_failed", "node", "notes", "on_fail", "stage")
+    __slots__ = ("failed_stop", "failure", "item", "last_failed", "node", "notes", "on_fail", "stage")
 
     def __init__(self, notes: Observation, item: Item, node: Node) -> None:
         self.notes = notes
@@ -59,6 +66,8 @@ class Reading:
         self.failure: Failure | None = None
         """The most severe failure that no later success has cleared."""
         self.last_failed: tuple[str, int] | None = None
+        self.failed_stop: Failure | None = None
+        """One that fences only for a gain. It counts until there is proof that this copy has ended."""
 
     def read(self, results: list[ActionResult]) -> None:
         """Read all results in order."""
@@ -172,7 +181,8 @@ class Reading:
         if rc == OCF_ERR_UNIMPLEMENTED and result.interval_ms:
             return OpStatus.NOT_SUPPORTED
         if rc in _HARD:
-            if result.operation == "stop" and not is_old and not can_fence(self.notes.situation, self.node):
+            is_final = result.operation == "stop" and not is_weighed(self.notes.situation, self.item, result)
+            if is_final and not is_old and not can_fence(self.notes.situation, self.node):
                 block(self.item, failure_text(result, self.node.id))
             return OpStatus.HARD
         return OpStatus.ERROR
@@ -181,6 +191,8 @@ class Reading:
         """Update the resource's state after a success, and clear the failures that it resolves."""
         operation = result.operation
         self.item.may_be_promoted = False
+        if (rc == OCF_NOT_RUNNING and not result.interval_ms) or operation in _BEGINNING:
+            self.failed_stop = None
         is_resolved = True
         if rc == OCF_NOT_RUNNING:
             pass
@@ -237,6 +249,9 @@ class Reading:
 
     def _on_fail_of(self, result: ActionResult) -> str:
         situation = self.notes.situation
+        if is_weighed(situation, self.item, result):
+            self.failed_stop = _failure(result, "block")
+            return "fence" if self.node.is_fencing_useful else "block"
         on_fail = on_fail_of(situation, self.item, result.operation, result.interval_ms)
         if on_fail in ("restart", "demote") and is_hung_primary(situation, self.item, self.node, result):
             on_fail = "fence"

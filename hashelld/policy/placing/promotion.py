@@ -20,6 +20,7 @@ from hashelld.policy.state.table import Table
 
 
 _ATTRIBUTE = "master-"
+_NO_SCORE = "no promotion score set by the agent"
 
 
 def add_promotion_scores(placement: Placement, clone: Item) -> None:
@@ -119,6 +120,11 @@ def choose_roles(placement: Placement, clone: Item, instances: list[Item]) -> No
         instance.priority = clone.priority if priority != clone.priority else priority
 
 
+def lacks_only_score(instance: Item) -> bool:
+    """Could a placed instance be promoted as soon as its agent sets a score?"""
+    return instance.promotion_priority > -INFINITY and any(source == _NO_SCORE for source, _ in instance.role_scores)
+
+
 def _rate(placement: Placement, clone: Item, instance: Item) -> None:
     """Calculate the promotion priority of one instance, without the clone's own scores."""
     _raise_started(instance)
@@ -132,7 +138,7 @@ def _rate(placement: Placement, clone: Item, instance: Item) -> None:
         node = placement.situation.nodes[home]
         score, given = _promotion_score(placement, clone, instance, node)
         instance.priority = score if given else -1
-        source = f"node attribute {given}" if given else "no promotion score set by the agent"
+        source = f"node attribute {given}" if given else _NO_SCORE
         instance.role_scores.append((source, instance.priority))
         if why := why_no_successor(placement.situation, clone, home):
             instance.priority = -INFINITY

@@ -127,6 +127,14 @@ class Item(msgspec.Struct, eq=False):
     """Why it stays as it is for the sake of a stuck resource: `cannot stop: waits for …`."""
     why_unasked: str = ""
     """Why it stays as it is until its node can call its agent again."""
+    awaits_answer_on: tuple[int, ...] = ()
+    """The nodes on which it is held for that reason, unless a recovery waits for it."""
+    spared_on: tuple[int, ...] = ()
+    """Nodes that are fenced for its failure only if that has a gain (`hashelld.policy.gains`)."""
+    awaits_gain: bool = False
+    """It is blocked after a failed stop, although the cluster has fencing."""
+    released_on: tuple[int, ...] = ()
+    """Nodes on which it has to stop although its agent does not answer."""
     may_be_promoted: bool = False
     """Its demote or its probe failed: until it has stopped, nobody knows that it is not promoted."""
     migrating_from: int | None = None

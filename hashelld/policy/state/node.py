@@ -21,6 +21,7 @@ class Node:
         "index",
         "is_awaited",
         "is_dc",
+        "is_fencing_useful",
         "is_guest",
         "is_leaving",
         "is_maintenance",
@@ -56,7 +57,7 @@ class Node:
         """The resources whose next start here has to wait, because they keep failing; by their names in the history."""
         self.unasked: dict[str, tuple[Item, ActionResult]] = {}
         """The resources whose agents it cannot call, with their marks; by their names in the history."""
-        self.is_dc = False
+        self.is_dc = self.is_fencing_useful = False
         self.is_online = view is not None and view.online and not view.pending
         self.is_unclean = view is not None and (view.unclean or view.fence_requested)
         self.is_pending = view is not None and view.pending

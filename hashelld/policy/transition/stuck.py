@@ -57,12 +57,9 @@ class Holds:
         self._is_own = is_own
         """The cluster runs hashelld. Pacemaker follows neither demotes nor single instances."""
         self._kept = {
-            step.index for step in graph.steps if step.item and step.item.why_unasked and step.task in GOING_DOWN
+            step.index for step in graph.steps if step.item and _keeps_all(step.item) and step.task in GOING_DOWN
         }
-        """Steps that cannot happen because something stuck needs what they would stop.
-
-        A resource whose agent cannot be called may be healthy, so it keeps all that it needs.
-        """
+        """Steps that cannot happen because something stuck needs what they would stop."""
 
     def behind(self, first: Step, then: Step) -> Iterator[tuple[Step, Step, bool]]:
         """The steps that a binding edge makes impossible: each with its cause, and whether it newly holds others.
@@ -91,7 +88,7 @@ class Holds:
         """A healthy instance that has to stay keeps what its clone needs; of another clone, the instance beside it."""
         for part in self._instances(first):
             assert part.item is not None
-            has_failed = part.item.is_stuck and not any(one.why_unasked for one in part.item.primitives())
+            has_failed = part.item.is_stuck and not any(map(_keeps_all, part.item.primitives()))
             if has_failed or not self._is_kept(part):
                 continue
             nodes = part.item.active_nodes()
@@ -118,6 +115,11 @@ class Holds:
 
     def _is_kept(self, step: Step) -> bool:
         return step.index in self._kept or any(map(self._is_kept, self._parts(step)))
+
+
+def _keeps_all(item: Item) -> bool:
+    """Does it keep all that it needs? It may still be at work, and its node is fenced if a recovery waits for it."""
+    return bool(item.why_unasked) or item.awaits_gain
 
 
 def _is_stuck(step: Step) -> bool:

@@ -66,6 +66,7 @@ class Writer:
             digest=self._digest(step, item, op),
             definition=self._definition(step, item),
             expected_rc=step.expected_rc,
+            ends_hold=step.node in item.released_on and step.task in ("stop", "demote"),
             on_fail=op.on_fail or "restart",
             reason=reason,
             after=after,
@@ -102,7 +103,7 @@ class Writer:
             meta[FINAL_STOP] = "true"
         if step.task == "demote" and like_monitor(item) == "block":
             meta["on_fail"] = "block"  # The only inherited value that Pacemaker passes on.
-        if step.interval_ms and not item.is_watched:
+        if not item.is_watched:
             meta[UNWATCHED] = "true"
         if step.interval_ms and item.monitor_retries:
             meta[MONITOR_RETRIES] = str(item.monitor_retries)

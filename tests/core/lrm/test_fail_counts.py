@@ -42,8 +42,9 @@ def count(rig: Rig) -> int:
         ((1, 1, 7, 7), 2, 2),
         ((TIMEOUT, 1), 2, 2),
         ((1, 0, 0, 1), 2, 3),
-        ((5, 5), 1, 1),
-        ((6, 6), 1, 1),
+        ((4, 4), 1, 1),
+        ((5, 5), 0, 1),
+        ((6, 6), 0, 1),
         ((190, 190, 0), 0, 2),
     ],
 )
@@ -104,7 +105,7 @@ def test_a_failure_that_lasts_counts_once_after_it_was_cleared(rig, is_expired, 
     ],
     ids=lambda value: getattr(value, "label", None),
 )
-@pytest.mark.parametrize("rc", [1, 5, TIMEOUT])
+@pytest.mark.parametrize("rc", [1, 4, TIMEOUT])
 def test_what_a_failed_order_counts(rig, action, expected, rc):
     rig.order(action)
     rig.end(action.label, rc=rc)

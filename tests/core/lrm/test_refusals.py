@@ -36,14 +36,17 @@ def test_what_was_refused_from_the_beginning_counts_as_stopped(first: Action, rc
         pytest.param([(act(), 6, TYPO), (act("stop"), 2, TYPO)], id="another code"),
         pytest.param([(act(), 6, ""), (act("stop"), 6, "")], id="no words"),
         pytest.param([(act(), 1, TYPO), (act("stop"), 1, TYPO)], id="no refusal"),
-        pytest.param([(act(), 0, ""), (probe(), 6, TYPO), (act("stop"), 6, TYPO)], id="it was started"),
-        pytest.param([(act(), 6, TYPO), (probe(), 0, ""), (act("stop"), 6, TYPO)], id="it was found since"),
     ],
 )
 def test_any_other_stop_has_failed(calls: list[tuple[Action, int, str]]):
     rig = after(*calls)
     assert rig.done[len(calls)].is_failed
     assert rig.lrm.active() == {VIP}
+
+
+def test_a_refusal_proves_nothing_once_the_resource_was_found():
+    rig = after((act(), 6, TYPO), (probe(), 0, ""), (act("stop"), 6, TYPO))
+    assert (len(rig.done), rig.lrm.active()) == (2, {VIP})
 
 
 def test_a_resource_is_held_until_a_probe_finds_its_program_again():

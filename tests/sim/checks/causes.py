@@ -47,6 +47,8 @@ class Causes:
         is_unasked = refused_ms is not None and now - refused_ms < span_ms
         if is_unasked and any(isinstance(one, TicketConstraint) for one in constraints):
             return True
+        if host.agents.has_missed_stop and any(one.agents.has_failure for one in self._world.hosts.values()):
+            return True  # A recovery may wait for that stop.
         has_bad_disk = daemon.has_store_failed or now < self._bad_disk_until_ms.get(host.name, 0)
         return has_bad_disk or host.agents.has_failed_stop or host.name in self.requested | self._world.checkers.excused
 

@@ -149,6 +149,10 @@ class Agents:
         self.words: dict[tuple[str, str], str] = {}
         """What an (instance, operation) writes to its standard error."""
         self.has_failed_stop = self.has_had_daemon = False
+        self.has_missed_stop = False
+        """The agent could not be called for a stop."""
+        self.has_failure = False
+        """An instance has ever died here, or an agent has failed."""
         self.cut_ms: Millis = -1
         """When the machine last lost its power."""
         self.notified: list[dict[str, str]] = []
@@ -177,12 +181,14 @@ class Agents:
         if self.running.pop(instance, None) is Running.PROMOTED:
             self.crashed.add(instance)
         self.died.add(instance)
+        self.has_failure = True
         self.signs.on_ended(instance)
 
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
         """Start a process."""
         process = Process(effect, self._timeline.now, report)
         if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
+            self.has_missed_stop |= process.operation == "stop"
             self._timeline.after(1, lambda: report(refusal))
             return
         if self.systemd.takes(effect, report):
@@ -235,6 +241,7 @@ class Agents:
         self.died.clear()
         self.devices = frozenset()
         self.records.clear()
+        self.has_missed_stop = False
         self.systemd.power_off()
         self.has_failed_stop = self.has_had_daemon = False
 
@@ -352,6 +359,7 @@ class Agents:
     def _end(self, process: Process, rc: int | None) -> None:
         process.is_over = True
         self.processes.remove(process)
+        self.has_failure |= not process.is_fence and rc not in (OCF_OK, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED)
         duration = self._timeline.now - process.began_ms
         label = process.effect.label or f"{process.target or process.instance} {process.operation}"
         self._timeline.record(self._machine, "agent-ended", f"{label} rc={rc} after {duration} ms")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from hashelld.core.effects import Watch
-from hashelld.core.events import Event, SignGone
+from hashelld.core.events import Event, SignFound, SignGone
 from tests.sim.machines.timeline import Timeline
 
 
@@ -24,6 +24,7 @@ class Signs:
         self._watched.pop(resource, None)
         if sign is not None and is_running and resource in self.servers:
             self._watched[resource] = SignGone(resource, sign, "its process has ended"), report
+            self._timeline.after(1, lambda: report(SignFound(resource, sign)))
 
     def on_ended(self, instance: str) -> None:
         """An instance has died or was stopped."""

@@ -1,0 +1,83 @@
+"""Where a resource has just failed, so that another attempt there is not worth a fencing."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, PROVEN_MS, ActionResult, OpStatus
+from hashelld.model.ids import without_number
+from hashelld.policy.history.fail_counts import PAST_MS
+from hashelld.policy.state.items import Item, is_discovered
+from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Stage
+
+
+JUST_FAILED_MS: Final = 10 * 60_000
+"""After this time, a node gets another chance. That depends on services, not on timers."""
+_BEGINNING: Final = frozenset({"start", "migrate_from"})
+
+
+def just_failed(situation: Situation, items: Sequence[Item]) -> dict[str, set[int]]:
+    """By the names in histories: those nodes, and the ones on which an operation has yet to show it."""
+    instances: dict[str, list[Item]] = {}
+    for item in items:
+        instances.setdefault(item.history_id, []).append(item)
+    found = {}
+    for name, alike in instances.items():
+        worked_ms = max((_worked_until_ms(results) for one in alike for results in one.results.values()), default=0)
+        nodes = (node for node in situation.nodes if node.is_usable)
+        found[name] = {node.index for node in nodes if _has_just_failed(situation, alike, node, worked_ms)}
+    return found
+
+
+def last_seen(item: Item, at: int) -> Stage:
+    """The stage that its agent has last confirmed on a node. A failed stop or demote has changed nothing."""
+    stage = Stage.UNKNOWN
+    for one in item.results.get(at, ()):
+        is_done = one.status is OpStatus.COMPLETE and one.rc in (OCF_OK, OCF_RUNNING_PROMOTED)
+        if is_done and (one.operation == "promote" or one.rc == OCF_RUNNING_PROMOTED):
+            stage = Stage.PROMOTED
+        elif is_done:
+            stage = Stage.STOPPED if one.operation in ("stop", "migrate_to") else Stage.STARTED
+        elif one.status is OpStatus.COMPLETE and one.operation not in ("stop", "demote"):
+            stage = Stage.UNKNOWN
+    return stage
+
+
+def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked_ms: int) -> bool:
+    at, first = node.index, alike[0]
+    results = [result for one in alike for result in one.results.get(at, ())]
+    is_unprobed = not any(at in one.known for one in alike) and is_discovered(first.top, first, at) and node.discovers
+    is_stuck = any(at in one.spared_on for one in alike)
+    if is_unprobed or is_stuck or any(one.is_under_way for one in results):
+        return True
+    begun = max((one.call for one in results if one.operation in _BEGINNING and not one.is_failed), default=-1)
+    failed = [one for one in results if one.is_failed and one.call > begun]
+    is_hopeless = any(one.operation == "monitor" and not one.interval_ms for one in failed)
+    if is_hopeless and not (worked_ms or first.failure_timeout_ms):
+        return True  # It has never worked, and a probe would fail again after each boot.
+    moments = [one.ended_ms for one in failed if not (one.interval_ms and any(at in item.active for item in alike))]
+    if node.view is not None and begun < 0:
+        moments.append(node.view.fenced_for.get(without_number(first.history_id), 0))
+    failed_ms = max(moments, default=0)
+    if not failed_ms or worked_ms >= failed_ms + PROVEN_MS or situation.now_ms > failed_ms + JUST_FAILED_MS:
+        return False
+    situation.wake_at(failed_ms + JUST_FAILED_MS + PAST_MS)
+    return True
+
+
+def _worked_until_ms(results: list[ActionResult]) -> int:
+    """When the resource last worked on one node, after it had done so for long enough; 0 if it has not."""
+    began_ms, until_ms = None, 0
+    for one in results:
+        is_up = one.operation in (*_BEGINNING, "monitor") and not one.is_failed and not one.finds_stopped
+        if is_up and one.status is OpStatus.COMPLETE and began_ms is None:
+            began_ms = one.ended_ms
+        elif one.is_failed or one.operation == "stop":
+            ended_ms = one.good_ms or one.started_ms
+            if began_ms is not None and ended_ms >= began_ms + PROVEN_MS:
+                until_ms = ended_ms
+            began_ms = None
+    return until_ms

@@ -1,0 +1,251 @@
+"""When patience ends: the plans' half of the table in hashelld-safety(7), What a result means."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pytest
+
+from hashell.errors import Failed
+from hashell.outcomes import CRITICAL, StatusReport
+from hashelld.core.events import Terminate
+from hashelld.wire.client import SetTicket
+from hashelld.wire.self_check import SECRET
+from tests.sim.features.tickets.steps import TICKET, ask, grant
+from tests.sim.machines.equipment import PROCESSES
+from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
+from tests.sim.scenarios.steps import say, switch_off_all_but
+
+
+pytestmark = pytest.mark.gate
+
+WEB: Final = web(f"params passwd=secret:pw {WATCHED}")
+GROUP: Final = f"{WEB}primitive fs Dummy {WATCHED}\nprimitive ip Dummy {WATCHED}\ngroup g fs web ip\n"
+CLONE: Final = "\nclone dbs db meta promotable=true notify=true\nlocation first dbs role=Promoted 100: n2\n"
+FENCED: Final = ["reboot n2"]
+
+
+class Sick(Trial):
+    def __init__(self, text: str, **more) -> None:
+        super().__init__(**more)
+        for node in self.world.names:
+            self.agents(node).signs.servers |= {"web", "db"}
+        self.configure(text)
+        self.watch()
+
+    def do(self, *lines: str, rest_ms: int = 6_000) -> None:
+        for line in lines or ("",):
+            if line:
+                say(self.world, line)
+            self.world.run(rest_ms)
+
+    def fail(self, resource: str, operations: str, nodes: str = "n2") -> Sick:
+        for node in nodes.split():
+            self.agents(node).broken |= {(resource, one) for one in operations.split()}
+        return self
+
+    def refuse(self, resource: str = "web", rc: int = 2) -> Sick:
+        self.agents("n2").refusing[resource] = rc
+        return self
+
+    def status(self) -> StatusReport:
+        report = say(self.world, "status")
+        assert isinstance(report, StatusReport)
+        return report
+
+    def critical(self) -> str:
+        return " ".join(one.text for one in self.status().findings if one.state is CRITICAL)
+
+
+# A hold.
+
+
+@pytest.mark.parametrize("rc", [2, 5, 6])
+@pytest.mark.parametrize(
+    "lines", [("maintenance on", "maintenance off"), ("resource cleanup db",)], ids=["off", "cleanup"]
+)
+def test_a_primary_whose_probe_is_refused_is_replaced_only_when_it_dies(lines, rc):
+    trial = Sick(DATABASE + CLONE).refuse("db", rc)
+    trial.do(*lines)
+    assert (trial.promoted(), trial.called(*CHANGES), trial.fenced()) == (["n2"], [], [])
+    assert "no promoted instance" not in trial.critical()
+    assert "not known whether" in trial.critical()
+    trial.crash("db", "n2", 14_000)
+    assert (len(trial.promoted()), trial.fenced()) == (1, FENCED)
+
+
+@pytest.mark.parametrize("thing", [(SECRET, "pw"), (PROCESSES, "")])
+def test_a_service_that_dies_while_its_agent_cannot_be_called_fails_over(thing):
+    trial = Sick(GROUP)
+    trial.agents("n2").equipment.take(*thing)
+    trial.do()
+    assert "it is not known whether g runs on n2" in trial.critical()
+    assert any("node fence n2" in one.text for one in trial.status().findings)
+    trial.crash("web", "n2", 14_000)
+    assert (trial.places("web"), trial.places("ip"), trial.fenced()) == ("n3", "n3", FENCED)
+
+
+@pytest.mark.parametrize(("dying", "home", "fenced"), [("fs", "n3", FENCED), ("ip", "n2", [])])
+def test_a_hold_ends_only_for_a_recovery_that_waits_for_it(dying, home, fenced):
+    trial = Sick(GROUP).refuse()
+    trial.do()
+    trial.crash(dying, "n2", 14_000)
+    assert (trial.places("ip"), trial.places("web"), trial.fenced()) == (home, home, fenced)
+
+
+def test_a_hold_ends_if_a_later_member_of_the_group_can_only_run_elsewhere():
+    trial = Sick(GROUP).refuse().fail("ip", "start")
+    trial.do()
+    trial.crash("ip", "n2", 16_000)
+    assert (trial.places("ip"), trial.fenced()) == ("n3", FENCED)
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_service_that_was_removed_by_hand_is_given_up_without_a_fencing(is_deleted):
+    trial = Sick(WEB).refuse(rc=5)
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.do("maintenance off", "configure delete web --force" if is_deleted else "resource cleanup web n2")
+    way_out = f"resource cleanup {'' if is_deleted else 'web '}n2 --force"
+    assert not trial.places("web")
+    assert any(way_out in one.text for one in trial.status().findings)
+    trial.do(way_out)
+    assert (trial.places("web"), trial.fenced(), trial.critical()) == ("" if is_deleted else "n3", [], "")
+    assert not any(trial.agents("n2").records.values())
+
+
+def test_a_forced_cleanup_does_not_give_up_a_service_whose_process_lives():
+    trial = Sick(WEB).refuse()
+    trial.do("", "resource cleanup web n2 --force")
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+# A failed stop.
+
+
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_a_new_resource_that_fails_its_probe_and_its_stop_everywhere_fences_nobody(nodes):
+    trial = Sick(f"primitive other Dummy {WATCHED}", nodes=nodes)
+    trial.fail("box", "probe stop", " ".join(trial.world.names)).agents("n1").slow_ms["box", "probe"] = 3_000
+    trial.configure(f"primitive engine Dummy\nprimitive box Dummy {WATCHED}\ngroup app engine box", 12_000)
+    assert "box is blocked" in trial.critical()
+    trial.agents("n1").broken.clear()
+    trial.do(rest_ms=20_000)
+    assert (trial.fenced(), trial.changes("other")) == ([], "")
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "fenced"),
+    [
+        (GROUP, "resource stop g", []),
+        (GROUP, "resource stop web", []),
+        (WEB, "configure delete web --force", []),
+        (f"{WEB}clone c web", "node standby n2", []),
+        (f"{WEB}clone c web meta clone-max=1", "node standby n2", FENCED),
+        (GROUP, "node standby n2", FENCED),
+        (WEB, "configure rename web shop --force", FENCED),
+        (web("op stop on-fail=fence"), "resource stop web", FENCED),
+        (web("op stop on-fail=block"), "node standby n2", []),
+    ],
+    ids=["group", "member", "deleted", "clone", "spare node", "move", "renamed", "fence", "block"],
+)
+def test_a_failed_stop_fences_if_something_can_then_start(text, line, fenced):
+    trial = Sick(text).fail("web", "stop")
+    trial.do(line)
+    assert trial.fenced() == fenced
+    assert ("web is blocked" in trial.critical()) is not bool(fenced)
+
+
+@pytest.mark.parametrize("gain", ["start", "recovery", "shutdown", "ticket", "second copy"])
+def test_the_fencing_follows_as_soon_as_there_is_a_gain(gain):
+    trial = Sick(f"{GROUP}rsc_ticket needs {TICKET}: fs").fail("web", "stop")
+    grant(trial.world)
+    trial.do("", "resource stop web")
+    trial.agents("n2").slow_ms["web", "stop"] = 60_000
+    trial.do(rest_ms=11_000)  # The stop is tried again, and hangs.
+    assert not trial.fenced()
+    if gain == "recovery":
+        trial.crash("fs", "n2", 0)
+    elif gain == "shutdown":
+        trial.world.daemon("n2").take(Terminate())
+    elif gain == "ticket":
+        ask(trial.world, SetTicket(ticket=TICKET, is_granted=False))
+    elif gain == "second copy":
+        trial.start_by_hand("web", "n3")
+    trial.do({"start": "resource start web --force", "second copy": "resource refresh web n3"}.get(gain, ""))
+    assert trial.fenced() == FENCED
+
+
+@pytest.mark.parametrize(
+    ("pause", "go_on"), [("maintenance on", "maintenance off"), ("resource unmanage web", "resource manage web")]
+)
+def test_the_stop_is_tried_again_while_the_resource_is_managed(pause, go_on):
+    trial = Sick(GROUP).fail("web", "stop")
+    trial.do("resource stop g", pause, rest_ms=2_000)
+    trial.agents("n2").broken.clear()
+    trial.do()
+    assert trial.places("web") == "n2"
+    trial.do(go_on, "")
+    assert (trial.agents("n2").active(), trial.fenced(), trial.critical()) == ([], [], "")
+
+
+def test_a_restart_whose_stop_fails_ends_with_a_running_service():
+    trial = Sick(GROUP).fail("web", "stop")
+    with pytest.raises(Failed, match="g now runs on n3"):
+        trial.do("resource restart g")
+    assert trial.fenced() == FENCED
+
+
+@pytest.mark.parametrize("below", ["group g fs\norder o Mandatory: g web", "clone c web\norder o Mandatory: fs c"])
+def test_what_a_blocked_resource_needs_is_not_stopped_under_it(below):
+    trial = Sick(f"{WEB}primitive fs Dummy\n{below}").fail("web", "stop")
+    trial.do("resource stop fs")
+    assert (trial.changes("fs"), trial.fenced()) == ("", [])
+
+
+def test_a_failed_stop_does_not_expire():
+    trial = Sick("").fail("web", "start stop")
+    trial.do("node standby n1 n3")
+    trial.configure(web("meta failure-timeout=3s"), 10_000)
+    assert (len(trial.called("start")), trial.fenced()) == (1, [])
+    trial.do("node online n3 --force")
+    assert (trial.places("web"), trial.fenced()) == ("n3", FENCED)
+
+
+def test_a_pair_does_not_take_turns_at_fencing_until_somebody_cleans_up():
+    trial = Sick("", nodes=2).fail("web", "start stop", "n1 n2")
+    trial.world.boots_fenced = True
+    trial.configure("primitive web Dummy\nlocation home web 9: n2", 40_000)
+    assert trial.fenced() == FENCED
+    trial.agents("n2").broken.clear()
+    trial.do("resource cleanup web n2", rest_ms=15_000)
+    assert (trial.places("web"), trial.fenced()) == ("n2", [*FENCED, "reboot n1"])
+
+
+def test_a_node_without_quorum_is_reset_for_a_blocked_resource():
+    trial = Sick(WEB, watchdog=WATCHDOG).fail("web", "stop")
+    trial.do("resource stop web")
+    switch_off_all_but(trial.world, "n2")
+    trial.world.until(lambda: not trial.places("web"), 15_000, "n2 is reset")
+
+
+def test_a_standby_that_cannot_stop_is_not_fenced_and_prevents_no_failover():
+    trial = Sick(DATABASE + CLONE, nodes=5).fail("db", "stop", "n3")
+    trial.crash("db", "n3")
+    assert (trial.promoted(), trial.fenced()) == (["n2"], [])
+    trial.world.host("n2").power_cut()
+    trial.do("", "")
+    assert (len(trial.promoted()), trial.fenced()) == (1, FENCED)
+
+
+@pytest.mark.parametrize("has_standby", [True, False])
+@pytest.mark.parametrize("hanging", ["notify", "demote"])
+def test_the_first_timeout_of_a_failed_primary_counts_if_a_standby_can_take_over(hanging, has_standby):
+    limits = " op notify timeout=6s op demote timeout=6s meta fence-hung-primary=true"
+    trial = Sick(DATABASE + limits + CLONE + ("" if has_standby else "location only dbs rule -inf: #uname ne n2"))
+    trial.world.checkers.excused.add("n2")  # Its stop has not failed yet.
+    trial.agents("n2").slow_ms |= {("db", hanging): 60_000, ("db", "stop"): 60_000}
+    trial.crash("db", "n2", 5_000)
+    assert not trial.fenced()
+    trial.do()
+    assert (len(trial.promoted()), trial.fenced()) == ((1, FENCED) if has_standby else (0, []))
