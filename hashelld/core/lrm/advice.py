@@ -38,8 +38,8 @@ LATER_WAIT_MS: Final = 2_000
 """The same after an update of the agent. It is shorter, because a failover may be waiting."""
 RETRY_MS: Final = 5_000
 """The first pause after an unusable answer. Probes do not ask more often either. It only sets a pace."""
-REFRESH_MS: Final = 600_000
-"""An agent is asked again after this time, because its metadata may come from other files. It only sets a pace."""
+RETRIES: Final = 3
+"""After these, only a probe or a changed file asks again. An idle node must not need its disk, which may be frozen."""
 
 
 @dataclass(slots=True)
@@ -52,7 +52,7 @@ class _Known:
     awaited_until_ms: Millis
     asked_ms: Millis = 0
     due_ms: Millis | None = None
-    """When to ask again; None while it is being asked."""
+    """When to ask again; None: not without a reason."""
     failures: int = 0
     was_called: bool = True
     """False if it could not be executed. A `chmod` mends that without changing the text."""
@@ -113,9 +113,9 @@ class Advice:
             return  # The file has changed since this call.
         try:
             known.timeouts_ms = advised_timeouts(parse_actions(event.stdout))
-            known.due_ms, known.failures = now + REFRESH_MS, 0
+            known.due_ms, known.failures = None, 0
         except MetadataRefused:
-            known.due_ms = now + backoff_ms(RETRY_MS, known.failures, REFRESH_MS)
+            known.due_ms = now + backoff_ms(RETRY_MS, known.failures) if known.failures < RETRIES else None
             known.failures += 1
         known.awaited_until_ms, known.was_called = now, not event.error
         for resource in sorted(known.waiting):
@@ -143,7 +143,7 @@ class Advice:
         known = None if probe.agent is None else self._known.get(probe.agent)
         if known is None or now >= known.asked_ms + RETRY_MS:
             known = self._look(now, probe, is_first=True)
-            if known is not None and known.due_ms is not None:
+            if known is not None and not self.owns(known.call.run):
                 self._ask(now, known)
 
     def _look(self, now: Millis, action: Action, *, is_first: bool) -> _Known | None:

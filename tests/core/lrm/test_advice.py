@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib.view import NodeView
-from hashelld.core.lrm.advice import FIRST_WAIT_MS, LATER_WAIT_MS, REFRESH_MS, RETRY_MS
+from hashelld.core.lrm.advice import FIRST_WAIT_MS, LATER_WAIT_MS, RETRIES, RETRY_MS
 from hashelld.model.action import ActionKind
 from hashelld.model.metadata import ADVISED
 from hashelld.policy.pending import merged, pending_operations
@@ -133,12 +133,20 @@ def test_an_agent_that_cannot_be_executed_is_asked_once_for_an_operation() -> No
     assert rig.end(ASKED, None, error="not executable") == ["vip_start_0@node1"]
 
 
-def test_the_advice_is_renewed_until_no_resource_uses_the_agent() -> None:
-    rig = probed()
-    assert rig.at(REFRESH_MS) == [ASKED]
-    rig.end(ASKED, stdout=metadata())
+def test_an_idle_node_soon_asks_no_more() -> None:
+    assert probed().lrm.deadline() is None
+    rig = probed(answer=None)
+    for _ in range(RETRIES):
+        rig.end(ASKED, stdout="rubbish")
+        assert rig.at(rig.now + 60_000) == [ASKED]
+    rig.end(ASKED, stdout="rubbish")
+    assert rig.lrm.deadline() is None
+
+
+def test_an_agent_that_no_resource_uses_is_not_asked_again() -> None:
+    rig = probed(answer="rubbish")
     rig.order(act("delete", kind=ActionKind.FORGET))
-    assert (rig.at(2 * REFRESH_MS), rig.lrm.deadline()) == ([], None)
+    assert (rig.at(RETRY_MS), rig.lrm.deadline()) == ([], None)
 
 
 @pytest.mark.parametrize(("more", "timeout_s"), [("", 90), (" op stop timeout=20s", 20)])
