@@ -25,7 +25,7 @@ def world(request: pytest.FixtureRequest) -> SimWorld:
 
 
 def stop_until_fenced(world: SimWorld) -> None:
-    say(world, "resource stop alpha")
+    say(world, f"resource ban alpha {world.active_on('alpha')[0]}")
     world.until(lambda: bool(shots(world) or resets(world)))
 
 

@@ -6,11 +6,15 @@ from typing import Final
 
 import pytest
 
+from hashell.compat.pacemaker.cluster import LiveCluster
+from hashell.compat.pacemaker.run import answered
 from hashell.errors import Failed
 from hashell.outcomes import CRITICAL, StatusReport
+from hashell.session.session import Session
 from hashelld.core.events import Terminate
 from hashelld.wire.client import SetTicket
 from hashelld.wire.self_check import SECRET
+from tests.sim.checks.witness import SimClient
 from tests.sim.features.tickets.steps import TICKET, ask, grant
 from tests.sim.machines.equipment import PROCESSES
 from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
@@ -80,6 +84,7 @@ def test_a_service_that_dies_while_its_agent_cannot_be_called_fails_over(thing):
     trial.agents("n2").equipment.take(*thing)
     trial.do()
     assert "it is not known whether g runs on n2" in trial.critical()
+    assert "blocked" in answered(LiveCluster(Session(SimClient(trial.world, trial.world.dc()))), "crm_mon", ("-1",)).out
     assert any("node fence n2" in one.text for one in trial.status().findings)
     trial.crash("web", "n2", 14_000)
     assert (trial.places("web"), trial.places("ip"), trial.fenced()) == ("n3", "n3", FENCED)
