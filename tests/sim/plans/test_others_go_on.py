@@ -12,6 +12,7 @@ import pytest
 from hashelld.core.dc.pace import SLOW_ACTION_MS
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import Cleanup
+from hashelld.wire.self_check import AGENT
 from tests.sim.machines.agents import Running
 from tests.sim.options.trial import DATABASE, WATCHED, Trial, services
 from tests.sim.snapshots import built_once
@@ -33,15 +34,17 @@ SITE: Final = f"""
 
 
 class Trouble(NamedTuple):
-    """The configuration `before`, and the `change` after which an operation of `bad` hangs, or fails."""
+    """The configuration `before`, and the `change` after which an operation of `bad` hangs, fails or cannot run."""
 
     operation: str
     before: str
     change: str
     fails: bool = False
+    lacks_agent: bool = False
 
 
 BAD: Final = "location near bad 100: {node}\nprimitive bad Dummy"
+RARE: Final = BAD.replace("Dummy", "ocf:heartbeat:Rare")
 BADS: Final = """primitive bad ocf:heartbeat:Silent
     location near bads rule $role=Promoted 100: #uname eq {node}
     clone bads bad meta promotable=true notify=true"""
@@ -59,6 +62,7 @@ TROUBLES: Final = {
     "migration": Trouble("migrate_to", f"{BAD} meta allow-migrate=true", "location near bad inf: n1"),
     "failing": Trouble("monitor", BAD, f"{BAD} {WATCHED}", fails=True),
     "blocked": Trouble("stop", BAD, f"{BAD} meta target-role=Stopped op stop on-fail=block", fails=True),
+    "held": Trouble("stop", RARE, f"{RARE} meta target-role=Stopped", lacks_agent=True),
     "crowd": Trouble("monitor", "", "\n".join(f"primitive {name} Dummy" for name in CROWD)),
 }
 
@@ -108,6 +112,8 @@ def troubled(name: str, node: str, origin: str) -> Trial:
     if name == "crowd":
         for resource in CROWD:
             trial.slow(resource, trouble.operation, HANG_MS)
+    elif trouble.lacks_agent:
+        trial.agents(node).equipment.take(AGENT, "ocf:heartbeat:Rare")
     elif trouble.fails:
         trial.agents(node).broken.add(("bad", trouble.operation))
     else:
@@ -124,6 +130,8 @@ def troubled(name: str, node: str, origin: str) -> Trial:
 
 
 def is_troubled(trial: Trial, trouble: Trouble, node: str) -> bool:
+    if trouble.lacks_agent:
+        return trial.agents(node).equipment.refused_ms is not None
     if trouble.fails:
         return any((call.resource, call.rc) == ("bad", 1) for call in trial.calls)
     return any(p.instance.startswith("bad") and p.operation == trouble.operation for p in trial.agents(node).processes)
