@@ -197,7 +197,7 @@ BALANCES: Final = {"by number": "", "by capacity": f"{CAPACITIES}\nproperty plac
 def unbalanced_by_a_probe(balance: str) -> Trial:
     """`r1` is probed on n3, and seems to need the place of `r2` on n2."""
     rest = f"utilization cpu=1 {WATCHED} timeout=60s"
-    sticky = f"primitive r1 Dummy meta resource-stickiness=100 {rest}"
+    sticky = f"primitive r1 Dummy meta priority=1 resource-stickiness=100 {rest}"
     trial = Trial(f"{BALANCES[balance]}\nrsc_defaults resource-stickiness=0\n{sticky}\nlocation at r1 10: n3")
     trial.configure(f"location at r1 10: n2\nprimitive r2 Dummy {rest}")
     assert (trial.places("r1"), trial.places("r2")) == ("n3", "n2")
