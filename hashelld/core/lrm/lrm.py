@@ -372,7 +372,7 @@ class Lrm(Schedule):
         job, action, resource = run.job, run.job.action, resource_of(run.job.action)
         meant, why = self._judge.judge(now, job, event)
         if why is None and action.operation not in MERELY_TOLD and not job.is_own_stop:
-            self._out += self.watches.forget(resource, keeps_name=action.operation == "monitor" or event.rc != OCF_OK)
+            self._out += self.watches.on_answered(run, is_done=event.rc == OCF_OK)
         if job.is_own_stop:
             self._on_own_stop(now, wall_ms, run, event, why)
         elif job.is_own_trial:

@@ -91,8 +91,9 @@ class Schedule:
         self._wakes.add(at, resource, recurring, early_ms)
 
     def _interrupt(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
-        """Make way for a change: end the monitor that is running, and take waiting ones out of the queue."""
+        """Make way for a change: end the monitor or trial that is running, and take waiting ones out of the queue."""
         queue = self._queue(resource)
+        queue.take(lambda job: job.is_own_trial)
         for job in queue.take(lambda job: job.recurring is not None):
             self._give_up(job, wall_ms)
             assert job.recurring is not None
@@ -101,9 +102,9 @@ class Schedule:
         self._kill(queue, None)
 
     def _kill(self, queue: Queue, only: Recurring | None) -> None:
-        """End the monitor that is running (only this one, if given); it has no result."""
+        """End the monitor or trial that is running (only this one, if given); it has no result."""
         run = None if queue.run is None else self._runs[queue.run]
-        if run is None or queue.run is None or run.job.recurring is None or run.is_cancelled:
+        if run is None or queue.run is None or run.is_cancelled or not (run.job.recurring or run.job.is_own_trial):
             return
         if only is None or run.job.recurring is only:
             run.is_cancelled = True

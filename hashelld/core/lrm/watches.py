@@ -88,6 +88,8 @@ class Watches:
         if known.sign == sign:
             return []
         known.sign, known.since, known.is_found = sign, now, False
+        if not isinstance(sign, MarkedSign):
+            self._gone.pop(resource, None)  # If the named one has gone, too, there is a new alarm.
         self._named[resource] = Watch(resource, sign, run.started)
         return [self._named[resource]]
 
@@ -103,8 +105,17 @@ class Watches:
         known.sign, known.since, known.is_found = watch.sign, now, False
         return [watch]
 
+    def on_answered(self, run: Run, *, is_done: bool) -> list[Watch]:
+        """An agent has answered. A monitor may have looked before the process ended, or before it was reaped."""
+        resource, is_look = resource_of(run.job.action), run.job.action.operation == "monitor"
+        gone = self._gone.get(resource)
+        ended = self.forget(resource, keeps_name=is_look or not is_done)
+        if gone is not None and is_look and run.started < gone[0] + DEAD_MS:
+            self._gone[resource] = gone
+        return ended
+
     def forget(self, resource: ResourceId, *, keeps_name: bool = False) -> list[Watch]:
-        """What was seen is no evidence any more: the agent has answered, or people may have restarted the resource."""
+        """What was seen is no evidence any more, for example because people may have restarted the resource."""
         self._gone.pop(resource, None)
         if not keeps_name:
             self._named.pop(resource, None)

@@ -156,6 +156,23 @@ def test_an_agent_that_answers_soon_after_the_end_of_the_process_decides():
     assert not node.failures
 
 
+def test_a_monitor_that_has_looked_before_the_end_of_the_process_does_not_hide_it():
+    node = Node()
+    node.do(watch(), rc=0)
+    node.at(10_000)
+    node.lose(SIGN)
+    node.end("vip_monitor", 0)
+    node.run(4_000, rc=2)
+    assert node.failures
+
+
+def test_a_stop_does_not_wait_for_a_trial_that_hangs():
+    node = held()
+    assert node.at(node.now + 1_000) == ["vip_monitor_0@node1"]
+    node.order(act("stop", ends_hold=True))
+    assert node.killed == list(node.running)
+
+
 def test_nothing_is_watched_against_the_configuration():
     assert not held(meta={UNWATCHED: "true"}).watched
 
