@@ -70,10 +70,13 @@ find_daemon() {
 		case $line in 0::*.service | *:name=systemd:*.service) daemon=${line##*/} ;; esac
 	done </proc/self/cgroup
 }
+# A systemd that hangs has not answered after D-Bus's usual time. A start would fail for that, so it waits on.
+case $0 in start) in_time= ;; *) in_time='timeout --foreground 25' ;; esac
 # Asks for the properties of units, and sets a variable for each property of the first one.
 show() {
 	echo "$asking"
-	until rest=$(systemctl show -p "$properties" -- "$@" 2>/dev/null)$nl$nl; do
+	until rest=$($in_time systemctl show -p "$properties" -- "$@" 2>/dev/null)$nl$nl; do
+		[ $? != 124 ] || exit 1
 		may_repeat && continue
 		rest=$(systemctl show -p "$properties" -- "$@")$nl$nl && break # Only the last complaint is of interest.
 		exit 1
