@@ -257,6 +257,7 @@ def test_a_fabric_device_cuts_it_off_and_gives_its_access_back() -> None:
     world.boot()
     configure(world, device_agent=min(FABRIC))
     finish(world)
+    world.protected.update(world.host("n3").agents.active())  # The device ends no process.
     world.isolate("n3")
     world.until(lambda: "n3" in world.cut)
     finish(world)
