@@ -87,11 +87,13 @@ def failures(facts: Facts) -> Iterator[Finding]:
     alike: dict[tuple[object, ...], list[Incident]] = {}
     ignored = {(one.resource, text) for one in facts.instances for text in one.ignored_failures}
     uncleaned = {one.resource for one in facts.instances if one.has_failed}
+    stops = (one for one in facts.status.incidents if one.operation == "stop" and not one.is_over)
+    unstopped = {(one.resource, one.node) for one in stops}
     for one in facts.status.incidents:
         if one.kind != FAILURE or one.is_over or one.outcome == IGNORED or facts.states.get(one.node) in _AWAY:
             continue
-        if one.operation == "stop" and without_number(one.resource) not in uncleaned:
-            continue  # A cleanup has found it running. The incident lasts until it stops.
+        if (one.resource, one.node) in unstopped and without_number(one.resource) not in uncleaned:
+            continue  # A cleanup has found it running. The incidents last until it stops.
         if (without_number(one.resource), cause_of(one)) not in ignored:  # An older DC does not say so.
             alike.setdefault((one.resource, one.operation, one.status, one.rc, one.reason), []).append(one)
     shown = set()

@@ -208,6 +208,15 @@ def test_what_a_blocked_resource_needs_is_not_stopped_under_it(below):
     assert (trial.changes("fs"), trial.fenced()) == ("", [])
 
 
+def test_nothing_is_shown_as_failed_after_a_repair_by_hand_and_a_cleanup():
+    trial = Sick(DATABASE + CLONE).fail("db", "demote stop monitor")
+    trial.do("resource stop dbs", "maintenance on", "resource start dbs")
+    trial.agents("n2").broken.clear()
+    trial.do("resource cleanup db", "maintenance off")
+    assert (trial.promoted(), trial.fenced()) == (["n2"], [])
+    assert not [one for one in trial.status().findings if one.label in ("FAILED", "BLOCKED")]
+
+
 def test_a_failed_stop_does_not_expire():
     trial = Sick("").fail("web", "start stop")
     trial.do("node standby n1 n3")
