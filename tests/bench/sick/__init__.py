@@ -8,6 +8,9 @@ stays off, unless the fault says otherwise. No figure comes from the cluster:
 - Fencings: how often a host was switched off, or reset itself.
 - Outage: all the time in which a client got no page or could not write.
 
+Cells that run side by side share the processors, which lengthens the outages on both stacks. For exact times, repeat a
+fault with `--jobs 1`.
+
 The exit code is 1 if hashelld has more copies than Pacemaker, or stays down where Pacemaker comes back. Otherwise it is
 3 if a cell could not be measured.
 """

@@ -119,6 +119,8 @@ def _watch(fault: Fault, scene: Scene, client: Client, census: Census) -> None:
                     note(f"{name} boots")
                     scene.lab[name].boot()
         let_pass(LOOK_S)
+    if client.is_served:  # It may have only just come back.
+        let_pass(STEADY_S)
 
 
 def _note_status(scene: Scene) -> None:

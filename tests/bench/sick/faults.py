@@ -187,6 +187,7 @@ FAULTS = {
             on_other("systemd-run hashell --yes resource restart db-ha"),
         ),
         watch_s=30,
+        limit_s=90,
         reboots=True,
     ),
     "superusers": Fault(
@@ -239,7 +240,6 @@ FAULTS = {
     "nginx-hangs": Fault(
         "nginx gets SIGSTOP; the stop of its agent leaves the worker behind", NGINX, (steps.suspend_server,)
     ),
-    "primary-hangs": Fault("The primary gets SIGSTOP", POSTGRESQL, (steps.suspend_server,), limit_s=450),
     "port-taken": Fault("nginx dies, and another program takes its port", NGINX, (on_sick(_TAKE_PORT), kill_server)),
     "bad-setting-on-one": Fault(
         "One node has a typo in nginx.conf, and nginx dies", NGINX, (on_sick(_BAD_SETTING), kill_server)

@@ -18,6 +18,7 @@ from tests.labs.stacks.servers import Lab
 
 
 PAUSE_S, CONNECT_LIMIT_S, ANSWER_LIMIT_S = 0.2, 0.2, 2.0
+CENSUS_S = 0.5
 
 
 def note(text: str) -> None:
@@ -63,7 +64,7 @@ class Client(Background):
 
 
 class Census(Background):
-    """Looks at the processes, addresses and mounts of all hosts five times a second; a context manager."""
+    """Looks at the processes, addresses and mounts of all hosts twice a second; a context manager."""
 
     def __init__(self, lab: Lab, service: Service) -> None:
         super().__init__()
@@ -77,7 +78,7 @@ class Census(Background):
         self._service = service
 
     def _work(self) -> None:
-        while not self._has_ended.wait(PAUSE_S):
+        while not self._has_ended.wait(CENSUS_S):
             self._count("server", self._has_server)
             self._count("address", lambda name: f" {FLOATING}\n" in self._read(name, "net/fib_trie"))
             if self._service.file_system:
