@@ -62,7 +62,7 @@ class Missing(msgspec.Struct, frozen=True):
         return self.lack.kind in _UNCALLABLE
 
     def rc_of(self, action: Action) -> int:
-        """How an action fails. IPaddr2 takes an unknown `nic` for a wrong parameter, which rules out all nodes.
+        """How an action fails. IPaddr2 takes an unknown `nic` for a wrong parameter.
 
         The other address agents of its package are taken to do the same.
         """

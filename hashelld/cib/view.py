@@ -47,7 +47,7 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     unstoppable: tuple[ResourceId, ...] = ()
     """Primitives whose stop still fails here after several fencings. They are blocked, and it is not fenced again."""
     fenced_for: dict[ResourceId, int] = {}
-    """The primitives for whose failed stops it was fenced last, with the times of the failures."""
+    """The primitives that it could not stop or probe when it was fenced, with the times of the failures."""
     keeps_holds: bool = False
     """Its daemon is of 0.3.0 or older, and does not know `Action.ends_hold`."""
     lacks_pauses: bool = False

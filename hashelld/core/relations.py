@@ -19,7 +19,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action
 from hashelld.model.history import StopTerms
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.policy.resting.reach import Links
+from hashelld.policy.state.links import Links
 
 
 class _Cause(Enum):

@@ -77,6 +77,8 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The DC sets this when it orders the action; plans do not have it."""
     is_precaution: bool = False
     """Also set by the DC: a probe of what is known to be stopped. A node that lacks the agent may answer "stopped"."""
+    follows_fencing: bool = False
+    """A probe on a node that was fenced for this resource. If it shows nothing, the reboot is the proof."""
     ends_hold: bool = False
     """A stop or demote for which a recovery waits. If the agent does not answer it, it fails."""
 

@@ -21,8 +21,8 @@ from hashelld.policy.history.observation import ban
 from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.history.recent import just_failed, last_seen
 from hashelld.policy.placing.promotion import lacks_only_score
-from hashelld.policy.resting.reach import Links
 from hashelld.policy.state.items import Item
+from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 
@@ -88,14 +88,26 @@ class _Case:
                     self._stuck.setdefault(item, []).append(at)
 
     def to_release(self) -> frozenset[tuple[str, NodeId]]:
-        """The holds for which the recovery of a failed resource waits."""
+        """The holds for which the recovery of a failed or interrupted resource waits."""
         held = [(item.history_id, self._situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
-        failed = {item.history_id for item in self.items if item.is_failed or (item.tallies and not item.active)}
+        failed = {item.history_id for item in self.items if item.is_failed or self._is_interrupted(item)}
         for some in _one_then_all([frozenset([one]) for one in held]) if failed else ():
             gained = _served(*self._trial(self._situation.view, Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
         return frozenset()
+
+    def _is_interrupted(self, item: Item) -> bool:
+        """Is it down after a failure, a fencing, or the first half of a move? One instance of a clone is no outage."""
+        if item.active:
+            return False
+        if item.tallies:
+            return True
+        if any(one.active for one in self.items if one.base_id == item.base_id):
+            return False
+        views = (node.view for node in self._situation.nodes if node.view is not None)
+        was_stopped = any(one.operation == "stop" for results in item.results.values() for one in results)
+        return was_stopped or any(item.base_id in view.fenced_for for view in views)
 
     def to_fence(self) -> Collection[int]:
         """The nodes whose fencing has a gain."""

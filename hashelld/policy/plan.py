@@ -13,7 +13,7 @@ from hashelld.model.unplannable import Unplannable
 from hashelld.policy.actions.fencing import add_fencing
 from hashelld.policy.actions.migration import broken_migrations
 from hashelld.policy.actions.notifications import add_notifications, complete_notifications
-from hashelld.policy.actions.start_stop import add_actions
+from hashelld.policy.actions.start_stop import add_actions, stop_suspected
 from hashelld.policy.active import observed
 from hashelld.policy.crash_loops import keep_seats
 from hashelld.policy.gains import Choices, avoid, choose
@@ -132,6 +132,7 @@ class Plan:
         add_notifications(situation, graph)
         propagate(situation, graph)  # Which actions are needed, and which cannot be taken.
         complete_notifications(situation, graph)
+        stop_suspected(situation, graph)
         kept = held_by_stuck(situation, graph)
         self.situation = situation
         self.colocations = colocations

@@ -24,8 +24,8 @@ from hashelld.policy.graph import Transition
 from hashelld.policy.history.remembered import is_remembered
 from hashelld.policy.ordering.steps import RUNNABLE, Graph, Step
 from hashelld.policy.reasons.actions import Reasons
-from hashelld.policy.resting.reach import Links
 from hashelld.policy.state.items import Item, is_discovered
+from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.parameters import last_beginning, own_digest
 from hashelld.policy.state.situation import Situation

@@ -11,8 +11,8 @@ from collections.abc import Callable, Collection, Mapping
 
 from hashelld.model.floating import address_parameter
 from hashelld.policy.placing.location_scores import may_retry
-from hashelld.policy.resting.reach import Links
 from hashelld.policy.state.items import Item
+from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
 from hashelld.model.unasked import HELD, UNPROBED, mark_text
+from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.observation import ban, block
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
@@ -37,6 +38,8 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
                 _hold(item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
             ban(item, node.index, text)
+            if _lacks_only_proof(item, node, mark):
+                _doubt(item, node, is_released=(item.history_id, node.id) in released)
 
 
 def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:
@@ -84,6 +87,25 @@ def _hold(item: Item, text: str) -> None:
     item.held_on += item.active
     if item.is_recovering:
         block(item, text)  # Nothing may start after it.
+
+
+def _lacks_only_proof(item: Item, node: Node, mark: ActionResult) -> bool:
+    """Is it stopped, as far as anyone knows, while a sick node cannot probe it? For a lost file, a cleanup helps."""
+    is_sick = mark.operation == UNPROBED and mark.rc != OCF_ERR_INSTALLED
+    return is_sick and item.is_managed and not item.active and node.view is not None and not node.view.keeps_holds
+
+
+def _doubt(item: Item, node: Node, *, is_released: bool) -> None:
+    """If a recovery waits, the item counts as active there. A stop then gives the proof, or else a fencing."""
+    at = node.index
+    if not is_released:
+        item.awaits_answer_on += (at,)
+        return
+    item.stage = item.stages[at] = Stage.UNPROMOTED if item.is_promotable else Stage.STARTED
+    item.active.append(at)
+    item.is_failed = item.is_recovering = True
+    item.released_on += (at,)
+    note_known(item, at)
 
 
 def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:

@@ -48,4 +48,4 @@ class StopFencings(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     stays_off: bool = False
     """That fencing switches the node off, whatever stonith-action says."""
     last_ms: dict[ResourceId, int] = {}
-    """When the stops failed for which it was fenced last (wall-clock milliseconds). A cleanup removes that."""
+    """When the stops failed for which it was fenced (wall-clock milliseconds). A cleanup removes that."""

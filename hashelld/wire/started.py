@@ -26,3 +26,5 @@ class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """The start, the first probe or a stop has failed, so a parameter may be wrong."""
     has_worked: bool = True
     """False: no operation has shown it running."""
+    sign_gone: str = ""
+    """What has happened to its main process or address, if the agent has not answered since."""

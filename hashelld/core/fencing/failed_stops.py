@@ -17,6 +17,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
+from hashelld.model.unasked import HELD, UNPROBED
 from hashelld.model.wording import listed
 from hashelld.wire.fencing import StopFencings
 
@@ -35,9 +36,16 @@ def count_fencing(state: NodeState, status: NodeStatus, *, may_stay_off: bool) -
     before = {} if known is None else known.times
     times = {name: before.get(name, 0) + 1 for name in sorted(failed)}
     is_last = may_stay_off and max(times.values()) >= FENCINGS_TOLERATED
-    stops = (one for one in status.operations if one.operation == "stop" and one.is_failed)
+    stops = (
+        one
+        for one in status.operations
+        if one.operation in (HELD, UNPROBED) or (one.operation == "stop" and one.is_failed)
+    )
     last_ms = {without_number(one.resource): one.ended_ms for one in stops}
-    counted = StopFencings(times=before | times, incarnation=incarnation, stays_off=is_last, last_ms=last_ms)
+    earlier_ms = {} if known is None else known.last_ms
+    counted = StopFencings(
+        times=before | times, incarnation=incarnation, stays_off=is_last, last_ms=earlier_ms | last_ms
+    )
     state.absences.write_stop_fencings(state.epoch.number, status.node, counted)
 
 

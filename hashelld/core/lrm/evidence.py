@@ -16,7 +16,7 @@ from hashelld.core.lrm.unasked import Unasked, is_overdue, why_unasked
 from hashelld.core.lrm.watches import Watches
 from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
-from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
+from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.model.unasked import REFUSES
 
@@ -45,6 +45,10 @@ class Judge:
         elif (refusal := self._refusal(job, event)) is not None:
             reason = f"{REFUSES} {refusal[0]}{': ' if refusal[1] else ''}{refusal[1]}"
             outcome, why = Outcome.REFUSED, NoAnswer(reason, is_lack=True, needs_probe=True)
+        elif action.follows_fencing and _shows_nothing(action, event):
+            self._remember(now, job, None)
+            reason = f"the probe still {'times out' if event.rc is None else 'fails'} after the fencing"
+            outcome, why = Outcome.ANSWERED, NoAnswer(reason, is_lack=True, needs_probe=True)
         else:
             self._remember(now, job, None)
             return Meaning.RESULT, None
@@ -54,6 +58,7 @@ class Judge:
             (Evidence.EDITED, job.ordered is not None),
             (Evidence.PROBE_ANSWERED, _is_recent(now, answered_ms)),
             (Evidence.SIGN_GONE, bool(self._watches.why_dead(now, resource))),
+            (Evidence.REBOOTED, action.follows_fencing),
             (Evidence.OVERDUE, is_overdue(now, job)),
         ):
             if is_there:
@@ -104,6 +109,12 @@ class Judge:
             self._always[resource] = refusal
         if job.ordered is not None and self._started.has_worked(resource):
             job.refusal = refusal
+
+
+def _shows_nothing(probe: Action, event: AgentEnded) -> bool:
+    """Other classes of agents have other codes: for an init script, 1 means that the service is dead."""
+    is_ocf = probe.agent is not None and probe.agent.standard == "ocf"
+    return event.rc is None or (is_ocf and event.rc == OCF_ERR_GENERIC)
 
 
 def _is_recent(now: Millis, answered_ms: Millis | None) -> bool:

@@ -182,7 +182,7 @@ class Lrm(Schedule):
         is_busy = any(one.resource == event.resource and one.operation != "monitor" for one in self.in_flight())
         if watched.alarms > 1 or is_busy:  # A reload or a notification may restart the server.
             return []
-        return [Note("watch.noticed", {"resource": event.resource, "reason": event.reason})]
+        return [Note("watch.noticed", {"resource": event.resource, "reason": event.reason}), *self._flush()]
 
     def on_deadline(self, now: Millis, wall_ms: int) -> list[LrmOutput]:
         """Begin the monitors that are due, set the attributes whose delay is over, and end pauses."""

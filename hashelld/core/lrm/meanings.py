@@ -57,6 +57,8 @@ class Evidence(Flag):
     """The watched process or address is gone."""
     OVERDUE = auto()
     """A recovery waits for this operation, and the time for further attempts is over."""
+    REBOOTED = auto()
+    """The node was fenced for this resource, and the probe does not find it in any role."""
 
 
 class Meaning(Enum):
@@ -85,6 +87,8 @@ class _Row(NamedTuple):
 _ANY_STATE, _ANY_TASK, _SILENT = ~Knew(0), ~Task(0), ~Outcome.ANSWERED
 _ACTIVE: Final = Knew.TRIED | Knew.RUNNING
 _TABLE: Final = (
+    # Otherwise a fault that outlasts the reboot would take back what the fencing has gained.
+    _Row(~_ACTIVE, Task.PROBE, ~Outcome(0), Evidence.REBOOTED, Meaning.STOPPED),
     _Row(_ANY_STATE, _ANY_TASK, Outcome.ANSWERED, Evidence.NONE, Meaning.RESULT),
     # An agent that has never got past its checks has started nothing. Otherwise a typo would fence node after node.
     _Row(~Knew.RUNNING, Task.STOP, Outcome.REFUSED, Evidence.ALWAYS_REFUSED, Meaning.STOPPED),

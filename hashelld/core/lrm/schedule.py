@@ -42,7 +42,7 @@ class Schedule:
         self._orders = Orders()
         self._calls = 0
         self._wakes = Wakes()
-        self.watches = Watches()
+        self.watches = Watches(history.started)
         self._out: list[LrmOutput] = []
 
     def drop_queued(self) -> None:

@@ -70,6 +70,15 @@ class Started:
         """Has an operation shown it running since its record began?"""
         return resource in self._records and self._records[resource].has_worked
 
+    def signs_gone(self) -> dict[ResourceId, str]:
+        """See `StartRecord.sign_gone`."""
+        return {name: record.sign_gone for name, record in self._records.items() if record.sign_gone}
+
+    def set_sign_gone(self, resource: ResourceId, reason: str) -> None:
+        """Keep that evidence for the next daemon, which could not see it again; empty: it no longer counts."""
+        if (record := self._records.get(resource)) is not None:
+            self._set(resource, replace(record, sign_gone=reason))
+
     def promoted(self) -> frozenset[ResourceId]:
         """The instances that are promoted, or may be."""
         return frozenset(name for name, record in self._records.items() if record.is_promoted)

@@ -14,6 +14,7 @@ from hashelld.agents.signs import MarkedSign, Sign
 from hashelld.core.effects import Watch
 from hashelld.core.events import SignFound, SignGone
 from hashelld.core.lrm.queues import Recurring, Run, resource_of
+from hashelld.core.lrm.started import Started
 from hashelld.model.action import UNWATCHED, Action
 from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import Millis, ResourceId
@@ -61,11 +62,14 @@ class Watched:
 class Watches:
     """At most one watch for each resource. It belongs to the monitor with the shortest interval."""
 
-    def __init__(self) -> None:
+    def __init__(self, started: Started) -> None:
+        self._started = started
         self._watched: dict[ResourceId, Watched] = {}
         self._named: dict[ResourceId, Watch] = {}
         """The sign that a monitor has named last."""
-        self._gone: dict[ResourceId, tuple[Millis, str]] = {}
+        self._gone: dict[ResourceId, tuple[Millis, str]] = {
+            name: (0, why) for name, why in started.signs_gone().items()
+        }
         """When and how the main sign has gone, if the agent has not answered since."""
 
     def on_first_run(self, now: Millis, run: Run, sign: MarkedSign | None) -> list[Watch]:
@@ -89,7 +93,7 @@ class Watches:
             return []
         known.sign, known.since, known.is_found = sign, now, False
         if not isinstance(sign, MarkedSign):
-            self._gone.pop(resource, None)  # If the named one has gone, too, there is a new alarm.
+            self._set_gone(resource, None)  # If the named one has gone, too, there is a new alarm.
         self._named[resource] = Watch(resource, sign, run.started)
         return [self._named[resource]]
 
@@ -111,12 +115,12 @@ class Watches:
         gone = self._gone.get(resource)
         ended = self.forget(resource, keeps_name=is_look or not is_done)
         if gone is not None and is_look and run.started < gone[0] + DEAD_MS:
-            self._gone[resource] = gone
+            self._set_gone(resource, gone)
         return ended
 
     def forget(self, resource: ResourceId, *, keeps_name: bool = False) -> list[Watch]:
         """What was seen is no evidence any more, for example because people may have restarted the resource."""
-        self._gone.pop(resource, None)
+        self._set_gone(resource, None)
         if not keeps_name:
             self._named.pop(resource, None)
         known = self._watched.get(resource)
@@ -147,11 +151,18 @@ class Watches:
             return None
         known.sign, known.is_found = None, False
         if event.is_main:
-            self._gone[event.resource] = now, event.reason
+            self._set_gone(event.resource, (now, event.reason))
         known.alarms = known.alarms + 1 if now - known.since < STEADY_MS else 1
         if isinstance(event.sign, MarkedSign):
             known.rechecks_ms = RECHECKS_MS
         return known
+
+    def _set_gone(self, resource: ResourceId, gone: tuple[Millis, str] | None) -> None:
+        if gone is not None:
+            self._gone[resource] = gone
+            self._started.set_sign_gone(resource, gone[1])
+        elif self._gone.pop(resource, None) is not None:
+            self._started.set_sign_gone(resource, "")
 
     def take_recheck(self, monitor: Recurring) -> Millis | None:
         """How soon a monitor that has just ended runs again; None: after its interval."""

@@ -18,6 +18,7 @@ from hashelld.policy.actions.monitors import Recurring
 from hashelld.policy.actions.probes import Prober
 from hashelld.policy.actions.restart_reload import NOT_CHANGED, Changes
 from hashelld.policy.actions.unfencing import Unfencing
+from hashelld.policy.history.suspects import is_stop_due
 from hashelld.policy.ordering.make_steps import Maker
 from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.ordering.under_way import keep_busy, require_under_way
@@ -42,6 +43,14 @@ def add_actions(situation: Situation, graph: Graph) -> None:
         planner.add(item)
     prober.finish()
     unfencing.finish()
+
+
+def stop_suspected(situation: Situation, graph: Graph) -> None:
+    """Stop what only a failed probe suggests. Call it after `propagate`, so that nothing else stops for it."""
+    for item in situation.primitives():
+        for at in item.suspected_on:
+            if is_stop_due(situation, item, at):
+                Maker(situation, graph).step(item, "stop", at, is_required=True).reason = item.bans[at]
 
 
 class _Course:
@@ -214,6 +223,8 @@ class _Planner:
 
     def _start(self, item: Item, node: int, *, is_required: bool) -> None:
         start = self._maker.step(item, "start", node, is_required=False)
+        if item.suspected_on and node not in item.active:
+            start.flags &= ~RUNNABLE
         self._unfencing.precede(item, node, start, Edge.SEQUENCE | Edge.FIRST_IMPLIES_THEN)
         if is_required and start.flags & RUNNABLE:
             start.flags &= ~OPTIONAL

@@ -245,7 +245,8 @@ class Reading:
         if status is OpStatus.HARD:
             ban(item, node.index, text)
         elif status is OpStatus.FATAL:
-            ban(item, None, text)
+            # Agents also blame the configuration for a file that is wrong on one node only.
+            ban(item, node.index if self._is_own and self.notes.situation.view.is_of_hashelld else None, text)
 
     def _on_fail_of(self, result: ActionResult) -> str:
         situation = self.notes.situation

@@ -11,7 +11,9 @@ from hashelld.policy.history.match_items import item_of
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.operations import Reading
 from hashelld.policy.history.remembered import deleted_on, presume_active
+from hashelld.policy.history.suspects import is_suspected, may_be_stopped_alone
 from hashelld.policy.state.connections import contain
+from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.remote import heed_state, is_reachable, judge
@@ -32,6 +34,8 @@ def observe(situation: Situation) -> None:
         for node in notes.nodes:
             if not notes.is_read[node.index]:
                 _read_node(notes, node)
+    for item, node, results in notes.suspected:
+        _read_suspected(notes, item, node, results)
     _conclude_remote(notes)
     for container in notes.condemned_containers:
         for at in container.active[:1]:
@@ -74,6 +78,8 @@ def _read_node(notes: Observation, node: Node) -> None:
         item = item_of(notes, name, node, is_idle=is_idle)
         if item is not None and item.obstacle and is_void(item, node, results):
             item.void_on += (node.index,)
+        elif item is not None and not is_cut and is_suspected(notes.situation, item, node, results):
+            notes.suspected.append((item, node, results))
         elif item is not None and not (is_cut and _is_harmless(node, item)):
             _read_item(notes, item, node, results, is_idle=is_idle)
             is_outdated = name in outdated and node.index not in item.active
@@ -81,12 +87,16 @@ def _read_node(notes: Observation, node: Node) -> None:
                 item.known.discard(node.index)
     for item in deleted:
         presume_active(notes, item, node)
+    _read_locks(notes, node)
+    _adopt_fillers(notes, node)
+
+
+def _read_locks(notes: Observation, node: Node) -> None:
     if notes.situation.settings.locks_on_shutdown and node.view is not None:
         for resource, since_ms in node.view.status.locks.items():
             item = item_of(notes, resource, node, has_results=False)
             if item is not None:
                 _lock(notes, item, node, since_ms)
-    _adopt_fillers(notes, node)
 
 
 def _read_item(notes: Observation, item: Item, node: Node, results: list[ActionResult], *, is_idle: bool) -> None:
@@ -108,6 +118,17 @@ def _read_item(notes: Observation, item: Item, node: Node, results: list[ActionR
     reading = Reading(notes, item, node)
     reading.read(results)
     conclude(reading)
+
+
+def _read_suspected(notes: Observation, item: Item, node: Node, results: list[ActionResult]) -> None:
+    if not may_be_stopped_alone(notes, item, node):
+        _read_item(notes, item, node, results, is_idle=False)
+        return
+    at = node.index
+    item.present[at], item.results[at] = None, results
+    item.suspected_on += (at,)
+    item.bans.setdefault(at, failure_text(results[0], node.id))
+    note_known(item, at)
 
 
 def _has_only_monitors(notes: Observation, results: list[ActionResult]) -> bool:

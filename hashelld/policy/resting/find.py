@@ -50,6 +50,8 @@ def _is_calm(item: Item) -> bool:
     """Is it as planned, and will it be so at any time and with any load? Devices count for all, so they never are."""
     if item.heeds_load or item.is_device or item.obstacle or item.is_blocked or item.tallies or item.old_on:
         return False
+    if item.suspected_on:
+        return False
     if item.kind is not Kind.PRIMITIVE:
         return True
     if not item.is_managed:

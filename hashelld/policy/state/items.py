@@ -212,6 +212,8 @@ class Item(msgspec.Struct, eq=False):
     """Its history by node, oldest first, pending last."""
     held_on: list[int] = []
     """Nodes on which it was active while it was unmanaged."""
+    suspected_on: tuple[int, ...] = ()
+    """Nodes that may have a copy beside the healthy one, but do not count as active (`history.suspects`)."""
     dangling: list[int] = []
     """Nodes with a copy that a migration left behind, and that has to stop."""
     last_agents: dict[int, Agent] = {}

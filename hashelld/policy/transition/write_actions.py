@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.model.action import FINAL_STOP, INTERVAL_ORIGIN, MONITOR_RETRIES, UNWATCHED, Action, ActionKind
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.policy.digests import all_digest
 from hashelld.policy.history.on_fail import like_monitor
 from hashelld.policy.ordering.remote import host_for
@@ -66,11 +66,17 @@ class Writer:
             digest=self._digest(step, item, op),
             definition=self._definition(step, item),
             expected_rc=step.expected_rc,
+            follows_fencing=step.is_probe and self._follows_fencing(item, step.node),
             ends_hold=step.node in item.released_on and step.task in ("stop", "demote"),
             on_fail=op.on_fail or "restart",
             reason=reason,
             after=after,
         )
+
+    def _follows_fencing(self, item: Item, at: int | None) -> bool:
+        """Only the first probe does. Before a later one, somebody may have started the resource by hand."""
+        view = None if at is None else self._situation.nodes[at].view
+        return view is not None and without_number(item.history_id) in view.fenced_for and at not in item.known
 
     def _definition(self, step: Step, item: Item) -> str:
         if step.interval_ms and step.node is not None and step.node in item.old_on:

@@ -10,6 +10,7 @@ from hashelld.agents.signs import MarkedSign, ProcessSign
 from hashelld.core.events import SignFound, SignGone
 from hashelld.core.lrm.meanings import Evidence, Knew, Meaning, Outcome, Task, meaning
 from hashelld.model.action import UNWATCHED
+from hashelld.model.history import OpStatus
 from hashelld.model.resource import Agent
 from hashelld.model.unasked import HELD, MARKS, NOTIFY_TIMED_OUT, is_not_run
 from tests.core.lrm.lrm_rig import VIP, WALL_MS, Rig, act, probe, watch
@@ -30,6 +31,9 @@ nothing  -         monitor,demote,stop  result    result   unknown  unknown
 nothing  -         other                result    result   unknown  unknown
 stopped  -         probe,monitor,other  result    result   unknown  unknown
 stopped  -         demote,stop          result    result   unknown  unknown
+stopped  fenced    probe                stopped   stopped  stopped  stopped
+tried    fenced    probe                result    unknown  unknown  unknown
+running  fenced    probe                result    unknown  unknown  unknown
 stopped  awaited   demote,stop          result    result   failed   failed
 tried    -         probe                result    unknown  unknown  unknown
 tried    -         monitor,demote,stop  result    result   unknown  unknown
@@ -99,6 +103,8 @@ def test_each_cell(knew, evidence, task, end, meant):
         node.run(500, rc=0)
     elif evidence == "edited":
         action = probe(parameters={"port": "2"}, digest="new")
+    elif evidence == "fenced":
+        action = probe(follows_fencing=True)
     elif evidence == "awaited":
         action = act(task, ends_hold=True)
     answer = node.do(action, **end)
@@ -115,7 +121,7 @@ def _observed(node, answer, end):
         assert any(one.operation in MARKS for one in node.lrm.status().operations)
         assert any(one.is_failed for one in node.lrm.news), "alerts are called"
         return "dead" if any(one.reason.startswith("it has ended") for one in node.failures) else "unknown"
-    if "error" not in end and answer.rc == (end["rc"] or 1):
+    if answer.status is not OpStatus.ERROR and "error" not in end and answer.rc == (end["rc"] or 1):
         return "result"
     return "stopped" if answer.finds_stopped or not answer.is_failed else "failed"
 

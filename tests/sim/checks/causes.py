@@ -49,6 +49,9 @@ class Causes:
             return True
         if host.agents.has_missed_stop and any(one.agents.has_failure for one in self._world.hosts.values()):
             return True  # A recovery may wait for that stop.
+        has_run = {name for _, _, name, _ in self._world.checkers.starts}
+        if host.agents.has_missed_stop and not all(map(self._world.active_on, has_run)):
+            return True  # What the cluster has stopped may wait for it, too.
         has_bad_disk = daemon.has_store_failed or now < self._bad_disk_until_ms.get(host.name, 0)
         return has_bad_disk or host.agents.has_failed_stop or host.name in self.requested | self._world.checkers.excused
 

@@ -1,7 +1,12 @@
 """At least one: with quorum and a node that can run it, a dead service runs again, although the fault stays.
 
-There is one allowance: an instance has died where its agent gives no answer, and no watch could see that, because it
-has no process or no daemon ran. Nothing tells it from one that lives. Even then `status` must not say that it runs.
+The allowances are for what the cluster cannot know. Even then `status` must not say that a dead service runs.
+
+- An instance has died where its agent gives no answer, and nothing tells it from one that lives: it has no process,
+  or no daemon ran, or it was dead in a maintenance, when people may restart it as a process that nobody watches.
+- Only nodes that had the fault too can run the service, because a reboot has cured them. Finding that out may cost
+  another fencing, so the cluster may wait for ten minutes.
+- Probes and stops fail on so many nodes that the rest would have no quorum after fencing them.
 """
 
 from __future__ import annotations
@@ -17,6 +22,7 @@ from tests.sim.lasting.services import INTERVAL_MS, TIMEOUT_MS, Service, colocat
 
 RECOVERED_MS: Final[Millis] = 75_000
 """Time for a monitor, a demote and a stop that hang, a fencing by watchdog, and the longest pause of a crash loop."""
+SECOND_CHANCE_MS: Final[Millis] = 600_000
 NOTICED_MS: Final[Millis] = INTERVAL_MS + TIMEOUT_MS + 5_000
 
 
@@ -27,6 +33,8 @@ class Availability:
         self._cluster = cluster
         self.down_ms: dict[str, Millis] = {}
         """Since when each part has been down that could run."""
+        self._doubted: set[str] = set()
+        """The parts that only cured nodes could run, while others were still sick."""
         self._ran_ms: dict[tuple[NodeId, str], Millis] = {}
         self._look()
         self._read_status()
@@ -44,8 +52,17 @@ class Availability:
         ]
         self.down_ms = {name: self.down_ms.get(name, now) for name in down}
         for name, since_ms in self.down_ms.items():
-            if now - max(since_ms, cluster.disturbed_ms) > RECOVERED_MS:
+            if now - max(since_ms, cluster.disturbed_ms) > self._limit_ms(name):
                 raise Violation("at-least-one", f"{name} could run, and has been down since {since_ms} ms")
+
+    def _limit_ms(self, resource: str) -> Millis:
+        cluster = self._cluster
+        is_doubtful = any(
+            cluster.cured.issuperset(cluster.fit_for(one)) for one in colocated(cluster.service_of(resource))
+        )
+        if is_doubtful and cluster.cured and cluster.faults:
+            self._doubted.add(resource)
+        return RECOVERED_MS + (SECOND_CHANCE_MS if resource in self._doubted else 0)
 
     def _could_run(self, parts: Service) -> bool:
         cluster = self._cluster
@@ -60,7 +77,9 @@ class Availability:
             is_unseen = (node, resource) in cluster.unwitnessed and resource in host.agents.died
             if is_unseen and fault is not None and fault.gives_no_answer:
                 return True
-        return False
+        faults = [fault for fault in cluster.faults.values() if fault.affects(resource)]
+        unknown = sum({"probe", "stop"}.issubset(fault.operations) for fault in faults)
+        return unknown > 1 and 2 * unknown >= len(cluster.world.names)
 
     def _read_status(self) -> None:
         cluster, world = self._cluster, self._cluster.world

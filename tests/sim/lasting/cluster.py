@@ -44,7 +44,9 @@ class Cluster:
         self.touched_ms = dict.fromkeys(self.parts, NEVER)
         """When a part last died, or was told to leave its node."""
         self.unwitnessed: set[tuple[NodeId, str]] = set()
-        """Instances whose death no watch could see."""
+        """Instances whose death no watch could see, or that were dead in a maintenance."""
+        self.cured: set[NodeId] = set()
+        """The machines whose fault has ended with a reboot."""
         self.crashing: NodeId | None = None
         """The machine whose power the story is cutting."""
         self.story: list[str] = []
@@ -129,7 +131,7 @@ class Cluster:
         if resource not in self.parts or not host.agents.is_running(resource):
             return
         self._touch(resource, f"{resource} dies on {node}")
-        if not self.parts[resource].has_process or host.daemon is None:
+        if not self.parts[resource].has_process or host.daemon is None or self.is_in_maintenance:
             self.unwitnessed.add((node, resource))
         host.agents.let_die(resource)
 
@@ -150,6 +152,7 @@ class Cluster:
     def set_maintenance(self, *, is_on: bool) -> None:
         """Switch the maintenance of the cluster."""
         self.is_in_maintenance = is_on
+        self.unwitnessed.update((node, name) for node, host in self.world.hosts.items() for name in host.agents.died)
         self.configure(self._properties())
         self._disturb(f"maintenance {'on' if is_on else 'off'}")
 
@@ -222,5 +225,6 @@ class Cluster:
         self.touched_ms.update(dict.fromkeys(filter(host.agents.is_active, self.parts), self.now))
         self.unwitnessed = {one for one in self.unwitnessed if one[0] != host.name}
         if host.name in self.faults and self.faults[host.name].ends_with_reboot:
+            self.cured.add(host.name)
             fault = self.faults.pop(host.name)
             self.world.timeline.after(0, lambda: fault.end(host))

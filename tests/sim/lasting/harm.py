@@ -1,11 +1,12 @@
 """No useless harm: each fencing has a gain, and each stop of a running instance has a cause.
 
 A node may be fenced if its daemon or store is gone, or reset if it has no quorum. Otherwise the fencing has to be
-followed by a start or promotion, of a service that was stuck there, on another node where that has not failed too.
+followed by a start or promotion, of a service that was stuck there, which succeeds or had a chance: its node has not
+failed too, or a reboot has cured it.
 The allowance: if something else is done to the cluster in between, that may have taken the gain away.
 
 An instance may be stopped if it has to leave its node, or if it or a part that it depends on has failed or moved.
-An agent that gives no answer is no failure. Only code 2 or 6 of a monitor is one, if there is no process to refute it.
+An agent that gives no answer is no failure.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import Final, NamedTuple
 
-from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
+from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, NEVER, Cluster
@@ -86,16 +87,21 @@ class Harm:
         if name not in cluster.parts:
             return
         if process.operation in ("start", "promote") and not self._is_in_vain(node, name):
-            self.unproven = [one for one in self.unproven if node == one.node or name not in one.stuck]
+            self._on_gain(name)
         is_ending = process.operation in ("stop", "demote") and cluster.world.hosts[node].agents.is_running(name)
         if is_ending and not self._has_cause(node, name):
             raise Violation("no-useless-harm", f"{node} {process.operation}s {name}, which runs well")
+
+    def _on_gain(self, resource: str) -> None:
+        self.unproven = [one for one in self.unproven if resource not in one.stuck]
 
     def _is_in_vain(self, node: NodeId, resource: str) -> bool:
         has_failed = self._unable_ms.get((node, resource), NEVER) >= self._cluster.disturbed_ms
         return has_failed and self._cluster.fault_of(node, resource) is not None
 
     def _on_ended(self, node: NodeId, process: Process, rc: int | None) -> None:
+        if process.operation in ("start", "promote") and rc == OCF_OK:
+            self._on_gain(process.instance)
         if process.instance in self._cluster.parts and self._is_failure(process, rc):
             self._failed_ms[process.instance] = self._cluster.now
             if process.operation != "monitor":
@@ -104,11 +110,9 @@ class Harm:
     def _is_failure(self, process: Process, rc: int | None) -> bool:
         if rc in (OCF_OK, OCF_RUNNING_PROMOTED):
             return False
-        if process.is_probe:
-            return not process.is_refused and rc != OCF_NOT_RUNNING
-        if process.is_refused and process.operation == "monitor":
-            return rc != OCF_ERR_INSTALLED and not self._cluster.parts[process.instance].has_process
-        return True
+        if process.is_refused:
+            return process.operation != "monitor"
+        return not (process.is_probe and rc == OCF_NOT_RUNNING)
 
     def _has_cause(self, node: NodeId, resource: str) -> bool:
         cluster = self._cluster

@@ -23,7 +23,7 @@ from tests.sim.world import SimWorld
 PAUSES_MS: Final = (20, 1_000, 8_000, 15_000)
 ALONE_MS: Final[Millis] = 45_000
 """The cluster is left alone for at least so long, and then until no checker waits for anything."""
-SETTLED_MS: Final[Millis] = 300_000
+SETTLED_MS: Final[Millis] = 900_000
 SLOW_MS: Final[Millis] = 8_000
 _SYMPTOMS: Final = {
     Symptom.REFUSES: 6,

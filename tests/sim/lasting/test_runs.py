@@ -11,6 +11,6 @@ from tests.sim.lasting.play import PLAY
 pytestmark = pytest.mark.gate
 
 
-@pytest.mark.parametrize("seed", [1, 4, *tiered([5])])
+@pytest.mark.parametrize("seed", [1, 2, *tiered(range(3, 41))])
 def test_a_random_run_keeps_all_four_promises(seed):
     assert not PLAY.run(seed).failure

@@ -69,7 +69,7 @@ CASES = {
         nodes=3, app=f"ocf:hashell:Address {ON_FRONT}", harm=NO_INTERFACE, named="interface front", ends_on="node3"
     ),
     "interface-of-ipaddr2": Case(
-        nodes=3, app=f"ocf:heartbeat:IPaddr2 {ON_FRONT}", harm=NO_INTERFACE, named="interface front"
+        nodes=3, app=f"ocf:heartbeat:IPaddr2 {ON_FRONT}", harm=NO_INTERFACE, named="interface front", ends_on="node3"
     ),
     "fence-agent": Case(harm="rm /usr/sbin/fence_dummy", named="fence_dummy"),
     "secret-of-device": Case(more=LOGIN, harm=f"rm {SECRET}", named="the secret word"),

@@ -1,0 +1,61 @@
+"""A probe fails on a node where the resource was not seen running (hashelld-safety(7), A failed probe is no copy).
+
+Rule: that is no reason to interrupt a healthy copy. Only that node gets a stop. Until it succeeds, the resource starts
+on no other node. Without a healthy copy, the history counts like any other.
+"""
+
+from __future__ import annotations
+
+from hashelld.model.history import ActionResult
+from hashelld.policy.history.observation import Observation
+from hashelld.policy.history.on_fail import is_weighed, on_fail_of
+from hashelld.policy.state.items import Item, is_discovered
+from hashelld.policy.state.links import Links
+from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
+
+
+def is_suspected(situation: Situation, item: Item, node: Node, results: list[ActionResult]) -> bool:
+    """Has the node only failed to probe the item, and perhaps to stop it? Written reactions keep their meaning."""
+    if not results or not results[0].is_failed or results[0].operation != "monitor":
+        return False
+    if situation.view.feature_set or not situation.view.is_of_hashelld:
+        return False
+    if item.clone is not None or item.is_device or item.is_removed or item.multiple_active != "stop_start":
+        return False
+    if not node.is_online or node.is_unclean or node.is_leaving or node.is_maintenance:
+        return False
+    probe, *later = results
+    if probe.interval_ms or probe.finds_stopped or on_fail_of(situation, item, "monitor", 0) != "restart":
+        return False
+    return all(_is_unfinished_stop(situation, item, one) for one in later)
+
+
+def may_be_stopped_alone(notes: Observation, item: Item, node: Node) -> bool:
+    """Is there one healthy copy, and no other surplus copy on that node, which might have to stop first?"""
+    if not item.is_managed or item.is_failed or len(item.active) != 1:
+        return False
+    if notes.situation.nodes[item.active[0]].is_unclean:
+        return False
+    suspected = [other for other, where, _ in notes.suspected if where is node]
+    linked = _linked(notes.situation, item)
+    return not any(one in suspected or (node.index in one.active and len(one.active) > 1) for one in linked)
+
+
+def is_stop_due(situation: Situation, item: Item, at: int) -> bool:
+    """The stop is ordered once, when the other probes there have answered. If it fails, the node repeats it."""
+    if any(one.operation == "stop" for one in item.results[at]):
+        return False
+    sought = (one for one in _linked(situation, item) if one.clone is None and is_discovered(one.top, one, at))
+    return all(at in one.known or one.obstacle for one in sought)
+
+
+def _linked(situation: Situation, item: Item) -> list[Item]:
+    names = situation.cib.derived(Links).reached([item.base_id])
+    return [one for one in situation.primitives() if one.base_id in names and one is not item]
+
+
+def _is_unfinished_stop(situation: Situation, item: Item, result: ActionResult) -> bool:
+    if result.operation != "stop":
+        return False
+    return result.is_under_way or (result.is_failed and is_weighed(situation, item, result))

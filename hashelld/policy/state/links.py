@@ -1,0 +1,54 @@
+"""Which resources depend on each other."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hashelld.cib.document import Cib, Object
+from hashelld.cib.references import children_of, names_in
+from hashelld.model.constraint import Colocation, Order
+from hashelld.model.resource import Clone, Group, Primitive, Tag, Template
+
+
+class Links:
+    """Which resources of a configuration are planned together: those in one container, colocation or order."""
+
+    def __init__(self, cib: Cib) -> None:
+        self._stands_for: dict[str, list[str]] = {}
+        """The resources behind each tag and template."""
+        for one in cib.objects:
+            if isinstance(one, Primitive):
+                if one.template:
+                    self._stands_for.setdefault(one.template, []).append(one.id)
+            elif isinstance(one, Tag | Template):
+                self._stands_for.setdefault(one.id, []).extend(one.members if isinstance(one, Tag) else ())
+        self._links = [self.concerned_by(one) for one in cib.constraints if isinstance(one, Colocation | Order)]
+        self._links += [(one.id, *children) for one in cib.resources if (children := children_of(one))]
+        self._of: dict[str, list[int]] = {}
+        for number, link in enumerate(self._links):
+            for name in link:
+                self._of.setdefault(name, []).append(number)
+        self.resources = frozenset(self._of.keys() - self._stands_for.keys())
+        """The names of all linked resources, whether they are configured or not."""
+
+    def concerned_by(self, item: Object) -> tuple[str, ...]:
+        """The names of an object and of all that it names. A primitive does not concern other users of its template."""
+        names = names_in(item)
+        behind = () if isinstance(item, Primitive) else (self._stands_for.get(name, ()) for name in names)
+        return (*names, *(name for each in behind for name in each), *([item.id] if _is_resource(item) else ()))
+
+    def reached(self, names: Iterable[str]) -> set[str]:
+        """These names, and all that are linked with them, directly or not."""
+        found = set(names)
+        pending, followed = list(found), set[int]()
+        while pending:
+            for number in self._of.get(pending.pop(), ()):
+                if number not in followed:
+                    followed.add(number)
+                    pending += (name for name in self._links[number] if name not in found)
+                    found.update(self._links[number])
+        return found
+
+
+def _is_resource(item: Object) -> bool:
+    return isinstance(item, Primitive | Group | Clone)

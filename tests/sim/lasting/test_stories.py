@@ -1,0 +1,136 @@
+"""Stories that once broke a promise. All checkers watch them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import pytest
+
+from tests.sim.lasting.cluster import Cluster
+from tests.sim.lasting.faults import Fault, Symptom
+from tests.sim.lasting.play import checked, make_world
+from tests.sim.lasting.services import Link, Part
+from tests.sim.machines.agents import Running
+
+
+pytestmark = pytest.mark.gate
+
+WEB: Final = Part("web")
+GROUP: Final = (WEB, Part("ip", link=Link.GROUP))
+REFUSAL: Final = Fault(Symptom.REFUSES, "web", code=6)
+NO_FORK: Final = Fault(Symptom.NO_FORK, "web")
+FAILING: Final = Fault(Symptom.FAILS, "web", ("probe", "stop"))
+HANGING: Final = Fault(Symptom.HANGS, "web", ("probe", "stop"))
+
+
+def roles(cluster: Cluster) -> list[str]:
+    """The node that runs web, and then the others."""
+    return sorted(cluster.world.names, key=lambda node: node not in cluster.serving(WEB))
+
+
+def starts(cluster: Cluster) -> list[str]:
+    return [node for _, node, name, _ in cluster.world.checkers.starts if name == "web"]
+
+
+def rebooted(cluster: Cluster) -> list[str]:
+    return [name for name, host in cluster.world.hosts.items() for _ in range(host.boots - 1)]
+
+
+@pytest.mark.parametrize("fault", [REFUSAL, NO_FORK, FAILING, HANGING], ids=str)
+def test_a_fault_that_outlasts_the_reboot_costs_one_fencing_and_one_start(fault):
+    with checked(make_world(3, 3), GROUP) as cluster:  # With watchdogs, the node is back before the takeover.
+        active, *_ = roles(cluster)
+        cluster.give(fault, [active])
+        cluster.kill(active, "web")
+    assert (rebooted(cluster), len(starts(cluster))) == ([active], 2)
+
+
+def test_a_copy_that_the_reboot_has_hidden_is_stopped_when_its_agent_answers():
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        active, _ = roles(cluster)
+        cluster.give(FAILING, [active])
+        cluster.kill(active, "web")
+        cluster.world.run(20_000)
+        cluster.world.host(active).agents.running["web"] = Running.YES
+        FAILING.end(cluster.world.host(active))
+    assert len(cluster.serving(WEB)) == 1
+
+
+def test_the_reboot_proves_nothing_of_a_copy_that_was_started_by_hand_in_a_maintenance():
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        active, idle = roles(cluster)
+        cluster.give(FAILING, [active])
+        cluster.kill(active, "web")
+        cluster.world.run(20_000)
+        cluster.set_maintenance(is_on=True)
+        cluster.kill(idle, "web")
+        cluster.world.host(active).agents.running["web"] = Running.YES
+        cluster.set_maintenance(is_on=False)
+    assert (rebooted(cluster), cluster.serving(WEB)) == ([active, active], [idle])
+
+
+@pytest.mark.parametrize("fault", [REFUSAL, NO_FORK, FAILING], ids=str)
+def test_a_node_that_cannot_probe_neither_interrupts_a_healthy_copy_nor_prevents_its_failover(fault):
+    with checked(make_world(1, 3), GROUP) as cluster:
+        active, sick, spare = roles(cluster)
+        cluster.give(fault, [sick])
+        cluster.clean_up("web")
+        cluster.world.run(15_000)
+        assert (cluster.serving(WEB), starts(cluster), cluster.world.checkers.fencings) == ([active], [active], [])
+        cluster.world.host(active).agents.broken.add(("web", "start"))
+        cluster.kill(active, "web")
+    assert cluster.serving(WEB) == [spare]
+
+
+@pytest.mark.parametrize("operations", [("probe",), ("probe", "stop")], ids=" ".join)
+def test_a_copy_behind_a_failed_probe_ends_before_the_service_moves(operations):
+    with checked(make_world(1, 3), (WEB,)) as cluster:
+        active, sick, spare = roles(cluster)
+        cluster.world.host(sick).agents.running["web"] = Running.YES
+        cluster.give(Fault(Symptom.FAILS, "web", operations), [sick])
+        cluster.clean_up("web")
+        cluster.world.run(2_000)
+        assert (sick in cluster.serving(WEB)) == ("stop" in operations)
+        cluster.ban("web", [active, sick])
+    assert cluster.serving(WEB) == [spare]
+
+
+@pytest.mark.parametrize("is_everywhere", [False, True])
+def test_code_6_of_a_start_bans_only_its_node_and_fences_nobody(is_everywhere):
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        first, second = roles(cluster)
+        cluster.ban("web", [first, second])
+        cluster.world.run(1_000)
+        cluster.give(REFUSAL, [first, second] if is_everywhere else [first])
+        cluster.ban("web", [])
+    assert (starts(cluster), rebooted(cluster)) == ([first, first, second], [])
+
+
+def test_a_node_that_cannot_fork_for_a_probe_is_fenced_only_when_a_restart_waits_for_it():
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        active, sick = roles(cluster)
+        cluster.give(NO_FORK, [sick])
+        cluster.clean_up("web")
+        cluster.ban("web", [active, sick])
+        cluster.world.run(15_000)
+        assert not cluster.world.checkers.fencings
+        cluster.ban("web", [])
+    assert (cluster.serving(WEB), rebooted(cluster)) == ([active], [sick])
+
+
+def test_a_move_that_has_stopped_half_of_a_group_is_finished():
+    with checked(make_world(1, 2), GROUP) as cluster:
+        active, idle = roles(cluster)
+        cluster.give(REFUSAL, [active])
+        cluster.stand_by(active)
+    assert cluster.world.active_on("ip") == [idle]
+
+
+def test_a_restarted_daemon_still_knows_that_the_process_has_ended():
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        active, idle = roles(cluster)
+        cluster.give(REFUSAL, [active])
+        cluster.kill(active, "web")
+        cluster.world.run(500)
+        cluster.restart_daemon(active)
+    assert cluster.serving(WEB) == [idle]
