@@ -12,13 +12,14 @@ An agent that gives no answer is no failure.
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import Final, NamedTuple
 
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, NEVER, Cluster
-from tests.sim.lasting.services import colocated
+from tests.sim.lasting.services import FAILING, colocated
 from tests.sim.machines.agents import Process
 from tests.sim.machines.host import Host
 
@@ -56,6 +57,8 @@ class Harm:
         cluster.world.on_begun.append(self._on_begun)
         cluster.world.on_ended.append(self._on_ended)
         cluster.world.on_power_cut.insert(0, self._on_power_cut)  # Before a reboot cures the fault.
+        for node, host in cluster.world.hosts.items():
+            host.agents.on_uncalled.append(partial(self._on_uncalled, node))
         self._look()
 
     def _look(self) -> None:
@@ -78,9 +81,12 @@ class Harm:
         if not cluster.is_up(node) or now - self._unquorate_ms < LOSS_MS:
             return
         stuck = [name for name in cluster.parts if cluster.fault_of(node, name) and self._has_cause(node, name)]
-        if not stuck:
+        waiting = {part.name for name in stuck for part in cluster.service_of(name)}
+        if FAILING.name in host.agents.died and cluster.fault_of(node, FAILING.name):
+            waiting.add(FAILING.name)
+        if not waiting:
             raise Violation("no-useless-harm", f"{node} is fenced, although nothing has to stop there")
-        self.unproven.append(Fencing(now, node, {part.name for name in stuck for part in cluster.service_of(name)}))
+        self.unproven.append(Fencing(now, node, waiting))
 
     def _on_begun(self, node: NodeId, process: Process) -> None:
         cluster, name = self._cluster, process.instance
@@ -89,8 +95,17 @@ class Harm:
         if process.operation in ("start", "promote") and not self._is_in_vain(node, name):
             self._on_gain(name)
         is_ending = process.operation in ("stop", "demote") and cluster.world.hosts[node].agents.is_running(name)
+        if is_ending and not cluster.is_up(node):
+            self._failed_ms[name] = cluster.now  # It has lost its node.
         if is_ending and not self._has_cause(node, name):
             raise Violation("no-useless-harm", f"{node} {process.operation}s {name}, which runs well")
+
+    def _on_uncalled(self, node: NodeId, process: Process) -> None:
+        """Only the attempt has shown that this node cannot call the agent either."""
+        if process.operation in ("start", "promote"):
+            if not self._is_in_vain(node, process.instance):
+                self._on_gain(process.instance)
+            self._unable_ms[node, process.instance] = self._cluster.now
 
     def _on_gain(self, resource: str) -> None:
         self.unproven = [one for one in self.unproven if resource not in one.stuck]

@@ -151,6 +151,7 @@ class Agents:
         self.has_failed_stop = self.has_had_daemon = False
         self.has_missed_stop = False
         """The agent could not be called for a stop."""
+        self.on_uncalled: list[Callable[[Process], None]] = []
         self.has_failure = False
         """An instance has ever died here, or an agent has failed."""
         self.cut_ms: Millis = -1
@@ -188,6 +189,8 @@ class Agents:
         """Start a process."""
         process = Process(effect, self._timeline.now, report)
         if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
+            for listener in self.on_uncalled:
+                listener(process)
             self.has_missed_stop |= process.operation == "stop"
             self._timeline.after(1, lambda: report(refusal))
             return
