@@ -11,7 +11,7 @@ from tests.policy.resting.configuration import COUPLING, FEATURES
 @pytest.mark.gate
 def test_each_plan_of_a_random_walk_equals_the_whole_plan() -> None:
     counts = Counts()
-    for seed in range(1, 11):
+    for seed in range(1, 15):
         Comparison(seed, counts).run()
     assert counts.partial["all"] > counts.plans["all"] / 5
     assert counts.reused
