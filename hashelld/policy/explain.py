@@ -75,7 +75,7 @@ class _Explainer:
         parts = self._parts(item)
         return Explanation(
             resource=self._resource,
-            running_on=self._names(at for part in parts for at in part.active),
+            running_on=self._names(at for part in parts for at in part.active if at not in part.awaits_answer_on),
             planned_on=self._names(part.home for part in parts if self._will_run(part)),
             summary=self._unnumbered(self._summary(item)) + self._cautions(parts),
             scores=tuple(sorted(self._scores(item), key=lambda score: -score.total)),

@@ -30,7 +30,7 @@ def unasked(facts: Facts) -> Iterator[Finding]:
             if mark.operation == HELD and mark.reason.startswith("secret"):
                 text += f". If you have configured another secret instead: resource cleanup {name}"
             if mark.operation == HELD:
-                text += _ways_out(facts, name, view.node)
+                advice += _ways_out(facts, name, view.node)
             elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
                 text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, view.node, advice=advice)
