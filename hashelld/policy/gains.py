@@ -35,7 +35,7 @@ class Choices(NamedTuple):
     released: frozenset[tuple[str, NodeId]] = frozenset()
     """The holds that are over."""
     avoided: Mapping[str, Collection[int]] = {}
-    """In a trial: the nodes on which a start or promotion would be no gain."""
+    """The nodes on which a start or promotion would be no gain."""
 
 
 _Member = TypeVar("_Member")
@@ -62,11 +62,30 @@ def choose(situation: Situation, transition: Transition, trial: Trial) -> Choice
         fenced.update(map(situation.node_id, case.to_fence()))
         released.update(case.to_release())
         troubled = [item for item in troubled if item not in case.items]
-    return Choices(frozenset(fenced), frozenset(released))
+    return Choices(frozenset(fenced), frozenset(released), _not_back_yet(situation, trial))
+
+
+def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[int]]:
+    """A node may be back before the start for which it was fenced. That start goes to another node, if one is left."""
+    fenced: dict[str, set[int]] = {}
+    for node in situation.nodes:
+        for name in () if node.view is None else node.view.fenced_for:
+            fenced.setdefault(name, set()).add(node.index)
+    avoided: dict[str, Collection[int]] = {}
+    for name, nodes in fenced.items():
+        item = situation.by_id.get(name)
+        if item is None or item.home not in nodes or (item.active and not item.is_failed):
+            continue
+        failed = nodes & just_failed(situation, [item])[name]
+        if item.home in failed:
+            after, _ = trial(situation.view, Choices(avoided=avoided | {name: failed}))
+            if after.by_id[name].home is not None:
+                avoided[name] = failed
+    return avoided
 
 
 def avoid(situation: Situation, avoided: Mapping[str, Collection[int]]) -> None:
-    """Keep the resources of a trial plan from these nodes."""
+    """Keep resources from these nodes."""
     for item in situation.primitives() if avoided else ():
         for at in avoided.get(item.history_id, ()):
             ban(item, at, "it has just failed there")

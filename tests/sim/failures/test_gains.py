@@ -84,8 +84,9 @@ def test_a_service_that_dies_while_its_agent_cannot_be_called_fails_over(thing):
     trial.agents("n2").equipment.take(*thing)
     trial.do()
     assert "it is not known whether g runs on n2" in trial.critical()
+    assert not say(trial.world, "resource why web").explanation.running_on
     assert "blocked" in answered(LiveCluster(Session(SimClient(trial.world, trial.world.dc()))), "crm_mon", ("-1",)).out
-    assert any("node fence n2" in one.text for one in trial.status().findings)
+    assert any("node fence n2" in one.advice for one in trial.status().findings)
     trial.crash("web", "n2", 14_000)
     assert (trial.places("web"), trial.places("ip"), trial.fenced()) == ("n3", "n3", FENCED)
 
@@ -113,7 +114,7 @@ def test_a_service_that_was_removed_by_hand_is_given_up_without_a_fencing(is_del
     trial.do("maintenance off", "configure delete web --force" if is_deleted else "resource cleanup web n2")
     way_out = f"resource cleanup {'' if is_deleted else 'web '}n2 --force"
     assert not trial.places("web")
-    assert any(way_out in one.text for one in trial.status().findings)
+    assert any(way_out in one.advice for one in trial.status().findings)
     trial.do(way_out)
     assert (trial.places("web"), trial.fenced(), trial.critical()) == ("" if is_deleted else "n3", [], "")
     assert not any(trial.agents("n2").records.values())
@@ -234,6 +235,15 @@ def test_a_pair_does_not_take_turns_at_fencing_until_somebody_cleans_up():
     trial.agents("n2").broken.clear()
     trial.do("resource cleanup web n2", rest_ms=15_000)
     assert (trial.places("web"), trial.fenced()) == ("n2", [*FENCED, "reboot n1"])
+
+
+@pytest.mark.parametrize(("line", "home"), [("", "n3"), ("node standby n1 n3", "n2")])
+def test_a_fenced_node_that_is_back_early_gets_the_start_only_if_no_other_can(line, home):
+    trial = Sick(web(f"meta resource-stickiness=500 {WATCHED}")).fail("web", "stop")
+    trial.world.boots_fenced = True
+    trial.crash("web", "n2")
+    trial.do("resource stop web", "", line, "resource start web")
+    assert (trial.places("web"), trial.fenced()) == (home, FENCED)
 
 
 def test_a_node_without_quorum_is_reset_for_a_blocked_resource():
