@@ -134,7 +134,8 @@ def resource_cleanup(
     session.running.goals = tuple(Goal(Want.RUNNING, name, is_implied=True, is_cleaned=True) for name in names)
     if session.options.wait and session.client.has_cluster:
         session.running.before = session.status()
-    done = session.expect(Cleanup(meant, node, is_confirmed=session.options.is_forced_by_user), Done)
+    is_forced = session.options.force and session.options.is_force_given is None  # That of pcs means something else.
+    done = session.expect(Cleanup(meant, node, is_confirmed=is_forced and node is not None), Done)
     if wait or session.options.wait:
         settle(session)
     where = f" on {node}" if node else ""
