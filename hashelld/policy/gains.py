@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import ActionKind
 from hashelld.model.history import NodeStatus
-from hashelld.model.ids import NodeId, without_number
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.observation import ban
 from hashelld.policy.history.on_fail import can_fence
@@ -25,6 +25,7 @@ from hashelld.policy.state.items import Item
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
+from hashelld.policy.unasked import is_too_sick_to_probe
 
 
 class Choices(NamedTuple):
@@ -67,7 +68,7 @@ def choose(situation: Situation, transition: Transition, trial: Trial) -> Choice
 
 def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[int]]:
     """A node may be back before the start for which it was fenced. That start goes to another node, if one is left."""
-    fenced: dict[str, set[int]] = {}
+    fenced: dict[ResourceId, set[int]] = {}
     for node in situation.nodes:
         for name in () if node.view is None else node.view.fenced_for:
             fenced.setdefault(name, set()).add(node.index)
@@ -111,7 +112,7 @@ class _Case:
         held = [(item.history_id, self._situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
         failed = {item.history_id for item in self.items if item.is_failed or self._is_interrupted(item)}
         for some in _one_then_all([frozenset([one]) for one in held]) if failed else ():
-            gained = _served(*self._trial(self._situation.view, Choices(released=some))) - self._served
+            gained = _served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
         return frozenset()
@@ -172,13 +173,20 @@ class _Case:
         names = {name for name in self._waiting(stuck) if not usable.issubset(avoided[name])}
         if not names:
             return False
-        off = set(map(situation.node_id, nodes))
-        views = (_switched_off(one) if one.node in off else one for one in situation.view.nodes)
-        after, transition = self._trial(replace(situation.view, nodes=tuple(views)), Choices(avoided=avoided))
+        after, transition = self._trial(self._without(nodes), Choices(avoided=avoided))
         served = _served(after, transition)
         if any(name in names for name, _ in served - self._served):
             return True
         return any(_has_successor(after, item) for item in stuck if item.history_id in names)
+
+    def _without(self, nodes: Collection[int]) -> ClusterView:
+        """These nodes are off. So are those that cannot probe a failed resource: they get a stop when it has ended."""
+        situation = self._situation
+        failed = [item for item in self.items if item.is_failed]
+        off = set(map(situation.node_id, nodes))
+        off.update(node.id for node in situation.nodes for item in failed if is_too_sick_to_probe(node, item))
+        views = (_switched_off(one) if one.node in off else one for one in situation.view.nodes)
+        return replace(situation.view, nodes=tuple(views))
 
     def _waiting(self, stuck: list[Item]) -> Iterator[str]:
         """The resources whose start would be a gain. What is paused or busy may not be waiting for a stuck one.

@@ -38,8 +38,15 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
                 _hold(item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
             ban(item, node.index, text)
-            if _lacks_only_proof(item, node, mark):
+            if item.is_managed and not item.active and is_too_sick_to_probe(node, item):
                 _doubt(item, node, is_released=(item.history_id, node.id) in released)
+
+
+def is_too_sick_to_probe(node: Node, item: Item) -> bool:
+    """Can the node not fork or reach systemd for the probe? It then gets a stop. For a lost file, a cleanup helps."""
+    _, mark = node.unasked.get(item.history_id, (None, None))
+    is_sick = mark is not None and mark.operation == UNPROBED and mark.rc != OCF_ERR_INSTALLED
+    return is_sick and node.view is not None and not node.view.keeps_holds
 
 
 def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:
@@ -87,12 +94,6 @@ def _hold(item: Item, text: str) -> None:
     item.held_on += item.active
     if item.is_recovering:
         block(item, text)  # Nothing may start after it.
-
-
-def _lacks_only_proof(item: Item, node: Node, mark: ActionResult) -> bool:
-    """Is it stopped, as far as anyone knows, while a sick node cannot probe it? For a lost file, a cleanup helps."""
-    is_sick = mark.operation == UNPROBED and mark.rc != OCF_ERR_INSTALLED
-    return is_sick and item.is_managed and not item.active and node.view is not None and not node.view.keeps_holds
 
 
 def _doubt(item: Item, node: Node, *, is_released: bool) -> None:

@@ -67,8 +67,10 @@ def stays_off(state: NodeState, node: NodeId) -> bool:
 def with_unstoppable(state: NodeState, now: Millis, view: NodeView) -> NodeView:
     """Bring the count of a node up to date, and return its view with the stops for which it is not fenced again."""
     node, known = view.node, state.absences.stop_fencings(view.node)
-    if known is None or view.unclean or known.incarnation == state.incarnation_of(node):
+    if known is None or view.unclean:
         return view
+    if known.incarnation == state.incarnation_of(node):
+        return replace(view, fenced_for=known.last_ms) if state.off_nodes.is_off(node) else view
     failed, stopped = _stops(view.status, is_failed=True), _stops(view.status, is_failed=False)
     up_ms = now - (state.started_ms if node == state.node else state.membership.since_ms(node))
     ended = (set(known.times) if view.online and up_ms >= RECOVERED_MS else stopped) - failed

@@ -273,3 +273,12 @@ def test_the_first_timeout_of_a_failed_primary_counts_if_a_standby_can_take_over
     assert not trial.fenced()
     trial.do()
     assert (len(trial.promoted()), trial.fenced()) == ((1, FENCED) if has_standby else (0, []))
+
+
+def test_a_second_node_that_cannot_fork_does_not_hide_the_gain():
+    trial = Sick(WEB, nodes=5)
+    for node in ("n2", "n4"):
+        trial.agents(node).equipment.take(PROCESSES, "")
+    trial.do("resource cleanup web")
+    trial.crash("web", "n2", 25_000)
+    assert (trial.places("web"), trial.fenced()) == ("n3", [*FENCED, "reboot n4"])

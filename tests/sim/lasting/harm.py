@@ -82,7 +82,7 @@ class Harm:
             return
         stuck = [name for name in cluster.parts if cluster.fault_of(node, name) and self._has_cause(node, name)]
         waiting = {part.name for name in stuck for part in cluster.service_of(name)}
-        if FAILING.name in host.agents.died and cluster.fault_of(node, FAILING.name):
+        if not cluster.world.active_on(FAILING.name) and cluster.fault_of(node, FAILING.name):
             waiting.add(FAILING.name)
         if not waiting:
             raise Violation("no-useless-harm", f"{node} is fenced, although nothing has to stop there")
