@@ -58,7 +58,9 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     is_hopeless = any(one.operation == "monitor" and not one.interval_ms for one in failed)
     if is_hopeless and not (worked_ms or first.failure_timeout_ms):
         return True  # It has never worked, and a probe would fail again after each boot.
-    moments = [one.ended_ms for one in failed if not (one.interval_ms and any(at in item.active for item in alike))]
+    counts = () if node.view is None else node.view.status.failures
+    is_looping = any(one.in_a_row and one.resource == first.history_id for one in counts)
+    moments = [one.ended_ms for one in failed if is_looping or not one.interval_ms]  # After one crash, it may work.
     if node.view is not None and begun < 0:
         moments.append(node.view.fenced_for.get(without_number(first.history_id), 0))
     failed_ms = max(moments, default=0)

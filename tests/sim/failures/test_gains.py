@@ -282,3 +282,13 @@ def test_a_second_node_that_cannot_fork_does_not_hide_the_gain():
     trial.do("resource cleanup web")
     trial.crash("web", "n2", 25_000)
     assert (trial.places("web"), trial.fenced()) == ("n3", [*FENCED, "reboot n4"])
+
+
+def test_one_crash_does_not_rule_out_the_only_node_that_is_left():
+    trial = Sick(f"{WEB}location never web -inf: n1")
+    trial.agents("n3").equipment.take(PROCESSES, "")
+    trial.do("resource cleanup web")
+    trial.agents("n2").slow_ms["web", "stop"] = 3_000
+    trial.crash("web", "n2", 1_000)
+    trial.configure("primitive other Dummy meta target-role=Stopped", 20_000)  # A new plan.
+    assert trial.places("web") == "n2"

@@ -123,6 +123,7 @@ class Cluster:
                 self.kill(node, name)
             if fault.is_of_store and host.daemon is not None:
                 host.daemon.store_failed("I/O error")
+            if fault.is_of_store and host.daemon is not None:  # An idle one has ended at once.
                 host.daemon.disk_broke(has_system=fault.symptom is Symptom.ROOT_DISK)
 
     def kill(self, node: NodeId, resource: str) -> None:
