@@ -279,6 +279,7 @@ def test_a_device_that_is_wrong_is_called_a_few_times_only() -> None:
     world.committed(dc, *(with_attribute(world.known_cib, name, "standby", "on") for name in others))
     world.until(lambda: world.active_on("alpha") == [target], 20_000, "it runs there")
     world.committed(dc, with_attribute(world.known_cib, target, "standby", "on"))
+    world.committed(dc, with_attribute(world.known_cib, dc, "standby", "off"))  # Now a fencing has a gain.
     world.run(60_000)
     assert 1 <= len(shots(world, began)) <= 3
     assert world.active_on("alpha") == [target]
