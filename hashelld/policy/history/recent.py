@@ -41,7 +41,7 @@ def last_seen(item: Item, at: int) -> Stage:
             stage = Stage.PROMOTED
         elif is_done:
             stage = Stage.STOPPED if one.operation in ("stop", "migrate_to") else Stage.STARTED
-        elif one.status is OpStatus.COMPLETE and one.operation not in ("stop", "demote"):
+        elif (one.is_failed or one.finds_stopped) and one.operation not in ("stop", "demote"):
             stage = Stage.UNKNOWN
     return stage
 

@@ -292,3 +292,10 @@ def test_one_crash_does_not_rule_out_the_only_node_that_is_left():
     trial.crash("web", "n2", 1_000)
     trial.configure("primitive other Dummy meta target-role=Stopped", 20_000)  # A new plan.
     assert trial.places("web") == "n2"
+
+
+def test_a_copy_whose_probe_has_timed_out_does_not_make_the_others_second_copies():
+    trial = Sick(web("op monitor interval=0 timeout=2s")).fail("web", "stop", "n1 n2 n3")
+    trial.slow("web", "probe", 60_000)
+    trial.do("maintenance on", "maintenance off", "")
+    assert ("web is blocked" in trial.critical(), trial.fenced()) == (True, [])
