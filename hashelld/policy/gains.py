@@ -67,21 +67,24 @@ def choose(situation: Situation, transition: Transition, trial: Trial) -> Choice
 
 
 def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[int]]:
-    """A node may be back before the start for which it was fenced. That start goes to another node, if one is left."""
+    """A node may be back before the start or promotion for which it was fenced. That goes to another, if it can."""
     fenced: dict[ResourceId, set[int]] = {}
     for node in situation.nodes:
         for name in () if node.view is None else node.view.fenced_for:
             fenced.setdefault(name, set()).add(node.index)
     avoided: dict[str, Collection[int]] = {}
     for name, nodes in fenced.items():
-        item = situation.by_id.get(name)
-        if item is None or item.home not in nodes or (item.active and not item.is_failed):
+        alike = [item for item in situation.primitives() if item.history_id == name]
+        homes = {item.home for item in alike if item.is_failed or not item.active}
+        if nodes.isdisjoint(homes):
             continue
-        failed = nodes & just_failed(situation, [item])[name]
-        if item.home in failed:
-            after, _ = trial(situation.view, Choices(avoided=avoided | {name: failed}))
-            if after.by_id[name].home is not None:
-                avoided[name] = failed
+        serving = Stage.PROMOTED if alike[0].is_promotable else Stage.STARTED
+        failed = nodes & just_failed(situation, alike)[name]
+        if failed.isdisjoint(homes) or any(item.stage >= serving and not item.is_failed for item in alike):
+            continue
+        after, _ = trial(situation.view, Choices(avoided=avoided | {name: failed}))
+        if any(item.history_id == name and item.next >= serving for item in after.primitives()):
+            avoided[name] = failed
     return avoided
 
 

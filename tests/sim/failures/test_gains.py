@@ -299,3 +299,15 @@ def test_a_copy_whose_probe_has_timed_out_does_not_make_the_others_second_copies
     trial.slow("web", "probe", 60_000)
     trial.do("maintenance on", "maintenance off", "")
     assert ("web is blocked" in trial.critical(), trial.fenced()) == (True, [])
+
+
+def test_a_fenced_primary_that_is_back_early_starts_after_the_promotion_of_another():
+    trial = Sick(DATABASE + CLONE).fail("db", "stop")
+    trial.world.boots_fenced = True
+    trial.crash("db", "n2")
+    trial.configure("location away dbs -inf: n2", 8_000)
+    trial.do("resource demote dbs")
+    trial.watch()
+    trial.configure(f"{DATABASE}{CLONE}location away dbs 0: n2")
+    assert trial.called(*CHANGES)[0].operation == "promote"
+    assert trial.places("db") == "n1 n2 n3"
