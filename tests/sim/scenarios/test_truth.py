@@ -249,7 +249,7 @@ def a_start_fails(world: SimWorld) -> None:
 def a_stop_fails(world: SimWorld) -> None:
     for host in world.hosts.values():
         host.agents.broken |= {("beta", "stop"), ("*", "reboot"), ("*", "off")}
-    world.committed(world.dc(), *filter(None, [with_target_role(world.known_cib, "beta", "Stopped")]))
+    world.committed(world.dc(), with_attribute(world.known_cib, world.active_on("beta")[0], "standby", "on"))
     world.run(LATER_MS)
     assert all(seen(world, name, "beta") == UNKNOWN for name in world.names)
 
@@ -258,7 +258,7 @@ def a_stop_takes_too_long(world: SimWorld) -> None:
     for host in world.hosts.values():
         host.agents.slow_ms["beta", "stop"] = 60_000
         host.agents.broken |= {("*", "reboot"), ("*", "off")}
-    world.committed(world.dc(), *filter(None, [with_target_role(world.known_cib, "beta", "Stopped")]))
+    world.committed(world.dc(), with_attribute(world.known_cib, world.active_on("beta")[0], "standby", "on"))
     world.run(2 * LATER_MS)
     assert all(seen(world, name, "beta") == UNKNOWN for name in world.names)
 
