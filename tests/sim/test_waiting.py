@@ -223,13 +223,27 @@ def test_an_instance_that_does_not_start_again_is_an_error(world: SimWorld) -> N
 def test_a_restart_tells_that_a_failed_stop_has_cost_the_node(world: SimWorld, *, is_instance: bool) -> None:
     name = "proxy" if is_instance else resource_of(world, "n3")
     with_proxies(world)
+    if is_instance:  # No other node could take the instance.
+        say(world, "configure op_defaults on-fail=fence --force --wait")
     world.host("n3").agents.broken.add((name, "stop"))
     world.checkers.excused.add(NodeId("n3"))
     with pytest.raises(Failed, match=f"n3 was fenced: .*stop.*\n{name} now runs on n"):
         say(world, f"resource restart {name} n3")
 
 
-@pytest.mark.parametrize("line", ["resource stop {}", "resource move {} n2", "resource ban {} n3", "node standby n3"])
+@pytest.mark.parametrize(
+    ("line", "words"),
+    [("resource stop proxies --wait", "stop failed on n3"), ("resource restart proxy n3", "it did not stop on n3")],
+)
+def test_a_command_fails_if_its_stop_has_failed_without_a_fencing(world: SimWorld, line: str, words: str) -> None:
+    with_proxies(world)
+    world.host("n3").agents.broken.add(("proxy", "stop"))
+    with pytest.raises(Failed, match=words):
+        say(world, line)
+    assert not world.checkers.fencings
+
+
+@pytest.mark.parametrize("line", ["resource move {} n2", "resource ban {} n3", "node standby n3"])
 def test_a_command_that_waits_warns_that_a_failed_stop_has_cost_the_node(world: SimWorld, line: str) -> None:
     name = resource_of(world, "n3")
     world.host("n3").agents.broken.add((name, "stop"))
