@@ -21,14 +21,14 @@ from tests.sim.world import SimWorld
 pytestmark = pytest.mark.gate
 
 FOUND_BY: Final[dict[Guard, tuple[int, int, Mode, str]]] = {
-    Guard.VOTE_PERSISTENCE: (64, 2, Mode.PLAIN, "are both DC"),
-    Guard.EPOCH_CHECK: (68, 4, Mode.SHRINKING, "its disk promises"),
+    Guard.VOTE_PERSISTENCE: (122, 2, Mode.PLAIN, "are both DC"),
+    Guard.EPOCH_CHECK: (81, 4, Mode.SHRINKING, "its disk promises"),
     Guard.FENCE_BEFORE_TAKEOVER: (5, 3, Mode.PLAIN, "which is active on"),
     Guard.QUORUM_GATE: (1, 5, Mode.PLAIN, "with copies on"),
     Guard.PERSIST_BEFORE_ACK: (1, 5, Mode.PLAIN, "with copies on"),
     Guard.MESSAGE_DEADLINE: (1770, 3, Mode.PLAIN, "ms ago"),
-    Guard.DISK_MEMORY: (189, 4, Mode.DISK, "had been acknowledged"),
-    Guard.DISK_PROMISE: (123, 2, Mode.DISK, "are both DC with number"),
+    Guard.DISK_MEMORY: (202, 4, Mode.DISK, "had been acknowledged"),
+    Guard.DISK_PROMISE: (127, 2, Mode.DISK, "are both DC with number"),
 }
 """Where to begin the search (seed, size, mode), and words of the failure (`python -m tests.sim --without GUARD`).
 
