@@ -188,8 +188,10 @@ class _Case:
         failed = [item for item in self.items if item.is_failed]
         off = set(map(situation.node_id, nodes))
         off.update(node.id for node in situation.nodes for item in failed if is_too_sick_to_probe(node, item))
-        views = (_switched_off(one) if one.node in off else one for one in situation.view.nodes)
-        return replace(situation.view, nodes=tuple(views))
+        views = tuple(_switched_off(one) if one.node in off else one for one in situation.view.nodes)
+        joining = {one.node for one in situation.view.nodes if one.pending}
+        may_start = situation.view.may_start or bool(joining and joining <= off)
+        return replace(situation.view, nodes=views, may_start=may_start)
 
     def _waiting(self, stuck: list[Item]) -> Iterator[str]:
         """The resources whose start would be a gain. What is paused or busy may not be waiting for a stuck one.
