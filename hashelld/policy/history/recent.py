@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, PROVEN_MS, ActionResult, OpStatus
-from hashelld.model.ids import without_number
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.policy.history.fail_counts import PAST_MS
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.node import Node
@@ -51,7 +51,7 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     results = [result for one in alike for result in one.results.get(at, ())]
     is_unprobed = not any(at in one.known for one in alike) and is_discovered(first.top, first, at) and node.discovers
     is_stuck = any(at in one.spared_on for one in alike)
-    if is_unprobed or is_stuck or any(one.is_under_way for one in results):
+    if is_unprobed or is_stuck or _awaits_reprobe(situation, alike, node) or any(one.is_under_way for one in results):
         return True
     begun = max((one.call for one in results if one.operation in _BEGINNING and not one.is_failed), default=-1)
     failed = [one for one in results if one.is_failed and one.call > begun]
@@ -68,6 +68,13 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
         return False
     situation.wake_at(failed_ms + JUST_FAILED_MS + PAST_MS)
     return True
+
+
+def _awaits_reprobe(situation: Situation, alike: list[Item], node: Node) -> bool:
+    """Is the resource managed again, and has the node yet to probe it (`hashelld.policy.reprobes`)?"""
+    name, before = ResourceId(alike[0].history_id), situation.view.unmanaged
+    is_resumed = name in before.resources and all(one.is_managed or one.spared_on for one in alike)
+    return is_resumed or node.id in before.probes.get(name, ())
 
 
 def _worked_until_ms(results: list[ActionResult]) -> int:

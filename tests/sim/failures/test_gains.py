@@ -311,3 +311,10 @@ def test_a_fenced_primary_that_is_back_early_starts_after_the_promotion_of_anoth
     trial.configure(f"{DATABASE}{CLONE}location away dbs 0: n2")
     assert trial.called(*CHANGES)[0].operation == "promote"
     assert trial.places("db") == "n1 n2 n3"
+
+
+def test_after_a_maintenance_the_probes_come_before_the_fencing():
+    trial = Sick(WEB).fail("web", "stop", "n1 n2 n3")
+    trial.do("resource stop web", "maintenance on", "resource start web", rest_ms=2_000)
+    trial.fail("web", "probe", "n1 n2 n3").do("maintenance off --force")
+    assert ("web is blocked" in trial.critical(), trial.fenced()) == (True, [])
