@@ -129,8 +129,8 @@ class _Case:
         if any(one.active for one in self.items if one.base_id == item.base_id):
             return False
         views = (node.view for node in self._situation.nodes if node.view is not None)
-        was_stopped = any(one.operation == "stop" for results in item.results.values() for one in results)
-        return was_stopped or any(item.base_id in view.fenced_for for view in views)
+        has_run = any(one.operation in ("start", "stop") for results in item.results.values() for one in results)
+        return has_run or any(item.base_id in view.fenced_for for view in views)
 
     def to_fence(self) -> Collection[int]:
         """The nodes whose fencing has a gain."""

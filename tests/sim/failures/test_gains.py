@@ -318,3 +318,11 @@ def test_after_a_maintenance_the_probes_come_before_the_fencing():
     trial.do("resource stop web", "maintenance on", "resource start web", rest_ms=2_000)
     trial.fail("web", "probe", "n1 n2 n3").do("maintenance off --force")
     assert ("web is blocked" in trial.critical(), trial.fenced()) == (True, [])
+
+
+def test_a_hold_ends_if_a_probe_finds_that_something_it_needs_has_died():
+    trial = Sick(f"{WEB}primitive fs Dummy\ngroup g fs web").refuse()
+    trial.do("maintenance on")
+    trial.crash("fs", "n2")
+    trial.do("maintenance off", rest_ms=14_000)
+    assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("n3", "n3", FENCED)
