@@ -11,6 +11,7 @@ from hashell.client.demo_agents import pretended_metadata
 from hashell.client.demo_folder import demo_of
 from hashell.configuration.agents import agents_of
 from hashell.session.session import Session
+from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.resources import effective_agent, members_of
@@ -45,10 +46,10 @@ def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str
         yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
 
     software = session.client.software
-    found = verify_agents(cib, metadata_of, installed(), concerned | clones, is_own=software == "hashelld")
+    found = verify_agents(cib, metadata_of, installed(), concerned | clones, is_own=software == HASHELLD)
     if software:
         with suppress(Unplannable):  # The check of the rules reports that.
-            found += short_stops(cib, concerned, metadata_of, is_own=software == "hashelld")
+            found += short_stops(cib, concerned, metadata_of, is_own=software == HASHELLD)
     return found
 
 
