@@ -80,8 +80,10 @@ class Plan:
             return
         chosen = choose(self.situation, self.transition, self._try)
         if chosen != Choices():
+            next_chance_ms = self.situation.wake_ms
             self._settle(view, ledger, chosen)
-        elif self.situation.wake_ms != self.transition.wake_ms:
+            self.situation.wake_at(next_chance_ms)
+        if self.situation.wake_ms != self.transition.wake_ms:
             self.transition = replace(self.transition, wake_ms=self.situation.wake_ms)
 
     def _try(self, view: ClusterView, choices: Choices) -> tuple[Situation, Transition]:

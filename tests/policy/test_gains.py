@@ -1,0 +1,29 @@
+"""Single plans after a failed stop. Whole stories are in tests/sim/failures/test_gains.py."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hashelld.model.action import ActionKind
+from hashelld.policy.plan import plan
+from tests.build import cluster
+
+
+WAITING = """cluster nodes=n1,n2,n3 fencing=yes
+  property start-failure-is-fatal=false
+  primitive web Dummy
+  primitive mail Dummy
+  location never web -inf: n3
+active mail on n3
+failed web start on n1
+did web stop on n1
+active web on n2
+failed web stop on n2
+"""
+
+
+def test_a_fencing_for_another_resource_does_not_lose_the_time_of_the_next_chance() -> None:
+    alone, beside = (plan(replace(cluster(WAITING + more), can_reach=False)) for more in ("", "failed mail stop on n3"))
+    assert [one.node for one in beside.actions if one.kind is ActionKind.FENCE] == ["n3"]
+    assert alone.wake_ms is not None
+    assert beside.wake_ms == alone.wake_ms
