@@ -127,7 +127,7 @@ class Lrm(Schedule):
             case ActionKind.RESOURCE:
                 self._accept(now, wall_ms, key, action)
             case ActionKind.CANCEL:
-                self._out += self.watches.forget(action.resource, keeps_name=self._unasked.is_held(action.resource))
+                self._unwatch(action.resource)
                 self._end_recurring(now, wall_ms, (action.resource, action.operation, action.interval_ms))
                 self._history.drop((action.resource, action.operation, action.interval_ms))
                 self._answer(key, local_result(action, wall_ms))
@@ -177,7 +177,7 @@ class Lrm(Schedule):
             watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
             if watched.monitor.due is not None:
                 self._wake_at(min(watched.monitor.due, now + watched.pause_ms), event.resource, watched.monitor)
-        if self._is_unmanaged(event.resource) and self._unasked.is_held(event.resource):
+        if self._is_unmanaged(event.resource) and (watched.monitor is None or self._unasked.is_held(event.resource)):
             return [*self.watches.forget(event.resource)]  # People may stop it by hand.
         is_busy = any(one.resource == event.resource and one.operation != "monitor" for one in self.in_flight())
         if watched.alarms > 1 or is_busy:  # A reload or a notification may restart the server.
@@ -314,6 +314,13 @@ class Lrm(Schedule):
             self._queue(resource).jobs.append(Job(action, key, now + action.start_delay_ms))
         self._pump(now, wall_ms, resource)
 
+    def _unwatch(self, resource: ResourceId) -> None:
+        """A monitor is cancelled: for a demote, or because people may now restart the resource by hand."""
+        if not self._is_unmanaged(resource) and resource in self.started.promoted():
+            self.watches.await_answer(resource)
+        else:
+            self._out += self.watches.forget(resource, keeps_name=self._unasked.is_held(resource))
+
     def _pump(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         """Begin what waits in a queue, as far as possible."""
         queue = self._queue(resource)
@@ -328,6 +335,7 @@ class Lrm(Schedule):
     def _begin(self, now: Millis, wall_ms: int, queue: Queue, job: Job) -> None:
         job.first_ms = now if job.first_ms is None else job.first_ms
         if job.action.operation in CHANGING and not job.is_own_stop:
+            self.watches.await_answer(resource_of(job.action))
             self._end_all_recurring(now, wall_ms, resource_of(job.action))
         elif job.action.operation == "monitor" and job.recurring is None:  # A probe ends what a cleanup has hidden.
             for operation, recurring in self._recurring.of(resource_of(job.action)).items():

@@ -1,8 +1,8 @@
 """Which signs of life are watched between monitors, and which monitor runs early when one has gone.
 
 Rule: while the agent answers, a sign that has gone decides nothing. Only the result of the monitor counts, and there is
-no watch where no monitor runs: in maintenance, or from the beginning of a stop. If the agent does not answer, the sign
-is watched in any case, because it is the only evidence.
+no watch in maintenance. If the agent does not answer, the sign is the only evidence. So it is watched then in any case,
+and also until the agent has answered a stop or another change of the role.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class Watched:
     """The watch of one resource."""
 
     monitor: Recurring | None
-    """None: it is watched because its agent does not answer."""
+    """None: it is watched until its agent answers."""
     sign: Sign | None
     """None: it has gone, and the monitor has not answered since."""
     since: Millis
@@ -96,6 +96,11 @@ class Watches:
             self._set_gone(resource, None)  # If the named one has gone, too, there is a new alarm.
         self._named[resource] = Watch(resource, sign, run.started)
         return [self._named[resource]]
+
+    def await_answer(self, resource: ResourceId) -> None:
+        """Keep the watch after its monitor. A process that ends before a refusal could not be found afterwards."""
+        if resource in self._watched:
+            self._watched[resource].monitor = None
 
     def on_unanswered(self, now: Millis, action: Action, marked: MarkedSign | None) -> list[Watch]:
         """The resource may be active, and its agent has said nothing of it, or has failed to stop it."""

@@ -53,11 +53,11 @@ def test_the_same_sign_is_not_watched_anew_after_each_monitor(rig: Rig):
 
 
 @pytest.mark.parametrize("operation", ["stop", "demote", "migrate_to"])
-def test_the_watch_ends_before_the_cluster_changes_the_resource(rig: Rig, operation: str):
+def test_the_watch_raises_no_alarm_during_a_change_and_ends_with_its_answer(rig: Rig, operation: str):
     rig.order(act(operation))
-    assert rig.watched == {VIP: None}
+    assert rig.watched == {VIP: SIGN}
     assert rig.lose(SIGN) + rig.end(f"vip_{operation}") == []
-    assert rig.noticed == []
+    assert (rig.noticed, rig.watched) == ([], {VIP: None})
 
 
 def test_the_watch_ends_with_its_monitor_as_in_maintenance(rig: Rig):
