@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 from hashelld.agents.kinds import tail
 from hashelld.agents.systemd_scripts import ASKING
 from hashelld.model.action import Action
+from hashelld.model.unasked import NO_SYSTEMD
 
 
 _LOADER_CODES: Final = frozenset({1, 2, 126, 127})
@@ -26,7 +27,7 @@ _NOT_LOADED: Final = re.compile(
 _WITHOUT_LIBRARY: Final = re.compile(rf"^\S+ line \d+: {_LIBRARY}: (No such file|Permission denied).*", re.MULTILINE)
 """Bash goes on after this, without the names of the return codes. So the agent may end with any code."""
 _NO_FORK: Final = re.compile(r": (Cannot fork|fork: (Resource temporarily unavailable|Cannot allocate memory))$")
-_NO_SYSTEMD: Final = re.compile(r"has not been booted with systemd|systemctl: (command )?not found")
+_NOT_BOOTED: Final = re.compile(r"has not been booted with systemd|systemctl: (command )?not found")
 _ACTIVATING: Final = frozenset({"start", "promote", "migrate_to", "migrate_from"})
 """If such an operation has run in part, it would not be safe to act as if it had not run."""
 
@@ -39,14 +40,17 @@ class NoAnswer(NamedTuple):
     """The node lacks a usable file. Otherwise it is short of something, or systemd does not answer."""
     needs_probe: bool = False
     """The agent itself can be called, so its meta-data does not show when the cause has ended."""
+    cause: str = ""
+    """For the mark."""
 
 
 def no_answer(action: Action, rc: int | None, stdout: str, stderr: str) -> NoAnswer | None:
     """None if the agent has answered, or has timed out."""
     if stdout.endswith(f"{ASKING}\n"):
-        if found := _NO_SYSTEMD.search(stderr):
+        if found := _NOT_BOOTED.search(stderr):
             return NoAnswer(f"systemd is not running: {found[0]}", is_lack=True)
-        return NoAnswer(f"systemd does not answer: {tail(stderr) or 'systemctl has timed out'}", is_lack=False)
+        reason = f"systemd does not answer: {tail(stderr) or 'systemctl has timed out'}"
+        return NoAnswer(reason, is_lack=False, cause=NO_SYSTEMD)
     if rc is None or not stderr:
         return None
     if rc in _LOADER_CODES and not stdout and _NOT_LOADED.fullmatch(stderr.strip()):

@@ -129,6 +129,8 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     expected: tuple[Expected, ...] = ()
     recovering: tuple[tuple[ResourceId, str], ...] = ()
     """`Recoveries.owed` of the plan before. It changes no action."""
+    down: tuple[ResourceId, ...] = ()
+    """The primitives that no node has started, and that the DC does not know to be new."""
     unmanaged: Unmanaged = Unmanaged()
     """According to earlier plans of the DC."""
     has_retries: bool = False

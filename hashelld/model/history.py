@@ -32,6 +32,8 @@ ACTIVITIES: Final = {
     "migrate_from": "Migrating",
 }
 """What is shown in place of the role while an operation changes it."""
+STARTS: Final = frozenset({"start", "migrate_from"})
+"""The operations that bring a resource to a node."""
 
 
 class OpStatus(Enum):
@@ -115,6 +117,8 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """A success of a recurring monitor: a newer run takes unusually long, so the resource may hang."""
     timeout_ms: int = 0
     """An operation under way: the time that its node gives it, which may be more than was ordered. 0: not known."""
+    cause: str = ""
+    """A mark: one of the causes in `hashelld.model.unasked`, if it is known."""
 
     @property
     def is_failed(self) -> bool:

@@ -1,7 +1,7 @@
 """How a node reports that it cannot call the agent of a resource (hashelld-safety(7), "Could not ask" is no answer).
 
 The report is a mark among the node's results: a cancelled operation with one of these names. Older daemons and shells
-pass it on, and their plans ignore it. Its `reason` is the cause. It has a `digest` if only the configured parameters
+pass it on, and their plans ignore it. Its `reason` says why. It has a `digest` if only the configured parameters
 are at fault, and not those with which the resource runs.
 """
 
@@ -17,8 +17,13 @@ BARRED: Final = "cannot-start"
 UNPROBED: Final = "cannot-probe"
 """The node has not started the resource, but cannot tell whether somebody else has. `rc` is 5 if a file is gone."""
 MARKS: Final = frozenset({HELD, BARRED, UNPROBED})
-REFUSES: Final = "refuses to work, with code"
-"""So begins the reason if the agent could be called."""
+
+REFUSAL: Final = "refusal"
+"""The cause of a mark: the agent could be called, and has refused."""
+NO_PROCESS: Final = "no-process"
+"""The daemon cannot make a process, so the node can start no resource at all."""
+NO_SYSTEMD: Final = "no-systemd"
+"""systemd does not answer, so the node can start no unit."""
 
 NOTIFY_TIMED_OUT: Final = "notify-timed-out"
 """Reported in the same way, for a primary whose monitor has failed. Notifications have no results."""
@@ -42,6 +47,6 @@ def is_not_run(answer: ActionResult) -> bool:
 
 def mark_text(mark: ActionResult, node: str) -> str:
     """What a mark says, as a clause about its resource."""
-    if mark.reason.startswith(REFUSES):
+    if mark.cause == REFUSAL:
         return f"its agent on {node} {mark.reason}"
     return f"{node} cannot call its agent ({mark.reason})"

@@ -15,17 +15,18 @@ from msgspec.structs import replace
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import ActionKind
 from hashelld.model.history import NodeStatus
-from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.observation import ban
-from hashelld.policy.history.on_fail import can_fence
+from hashelld.policy.history.on_fail import can_fence, is_unstoppable
 from hashelld.policy.history.recent import just_failed, last_seen
+from hashelld.policy.history.suspects import is_suspected
 from hashelld.policy.placing.promotion import lacks_only_score
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
-from hashelld.policy.unasked import is_too_sick_to_probe
+from hashelld.policy.unasked import is_ticket_revoked, is_too_sick_to_probe
 
 
 class Choices(NamedTuple):
@@ -58,8 +59,9 @@ def choose(situation: Situation, transition: Transition, trial: Trial) -> Choice
     """What to do differently than in this plan, which has fenced for no failed stop and ended no hold."""
     troubled = [item for item in situation.items if item.spared_on or item.awaits_answer_on]
     fenced, released = set[NodeId](), set[tuple[str, NodeId]]()
+    served = _served(situation, transition) if troubled else _Served()
     while troubled:
-        case = _Case(situation, transition, troubled[0], trial)
+        case = _Case(situation, served, troubled[0], trial)
         fenced.update(map(situation.node_id, case.to_fence()))
         released.update(case.to_release())
         troubled = [item for item in troubled if item not in case.items]
@@ -72,9 +74,12 @@ def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[in
     for node in situation.nodes:
         for name in () if node.view is None else node.view.fenced_for:
             fenced.setdefault(name, set()).add(node.index)
+    instances: dict[str, list[Item]] = {}
+    for item in situation.primitives() if fenced else ():
+        instances.setdefault(item.history_id, []).append(item)
     avoided: dict[str, Collection[int]] = {}
     for name, nodes in fenced.items():
-        alike = [item for item in situation.primitives() if item.history_id == name]
+        alike = instances.get(name, [])
         homes = {item.home for item in alike if item.is_failed or not item.active}
         if nodes.isdisjoint(homes):
             continue
@@ -98,12 +103,11 @@ def avoid(situation: Situation, avoided: Mapping[str, Collection[int]]) -> None:
 class _Case:
     """The resources that are linked with one that is stuck. Any may wait for a deleted one: its links are gone."""
 
-    def __init__(self, situation: Situation, transition: Transition, first: Item, trial: Trial) -> None:
-        self._situation, self._trial = situation, trial
+    def __init__(self, situation: Situation, served: _Served, first: Item, trial: Trial) -> None:
+        self._situation, self._served, self._trial = situation, served, trial
         names = situation.cib.derived(Links).reached([first.base_id])
         is_deleted = first.is_removed and not first.is_surplus
         self.items = [item for item in situation.primitives() if is_deleted or item.base_id in names]
-        self._served = _served(situation, transition)
         self._stuck: dict[Item, list[int]] = {}
         for item in self.items:
             for at in item.spared_on:
@@ -111,26 +115,24 @@ class _Case:
                     self._stuck.setdefault(item, []).append(at)
 
     def to_release(self) -> frozenset[tuple[str, NodeId]]:
-        """The holds for which the recovery of a failed or interrupted resource waits."""
+        """The holds for which a resource waits that has failed or is down."""
         held = [(item.history_id, self._situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
-        failed = {item.history_id for item in self.items if item.is_failed or self._is_interrupted(item)}
+        failed = {item.history_id for item in self.items if item.is_failed or self._is_down(item)}
         for some in _one_then_all([frozenset([one]) for one in held]) if failed else ():
             gained = _served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
         return frozenset()
 
-    def _is_interrupted(self, item: Item) -> bool:
-        """Is it down after a failure, a fencing, or the first half of a move? One instance of a clone is no outage."""
-        if item.active:
+    def _is_down(self, item: Item) -> bool:
+        """Without a failure, a new resource does not count, nor one that may run under an old id."""
+        if item.active or item.target is Stage.STOPPED:
             return False
         if item.tallies:
             return True
-        if any(one.active for one in self.items if one.base_id == item.base_id):
-            return False
-        views = (node.view for node in self._situation.nodes if node.view is not None)
-        has_run = any(one.operation in ("start", "stop") for results in item.results.values() for one in results)
-        return has_run or any(item.base_id in view.fenced_for for view in views)
+        alike = [one for one in self.items if one.base_id == item.base_id]
+        probed = {at for one in alike for at in one.known}
+        return item.base_id in self._situation.view.down and all(probed.issuperset(one.old_on) for one in self.items)
 
     def to_fence(self) -> Collection[int]:
         """The nodes whose fencing has a gain."""
@@ -144,21 +146,20 @@ class _Case:
 
     def _urgent(self, item: Item) -> Iterator[int]:
         """The nodes on which the item has to end, whatever can start afterwards."""
-        tickets = self._situation.view.tickets
         lacking = (one for one in self.items if one.lacks_ticket or one.lacks_ticket_for_promotion)
-        names = {name for one in lacking for around in (one, one.parent or one, one.top) for name, _ in around.tickets}
-        is_ticket_lost = any(name not in tickets or not tickets[name].is_granted for name in names)
+        is_ticket_lost = any(is_ticket_revoked(self._situation, one) for one in lacking)
         for at in self._stuck[item]:
             is_needed = self._situation.nodes[at].is_leaving or self._is_second_copy(item, at)
             if is_ticket_lost or (is_needed and not self._is_in_vain(item, [at])):
                 yield at
 
     def _is_in_vain(self, item: Item, nodes: list[int]) -> bool:
-        views = (self._situation.nodes[at].view for at in nodes)
-        return any(view is not None and without_number(item.history_id) in view.unstoppable for view in views)
+        return any(is_unstoppable(item, self._situation.nodes[at]) for at in nodes)
 
     def _is_second_copy(self, item: Item, at: int) -> bool:
         """Have as many other copies been seen as may run? If all are stuck, the first ones stay."""
+        if is_suspected(self._situation, item, self._situation.nodes[at], item.results.get(at, [])):
+            return False
         if item.clone is not None and last_seen(item, at) is Stage.PROMOTED:
             alike = [one for one in self.items if one.base_id == item.base_id]
             least, most = Stage.PROMOTED, item.clone.promoted_max

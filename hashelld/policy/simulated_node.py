@@ -14,6 +14,7 @@ from hashelld.model.history import (
     OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
+    STARTS,
     ActionResult,
     FailureCount,
     NodeStatus,
@@ -26,7 +27,6 @@ from hashelld.model.score import INFINITY, Score, add
 
 _RELOADS: Final = frozenset({"reload", "reload-agent"})
 _UNRECORDED: Final = frozenset({"notify", "meta-data", "validate-all"})
-_ARRIVALS: Final = frozenset({"start", "migrate_from"})
 _FOUND: Final = frozenset({OCF_OK, OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
 _ABSENT: Final = frozenset({OCF_NOT_RUNNING, OCF_ERR_INSTALLED})
 
@@ -118,7 +118,7 @@ class Notebook:
                 del history[operation]
         if by is not None:
             self._agents[resource] = by
-        if result.operation in _ARRIVALS:
+        if result.operation in STARTS:
             self._locks.pop(resource, None)
         is_expected = not result.is_failed
         operation = (result.operation, result.interval_ms)

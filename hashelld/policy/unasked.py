@@ -135,8 +135,11 @@ def _is_outdated(situation: Situation, item: Item, node: Node, mark: ActionResul
 
 
 def _has_lost_ticket(situation: Situation, item: Item) -> bool:
-    """A ticket in standby is still this site's."""
-    if not (item.lacks_ticket or (item.lacks_ticket_for_promotion and item.stage is Stage.PROMOTED)):
-        return False
+    is_needed = item.lacks_ticket or (item.lacks_ticket_for_promotion and item.stage is Stage.PROMOTED)
+    return is_needed and is_ticket_revoked(situation, item)
+
+
+def is_ticket_revoked(situation: Situation, item: Item) -> bool:
+    """May another site have one of its tickets? A ticket in standby is still this site's."""
     names = (name for around in (item, item.parent or item, item.top) for name, _ in around.tickets)
     return any(state is None or not state.is_granted for state in map(situation.view.tickets.get, names))

@@ -23,6 +23,7 @@ from hashelld.cib.maintenance import may_leave_running
 from hashelld.core import clean_stops
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.disk_wait import DiskWait
+from hashelld.core.dc.down import Down
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.holds import Holds
 from hashelld.core.dc.migration_targets import MigrationTargets
@@ -106,7 +107,7 @@ class Controller:
         self.orders = cluster_nodes.orders
         self.notifications = Notifications(self.orders, cluster_nodes.is_there, state.off_nodes.is_off)
         self.reports = Reports(state.node, cluster_nodes, lrm, lambda: self._execution is not None)
-        self._restarts, self._holds = Restarts(), Holds(state, cluster_nodes, lrm)
+        self._restarts, self._down, self._holds = Restarts(), Down(), Holds(state, cluster_nodes, lrm)
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._planned_ms: Millis | None = None
@@ -412,7 +413,7 @@ class Controller:
         view = msgspec.structs.replace(
             view, nodes=nodes, notifying=notifying, unmanaged=self.nodes.reprobes.shown(), has_retries=True
         )
-        view = msgspec.structs.replace(view, recovering=self.recoveries.owed)
+        view = msgspec.structs.replace(view, recovering=self.recoveries.owed, down=self._down.in_view(view))
         made = self.attempts.plan(now, self._restarts.shown(view))
         if made is None:
             return  # The reasons for a plan stay, so the DC is not idle, and comes back here.

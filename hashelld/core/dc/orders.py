@@ -10,7 +10,7 @@
 from __future__ import annotations
 
 from collections.abc import Container, Iterator
-from typing import Final, TypeVar
+from typing import TypeVar
 
 import msgspec
 
@@ -22,13 +22,12 @@ from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
 from hashelld.core.transition import ENDING, TransitionRun, is_probe
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_FAILED_PROMOTED, ActionResult, OpStatus
+from hashelld.model.history import OCF_FAILED_PROMOTED, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.model.unasked import is_not_run
 from hashelld.wire.work import UnderWay
 
 
-_STARTING: Final = frozenset({"start", "migrate_from"})
 _Group = TypeVar("_Group")
 
 
@@ -210,7 +209,7 @@ class Orders:
 
     def starting(self) -> tuple[tuple[NodeId, ResourceId], ...]:
         """The nodes and resources of open starts and migrations: they may be active there, whatever a status says."""
-        orders = (order.action for order in self._orders.values() if order.action.operation in _STARTING)
+        orders = (order.action for order in self._orders.values() if order.action.operation in STARTS)
         return tuple(
             (action.node, action.resource)
             for action in orders

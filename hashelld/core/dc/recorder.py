@@ -33,7 +33,7 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
 from hashelld.core.tickets.changes import told_lapse
-from hashelld.model.history import ActionResult
+from hashelld.model.history import STARTS, ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
@@ -61,7 +61,6 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 PROBED_MS: Final = 60_000
 """A node that returns has probed its resources within this time."""
-_STARTS: Final = frozenset({"start", "migrate_from"})
 _NO_CAUSES: Final = Causes()
 _MOVES: Final = frozenset({"start", "migrate_from", "migrate_to"})
 
@@ -371,7 +370,7 @@ class Recorder:
     ) -> None:
         """End the incident of a failure if this successful operation has repaired it."""
         outcome = ""
-        if node == incident.node and result.operation in _STARTS:
+        if node == incident.node and result.operation in STARTS:
             outcome = RESTARTED
         elif node == incident.node and (result.operation, result.interval_ms) == (
             incident.operation,

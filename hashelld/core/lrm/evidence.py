@@ -18,7 +18,7 @@ from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, ResourceId
-from hashelld.model.unasked import REFUSES
+from hashelld.model.unasked import REFUSAL
 
 
 _ANSWER_COUNTS_MS: Final[Millis] = 30_000
@@ -43,8 +43,8 @@ class Judge:
         if why is not None:
             outcome = Outcome.NO_FILE if why.is_lack else Outcome.NO_CALL
         elif (refusal := self._refusal(job, event)) is not None:
-            reason = f"{REFUSES} {refusal[0]}{': ' if refusal[1] else ''}{refusal[1]}"
-            outcome, why = Outcome.REFUSED, NoAnswer(reason, is_lack=True, needs_probe=True)
+            reason = f"refuses to work, with code {refusal[0]}{': ' if refusal[1] else ''}{refusal[1]}"
+            outcome, why = Outcome.REFUSED, NoAnswer(reason, is_lack=True, needs_probe=True, cause=REFUSAL)
         elif action.follows_fencing and _shows_nothing(action, event):
             self._remember(now, job, None)
             reason = f"the probe still {'times out' if event.rc is None else 'fails'} after the fencing"

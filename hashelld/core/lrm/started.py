@@ -26,6 +26,7 @@ from hashelld.model.history import (
     OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
+    STARTS,
     ActionResult,
     OpStatus,
     StopTerms,
@@ -38,8 +39,7 @@ from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.wire.started import StartRecord
 
 
-_STARTING: Final = frozenset({"start", "migrate_from"})
-_DEFINING: Final = _STARTING | RELOADS
+_DEFINING: Final = STARTS | RELOADS
 _OF_CLONE: Final = ("clone", "globally_unique", "interleave", "notify", "promoted_", "master_")
 _DEPTH: Final = "OCF_CHECK_LEVEL"
 
@@ -200,7 +200,7 @@ class Started:
 
     def on_begun(self, action: Action) -> None:
         """An agent is about to run. A start or promotion may take effect even if this daemon does not see its end."""
-        if action.operation in _STARTING:
+        if action.operation in STARTS:
             self._replaced.setdefault(resource_of(action), self._records.get(resource_of(action)))
             self._define(action, StopTerms())
         elif action.operation == "promote" and (record := self._records.get(resource_of(action))) is not None:
@@ -227,7 +227,7 @@ class Started:
             self.remove(resource)
         elif result.finds_stopped:
             self.active.pop(resource, None)  # The record stays for the stop that cleans up.
-        elif operation in _STARTING or (operation == "monitor" and self._is_new(action)):
+        elif operation in STARTS or (operation == "monitor" and self._is_new(action)):
             self._define(action, StopTerms() if record is None else record.terms, is_doubtful=result.is_failed)
             self.active[resource] = action
         elif record is not None:

@@ -33,7 +33,7 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import Millis, ResourceId
-from hashelld.model.unasked import BARRED, HELD, MARKS, TRIAL, UNPROBED
+from hashelld.model.unasked import BARRED, HELD, MARKS, NO_PROCESS, TRIAL, UNPROBED
 
 
 ORDER_REPEATS: Final = 2
@@ -153,6 +153,7 @@ class Unasked:
             status=OpStatus.CANCELLED,
             rc=OCF_ERR_INSTALLED if kind == UNPROBED and why.is_lack else role,
             reason=why.reason,
+            cause=why.cause,
             started_ms=began.wall_ms,
             ended_ms=began.wall_ms,
             digest="" if is_as_started else action.digest,
@@ -175,6 +176,9 @@ class Unasked:
             return False  # An agent that refuses to look at its resource may still take a notification.
         was_shortage = case.told.operation == UNPROBED and case.told.rc != OCF_ERR_INSTALLED
         if why is not None and not (why.is_lack and was_shortage):
+            if case.told.operation in MARKS and case.told.cause != why.cause:
+                case.told = replace(case.told, reason=why.reason, cause=why.cause)
+                self._history.put(case.told)
             return False
         self._end(case)
         return why is None and case.told.operation in MARKS
@@ -230,7 +234,7 @@ def why_unasked(action: Action, event: AgentEnded) -> NoAnswer | None:
     if action.agent is None or action.agent.standard == "stonith":
         return None
     if event.error:
-        return NoAnswer(event.error, is_lack=not event.is_shortage)
+        return NoAnswer(event.error, is_lack=not event.is_shortage, cause=NO_PROCESS if event.is_shortage else "")
     return no_answer(action, event.rc, event.stdout, event.stderr)
 
 

@@ -82,8 +82,13 @@ def is_weighed(situation: Situation, item: Item, result: ActionResult) -> bool:
 
 def is_fenced_in_vain(situation: Situation, item: Item, node: Node) -> bool:
     """Has fencing not cured its failed stop? Without a ticket it is needed anyway: another site may start the item."""
-    is_unstoppable = node.view is not None and without_number(item.history_id) in node.view.unstoppable
-    return is_unstoppable and all(one.is_granted and not one.is_standby for one in situation.view.tickets.values())
+    has_tickets = all(one.is_granted and not one.is_standby for one in situation.view.tickets.values())
+    return has_tickets and is_unstoppable(item, node)
+
+
+def is_unstoppable(item: Item, node: Node) -> bool:
+    """Does its stop still fail on a node that was fenced for it several times?"""
+    return node.view is not None and without_number(item.history_id) in node.view.unstoppable
 
 
 def _written(item: Item, operation: str, op: Op) -> str:

@@ -14,6 +14,7 @@ from hashelld.model.history import (
     OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
+    STARTS,
     ActionResult,
     OpStatus,
 )
@@ -39,7 +40,6 @@ _DEGRADED: Final = {190: OCF_OK, 191: OCF_RUNNING_PROMOTED}
 _HARD: Final = frozenset({OCF_ERR_ARGS, OCF_ERR_UNIMPLEMENTED, 4, OCF_ERR_INSTALLED})
 _BANNING: Final = _HARD - {OCF_ERR_UNIMPLEMENTED} | {OCF_ERR_CONFIGURED}
 """With these return codes, a recurring monitor bans the resource."""
-_BEGINNING: Final = frozenset({"start", "migrate_from"})
 _SILENT: Final = frozenset({"notify", "meta-data"})
 _LASTING: Final = frozenset({"stop", "ban", "standby", "fence"})
 """on-fail actions that stay in force after a later success."""
@@ -103,7 +103,7 @@ class Reading:
             item.is_failure_ignored = True
             return results
         is_lasting = on_fail in _LASTING or (past.status is OpStatus.COMPLETE and past.rc in _BANNING)
-        is_restarted = any(one.operation in _BEGINNING and one.call > past.call for one in results)
+        is_restarted = any(one.operation in STARTS and one.call > past.call for one in results)
         is_heeded = past.interval_ms and is_lasting and not is_restarted
         return sorted([*results, past], key=call_order) if is_heeded else results
 
@@ -191,7 +191,7 @@ class Reading:
         """Update the resource's state after a success, and clear the failures that it resolves."""
         operation = result.operation
         self.item.may_be_promoted = False
-        if (rc == OCF_NOT_RUNNING and not result.interval_ms) or operation in _BEGINNING:
+        if (rc == OCF_NOT_RUNNING and not result.interval_ms) or operation in STARTS:
             self.failed_stop = None
         is_resolved = True
         if rc == OCF_NOT_RUNNING:

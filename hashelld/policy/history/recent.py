@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, PROVEN_MS, ActionResult, OpStatus
+from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, PROVEN_MS, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import ResourceId, without_number
+from hashelld.model.unasked import NO_PROCESS, NO_SYSTEMD
+from hashelld.model.units import UNIT_CLASSES
 from hashelld.policy.history.fail_counts import PAST_MS
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.node import Node
@@ -16,7 +18,6 @@ from hashelld.policy.state.stages import Stage
 
 JUST_FAILED_MS: Final = 10 * 60_000
 """After this time, a node gets another chance. That depends on services, not on timers."""
-_BEGINNING: Final = frozenset({"start", "migrate_from"})
 
 
 def just_failed(situation: Situation, items: Sequence[Item]) -> dict[str, set[int]]:
@@ -51,9 +52,11 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     results = [result for one in alike for result in one.results.get(at, ())]
     is_unprobed = not any(at in one.known for one in alike) and is_discovered(first.top, first, at) and node.discovers
     is_stuck = any(at in one.spared_on for one in alike)
-    if is_unprobed or is_stuck or _awaits_reprobe(situation, alike, node) or any(one.is_under_way for one in results):
+    if is_unprobed or is_stuck or _is_too_sick(node, first):
         return True
-    begun = max((one.call for one in results if one.operation in _BEGINNING and not one.is_failed), default=-1)
+    if _awaits_reprobe(situation, alike, node) or any(one.is_under_way for one in results):
+        return True
+    begun = max((one.call for one in results if one.operation in STARTS and not one.is_failed), default=-1)
     failed = [one for one in results if one.is_failed and one.call > begun]
     is_hopeless = any(one.operation == "monitor" and not one.interval_ms for one in failed)
     if is_hopeless and not (worked_ms or first.failure_timeout_ms):
@@ -70,6 +73,12 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     return True
 
 
+def _is_too_sick(node: Node, item: Item) -> bool:
+    """Does the mark of any resource show that the node could not start this one either?"""
+    is_unit = item.agent is not None and item.agent.standard in UNIT_CLASSES
+    return any(mark.cause == NO_PROCESS or (is_unit and mark.cause == NO_SYSTEMD) for _, mark in node.unasked.values())
+
+
 def _awaits_reprobe(situation: Situation, alike: list[Item], node: Node) -> bool:
     """Is the resource managed again, and has the node yet to probe it (`hashelld.policy.reprobes`)?"""
     name, before = ResourceId(alike[0].history_id), situation.view.unmanaged
@@ -81,7 +90,7 @@ def _worked_until_ms(results: list[ActionResult]) -> int:
     """When the resource last worked on one node, after it had done so for long enough; 0 if it has not."""
     began_ms, until_ms = None, 0
     for one in results:
-        is_up = one.operation in (*_BEGINNING, "monitor") and not one.is_failed and not one.finds_stopped
+        is_up = one.operation in (*STARTS, "monitor") and not one.is_failed and not one.finds_stopped
         if is_up and one.status is OpStatus.COMPLETE and began_ms is None:
             began_ms = one.ended_ms
         elif one.is_failed or one.operation == "stop":

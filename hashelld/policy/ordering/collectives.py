@@ -163,11 +163,18 @@ class _Members:
             between(previous, "promote", member, "promote", _CHAIN)
             between(member, "demote", previous, "demote", Edge.SEQUENCE)
         if member.active and not previous.active:
-            between(member, "stop", previous, "start", _BLOCKS | Edge.THEN_IMPLIES_FIRST)
+            if not _has_only_failed_probes(member):
+                between(member, "stop", previous, "start", _BLOCKS | Edge.THEN_IMPLIES_FIRST)
             if last_active is not None:
                 # Pacemaker stops the earlier member even if this one cannot stop.
                 binding = 0 if self._orderer.situation.view.feature_set else Edge.INTERMEDIATE_STOP
                 between(member, "stop", last_active, "stop", Edge.SEQUENCE | binding)
+
+
+def _has_only_failed_probes(member: Item) -> bool:
+    """Is it blocked where it was neither started nor seen? That is no reason to keep the earlier members down."""
+    results = (one for at in member.active for one in member.results.get(at, ()))
+    return member.awaits_gain and all(one.is_failed and one.operation in ("monitor", "stop") for one in results)
 
 
 def _order_instances(orderer: Orderer, clone: Item) -> None:

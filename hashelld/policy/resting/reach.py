@@ -58,6 +58,7 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
         restarting=view.restarting,
         expected=view.expected,
         recovering=view.recovering,
+        down=view.down,
         unmanaged=view.unmanaged,
         has_retries=view.has_retries,
     )

@@ -326,3 +326,43 @@ def test_a_hold_ends_if_a_probe_finds_that_something_it_needs_has_died():
     trial.crash("fs", "n2")
     trial.do("maintenance off", rest_ms=14_000)
     assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("n3", "n3", FENCED)
+
+
+def test_a_node_that_cannot_fork_keeps_nothing_down_after_a_power_failure():
+    trial = Sick(WEB)
+    for host in trial.world.hosts.values():
+        host.reset()
+    trial.agents("n2").equipment.take(PROCESSES, "")
+    trial.do(rest_ms=30_000)
+    assert (trial.places("web"), trial.fenced()) == ("n3", FENCED)
+
+
+def test_a_new_id_of_a_held_resource_ends_no_hold_under_the_next_dc():
+    trial = Sick(WEB).refuse()
+    trial.do("", "configure rename web shop --force")
+    dc = trial.world.dc()
+    trial.world.host(dc).crash_daemon(restart_after_ms=50)
+    trial.do(rest_ms=15_000)
+    assert (trial.places("web"), trial.places("shop")) == ("n2", "")
+
+
+def test_a_node_that_can_fork_again_is_a_gain_although_another_agent_is_still_unusable():
+    other = f"primitive other Dummy params passwd=secret:other {WATCHED}\nlocation there other 9: n1"
+    trial = Sick(f"primitive web Dummy {WATCHED}\nlocation home web 9: n2\n{other}", nodes=2).fail("web", "stop")
+    equipment = trial.agents("n1").equipment
+    equipment.take(PROCESSES, "")
+    trial.do()
+    trial.crash("web", "n2")
+    assert not trial.fenced()
+    equipment.give_all()
+    equipment.take(SECRET, "other")
+    trial.do(rest_ms=15_000)
+    assert (trial.places("web"), trial.fenced()) == ("n1", FENCED)
+
+
+def test_what_a_blocked_member_that_has_run_needs_does_not_start_elsewhere():
+    trial = Sick(f"{GROUP}location only web rule -inf: #uname ne n2").fail("web", "stop")
+    trial.do("maintenance on")
+    trial.crash("fs", "n2")
+    trial.do("maintenance off", "resource ban fs n2")
+    assert trial.places("fs") in ("", "n2") or not trial.places("web")

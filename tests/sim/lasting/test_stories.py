@@ -9,7 +9,7 @@ import pytest
 from tests.sim.lasting.cluster import Cluster
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
-from tests.sim.lasting.services import Link, Part
+from tests.sim.lasting.services import Kind, Link, Part
 from tests.sim.machines.agents import Running
 
 
@@ -134,3 +134,64 @@ def test_a_restarted_daemon_still_knows_that_the_process_has_ended():
         cluster.world.run(500)
         cluster.restart_daemon(active)
     assert cluster.serving(WEB) == [idle]
+
+
+@pytest.mark.parametrize("kind", [Kind.SINGLE, Kind.PROMOTABLE])
+def test_a_death_during_the_first_refused_operation_of_a_move_is_seen(kind):
+    web = Part("web", kind)
+    with checked(make_world(1, 2), (web,)) as cluster:
+        [active] = cluster.serving(web)
+        cluster.give(REFUSAL, [active])
+
+        def kill_soon(node, process):
+            if process.instance == "web" and process.operation in ("stop", "demote"):
+                cluster.world.timeline.after(1, lambda: cluster.kill(node, "web"))
+
+        cluster.world.on_begun.append(kill_soon)
+        cluster.ban("web", [active])
+    assert rebooted(cluster) == [active]
+
+
+def test_a_move_that_has_stopped_half_of_a_group_is_finished_after_a_restart_of_the_daemon():
+    with checked(make_world(1, 2), GROUP) as cluster:
+        active, idle = roles(cluster)
+        cluster.give(REFUSAL, [active])
+        cluster.stand_by(active)
+        cluster.world.run(2_000)
+        cluster.restart_daemon(active)
+    assert cluster.world.active_on("ip") == [idle]
+
+
+def test_a_node_that_cannot_fork_for_a_probe_prevents_no_failover_after_a_crash():
+    with checked(make_world(1, 3), (WEB,)) as cluster:
+        active, sick, _ = roles(cluster)
+        cluster.give(NO_FORK, [sick])
+        cluster.clean_up("web")
+        cluster.world.run(5_000)
+        cluster.crash(active)
+    assert len(cluster.serving(WEB)) == 1
+
+
+def test_a_node_that_is_known_not_to_fork_is_no_gain_for_any_resource():
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        active, idle = roles(cluster)
+        cluster.ban("mail", [active])
+        cluster.world.run(2_000)
+        cluster.give(NO_FORK, [active, idle])
+        cluster.world.run(7_000)
+        cluster.kill(active, "web")
+    assert not rebooted(cluster)
+
+
+@pytest.mark.parametrize("link", list(Link))
+def test_a_last_part_that_no_node_can_probe_or_stop_fences_nobody_and_lets_the_first_fail_over(link):
+    with checked(make_world(1, 3), (WEB, Part("ip", link=link))) as cluster:
+        active, *_ = roles(cluster)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(1_000)
+        cluster.give(Fault(Symptom.FAILS, "ip", ("probe", "stop")), cluster.world.names)
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(15_000)
+        assert not rebooted(cluster)
+        cluster.crash(active)
+    assert (rebooted(cluster), len(cluster.serving(WEB))) == ([active], 1)
