@@ -22,6 +22,7 @@ from hashelld.model.action import ActionKind
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
+from hashelld.model.units import FOLLOWS_UNIT
 from hashelld.model.wording import listed, shortened
 from hashelld.policy.pending import merged, pending_operations
 from hashelld.takeover import watchdog
@@ -165,11 +166,16 @@ class Waits:
         oldest: dict[tuple[NodeId, str], UnderWay] = {}
         for one in merged(self._ordered(), self._reported(now)):
             oldest.setdefault((one.node, one.resource), one)
-        for one in oldest.values():
+        actions = (order.action for order in self._controller.orders if FOLLOWS_UNIT in order.action.meta)
+        unlimited = {(one.node, one.resource) for one in actions if one.operation in ("start", "stop")}
+        for key, one in oldest.items():
             if self._nodes.is_there(one.node):
                 name = "probe" if one.operation == "monitor" and not one.interval_ms else one.operation
-                what = f"the {name}{f' of {one.resource}' if one.resource else ''} on {one.node}, which is overdue"
+                state = "which is overdue"
                 way_out = f"look for a process that hangs there; to continue without that node: node fence {one.node}"
+                if key in unlimited:
+                    state, way_out = "for as long as systemd allows", "the journal of its unit shows the progress"
+                what = f"the {name}{f' of {one.resource}' if one.resource else ''} on {one.node}, {state}"
                 yield self._awaited(("operation", one), what, way_out, one.timeout_ms)
 
     def _ordered(self) -> Iterator[UnderWay]:

@@ -163,3 +163,12 @@ def test_the_stop_of_the_whole_cluster_is_planned() -> None:
         world.daemon(name).take(Terminate())
     world.until(lambda: not world.running(), 170_000, "the end of all daemons")
     assert not failures
+
+
+def test_a_planned_stop_that_takes_long_is_not_called_overdue() -> None:
+    scene = Scene(GROUP)
+    scene.begin_move()
+    scene.world.run(125_000)
+    told = " ".join(one.text for one in say(scene.world, "status").findings)
+    assert "for as long as systemd allows" in told
+    assert "node fence" not in told
