@@ -26,7 +26,7 @@ class Options(msgspec.Struct, kw_only=True):
     is_script: bool = False
     """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
     is_crm: bool = False
-    """The prompt was started as `crm`: where crmsh and hashell differ, a line means what it does in crmsh."""
+    """The program was started as `crm`: where crmsh and hashell differ, a line means what it does in crmsh."""
     is_in_web: bool = False
     """The user is at the web page or the HTTP API: the files and logins of this account are not theirs."""
     stages_failure: bool = False

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from hashell.client.refresh import refresh
 from hashell.configuration.objects import resource_of, settle
-from hashell.errors import Incomplete, Refused, Usage
+from hashell.errors import Failed, Incomplete, Refused, Usage
 from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice, node_candidates, resource_candidates
 from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
@@ -22,6 +22,7 @@ from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive, Resource
 from hashelld.model.score import INFINITY, format_score, parse_score
+from hashelld.model.unasked import HELD
 from hashelld.model.wording import listed, times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 
@@ -111,6 +112,19 @@ def _failed(session: Session, node: NodeId | None) -> tuple[ResourceId, ...]:
     return tuple(dict.fromkeys(without_number(one.resource) for view in views for one in view.status.failures))
 
 
+def _stuck(session: Session, resource: ResourceId | None, node: NodeId | None) -> set[ResourceId]:
+    """The primitives of a resource, or the deleted ones, that this node holds or has failed to stop."""
+    status = next((view.status for view in session.status().nodes if view.node == node), None)
+    if status is None:
+        return set()
+    results = (one for one in status.operations if one.operation == HELD or (one.operation == "stop" and one.is_failed))
+    names = {without_number(one.resource) for one in results if one.resource in status.started}
+    cib = session.applied().cib
+    if resource is None:
+        return {name for name in names if cib.find(name) is None}
+    return names.intersection((resource, *members_of(cib, resource)))
+
+
 @command(
     "resource",
     "cleanup",
@@ -134,10 +148,16 @@ def resource_cleanup(
     session.running.goals = tuple(Goal(Want.RUNNING, name, is_implied=True, is_cleaned=True) for name in names)
     if session.options.wait and session.client.has_cluster:
         session.running.before = session.status()
-    is_forced = session.options.force and session.options.is_force_given is None  # That of pcs means something else.
+    options = session.options
+    is_forced = options.force and options.is_force_given is None and not options.is_crm  # Not that of pcs or crmsh.
+    stuck = _stuck(session, meant, node) if is_forced else set()
     done = session.expect(Cleanup(meant, node, is_confirmed=is_forced and node is not None), Done)
-    if wait or session.options.wait:
+    if wait or options.wait or stuck:
         settle(session)
+    if stuck and (kept := sorted(stuck & _stuck(session, meant, node))):
+        why = "the node still sees a process, or the probe has failed again"
+        advice = "End the process or repair the agent, and repeat the command."
+        raise Failed("\n".join((*(f"{name} does not count as stopped on {node}: {why}." for name in kept), advice)))
     where = f" on {node}" if node else ""
     return Message(text=done.text or f"Cleared the failures of {meant or 'all resources'}{where}.")
 

@@ -80,6 +80,7 @@ def _session(arguments: Arguments) -> Session:
     is_asked = sys.stdin.isatty() and "no" not in arguments.flags
     options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=not sys.stdout.isatty())
     options.names_source, options.notes_source = True, False  # Programs read data and standard error as one text.
+    options.is_crm = True
     session = session_here(options, _ask if is_asked else None)
     shadow = arguments.values.get("shadow") or shadow_named(os.environ)
     return with_shadows(session, "" if shadow == LIVE else shadow)

@@ -10,6 +10,7 @@ from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.errors import Failed
 from hashell.outcomes import CRITICAL, StatusReport
+from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.core.events import Terminate
 from hashelld.wire.client import SetTicket
@@ -120,10 +121,23 @@ def test_a_service_that_was_removed_by_hand_is_given_up_without_a_fencing(is_del
     assert not any(trial.agents("n2").records.values())
 
 
-def test_a_forced_cleanup_does_not_give_up_a_service_whose_process_lives():
-    trial = Sick(WEB).refuse()
-    trial.do("", "resource cleanup web n2 --force")
+@pytest.mark.parametrize("is_held", [True, False])
+def test_a_forced_cleanup_does_not_give_up_a_service_whose_process_lives(is_held):
+    trial = Sick(GROUP).refuse() if is_held else Sick(GROUP).fail("web", "stop")
+    trial.do("" if is_held else "resource stop g")
+    with pytest.raises(Failed, match="web does not count as stopped on n2"):
+        trial.do("resource cleanup g n2 --force")
     assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+def test_the_force_of_crmsh_gives_nothing_up():
+    trial = Sick(GROUP).refuse("ip")
+    trial.do()
+    session = Session(SimClient(trial.world, trial.world.dc()))
+    session.options.force = session.options.is_crm = True
+    run_line(session, "resource cleanup ip n2")
+    trial.do()
+    assert "it is not known whether g runs on n2" in trial.critical()
 
 
 # A failed stop.
