@@ -188,7 +188,7 @@ class _Case:
         situation = self._situation
         failed = [item for item in self.items if item.is_failed]
         off = set(map(situation.node_id, nodes))
-        off.update(node.id for node in situation.nodes for item in failed if is_too_sick_to_probe(node, item))
+        off.update(node.id for node in situation.nodes for one in failed if is_too_sick_to_probe(situation, node, one))
         views = tuple(_switched_off(one) if one.node in off else one for one in situation.view.nodes)
         joining = {one.node for one in situation.view.nodes if one.pending}
         may_start = situation.view.may_start or bool(joining and joining <= off)

@@ -38,15 +38,19 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
                 _hold(item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
             ban(item, node.index, text)
-            if item.is_managed and not item.active and is_too_sick_to_probe(node, item):
+            if item.is_managed and not item.active and is_too_sick_to_probe(situation, node, item):
                 _doubt(item, node, is_released=(item.history_id, node.id) in released)
 
 
-def is_too_sick_to_probe(node: Node, item: Item) -> bool:
-    """Can the node not fork or reach systemd for the probe? It then gets a stop. For a lost file, a cleanup helps."""
+def is_too_sick_to_probe(situation: Situation, node: Node, item: Item) -> bool:
+    """Does the node get a stop in place of the probe that it cannot run?
+
+    For a lost file, the resource must have failed or lost its node. Otherwise it may have been moved there by hand.
+    """
     _, mark = node.unasked.get(item.history_id, (None, None))
-    is_sick = mark is not None and mark.operation == UNPROBED and mark.rc != OCF_ERR_INSTALLED
-    return is_sick and node.view is not None and not node.view.keeps_holds
+    if mark is None or mark.operation != UNPROBED or node.view is None or node.view.keeps_holds:
+        return False
+    return mark.rc != OCF_ERR_INSTALLED or item.is_failed or bool(item.tallies) or item.base_id in situation.view.lost
 
 
 def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:

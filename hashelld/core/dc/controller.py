@@ -413,7 +413,7 @@ class Controller:
         view = msgspec.structs.replace(
             view, nodes=nodes, notifying=notifying, unmanaged=self.nodes.reprobes.shown(), has_retries=True
         )
-        view = msgspec.structs.replace(view, recovering=self.recoveries.owed, down=self._down.in_view(view))
+        view = self._down.shown(msgspec.structs.replace(view, recovering=self.recoveries.owed))
         made = self.attempts.plan(now, self._restarts.shown(view))
         if made is None:
             return  # The reasons for a plan stay, so the DC is not idle, and comes back here.
@@ -422,6 +422,7 @@ class Controller:
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._pace.on_planned(now, is_starved=self.attempts.is_starved and self.attempts.overtaken_by is None)
         self.nodes.reprobes.on_plan(made.unmanaged, self.orders.newest)
+        self._down.on_plan(made.unmanaged)
         self.disk_wait.on_plan(now, made.transition.actions, self.plan_reasons, was_busy=self._is_abandoned)
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
             self.nodes.replan("attributes or results of monitors changed while the plan was made")

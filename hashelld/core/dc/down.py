@@ -1,24 +1,39 @@
-"""Tells a resource that is down from one that is new. Only the first is worth the end of a hold (`policy.gains`).
+"""Remembers why resources are down: that decides whether a hold ends for them (`hashelld.policy.gains`).
 
 Histories cannot show that: they end with a fencing, a cleanup or the restart of a daemon.
 """
 
 from __future__ import annotations
 
-from hashelld.cib.view import ClusterView
-from hashelld.model.ids import ResourceId, without_number
+from msgspec.structs import replace
+
+from hashelld.cib.view import ClusterView, Unmanaged
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive
 
 
 class Down:
-    """A resource is new if it was added under this DC, and no node has started or found it since."""
+    """The memory of one DC. What is down when it is elected may have been lost with the last one."""
 
     def __init__(self) -> None:
-        self._known: set[ResourceId] | None = None
+        self._homes: dict[ResourceId, NodeId | None] | None = None
+        """The last node of each resource that is not new; None once it is down."""
+        self._lost: set[ResourceId] = set()
 
-    def in_view(self, view: ClusterView) -> tuple[ResourceId, ...]:
-        """The resources that no node has started, except the new ones. Call it before each plan."""
+    def shown(self, view: ClusterView) -> ClusterView:
+        """The view with `down` and `lost`. Call it before each plan."""
         configured = {one.id for one in view.cib.resources if isinstance(one, Primitive)}
-        started = {without_number(name) for node in view.nodes for name in node.status.started}
-        self._known = configured if self._known is None else (self._known | started) & configured
-        return tuple(sorted(self._known - started))
+        if self._homes is None:
+            self._homes, self._lost = dict.fromkeys(configured), configured
+        started = [(without_number(name), node.node) for node in view.nodes for name in node.status.started]
+        away = {node.node for node in view.nodes if not node.online}
+        running = {name: node for name, node in started if node not in away}
+        homes = self._homes | dict(started)
+        down = sorted(configured.intersection(homes).difference(running))
+        self._lost = {name for name in down if name in self._lost or homes[name] in away}
+        self._homes = dict.fromkeys(down) | running
+        return replace(view, down=tuple(down), lost=tuple(sorted(self._lost)))
+
+    def on_plan(self, unmanaged: Unmanaged) -> None:
+        """People may start an unmanaged resource by hand, so its loss no longer shows that it is down."""
+        self._lost.difference_update(map(without_number, unmanaged.resources))

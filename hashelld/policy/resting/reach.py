@@ -59,6 +59,7 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
         expected=view.expected,
         recovering=view.recovering,
         down=view.down,
+        lost=view.lost,
         unmanaged=view.unmanaged,
         has_retries=view.has_retries,
     )

@@ -195,3 +195,21 @@ def test_a_last_part_that_no_node_can_probe_or_stop_fences_nobody_and_lets_the_f
         assert not rebooted(cluster)
         cluster.crash(active)
     assert (rebooted(cluster), len(cluster.serving(WEB))) == ([active], 1)
+
+
+@pytest.mark.parametrize("is_node_lost", [False, True])
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_a_node_that_has_lost_a_file_in_a_maintenance_prevents_no_failover(seed, is_node_lost):
+    with checked(make_world(seed, 3), (WEB,)) as cluster:
+        active, sick, spare = roles(cluster)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(1_000)
+        cluster.give(Fault(Symptom.UNCALLABLE, "web"), [active, sick])
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(10_000)
+        assert not rebooted(cluster)
+        if is_node_lost:
+            cluster.crash(active)
+        else:
+            cluster.kill(active, "web")
+    assert cluster.serving(WEB) == [spare]
