@@ -125,7 +125,9 @@ class _Case:
         return frozenset()
 
     def _is_down(self, item: Item) -> bool:
-        """Without a failure, a new resource does not count, nor one that may run under an old id."""
+        """A clone without a known primary counts. A new resource does not, nor one that may run under an old id."""
+        if item.may_be_promoted and item.is_promotable:
+            return not any(one.stage is Stage.PROMOTED for one in self.items if one.base_id == item.base_id)
         if item.active or item.target is Stage.STOPPED:
             return False
         if item.tallies:

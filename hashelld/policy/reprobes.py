@@ -78,7 +78,9 @@ def _follow(situation: Situation) -> tuple[Unmanaged, dict[ResourceId, _Places]]
                 owed.add(node.id)
         if places := _places(situation, items, owed):
             due[name] = places
-        left = (node for node in nodes if node.id in owed and (node.index in places or _is_out_of_reach(node, name)))
+        elif owed and _has_all_primaries(items):  # So nobody has promoted a standby whose agent does not answer.
+            owed.difference_update(situation.node_id(at) for item in items for at in item.held_on)
+        left = (node for node in nodes if node.id in owed and (node.index in places or _is_still_owed(node, items)))
         if owed and (names := tuple(node.id for node in left)):
             probes[name] = names
     in_maintenance = tuple(sorted(node.id for node in nodes if node.is_maintenance))
@@ -86,9 +88,21 @@ def _follow(situation: Situation) -> tuple[Unmanaged, dict[ResourceId, _Places]]
     return Unmanaged(tuple(sorted(resources)), in_maintenance, probes, probing), due
 
 
+def _has_all_primaries(items: list[Item]) -> bool:
+    found = sum(item.stage is Stage.PROMOTED and item.is_managed and not item.is_failed for item in items)
+    return found > 0 and items[0].clone is not None and found >= items[0].clone.promoted_max
+
+
 def _places(situation: Situation, items: list[Item], names: Collection[NodeId]) -> _Places:
     nodes = [node for node in situation.nodes if node.id in names] if names else []
     return {node.index: item for node in nodes if (item := _to_probe(situation, items, node)) is not None}
+
+
+def _is_still_owed(node: Node, items: list[Item]) -> bool:
+    """A restarted daemon gets its first probe in the usual way. Until that answers, its record may have an old role."""
+    name = items[0].history_id
+    is_unprobed = node.is_online and is_remembered(node, name) and not any(node.index in one.known for one in items)
+    return is_unprobed or _is_out_of_reach(node, name)
 
 
 def _is_out_of_reach(node: Node, name: str) -> bool:

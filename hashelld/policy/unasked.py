@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping
 
 from hashelld.model.action import ActionKind
-from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
+from hashelld.model.history import OCF_ERR_INSTALLED, OCF_RUNNING_PROMOTED, ActionResult
 from hashelld.model.unasked import HELD, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.observation import ban, block
@@ -31,8 +31,14 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
             failure = item.failures.get(node.index)
             if node.view is not None and node.view.keeps_holds:
                 _hold(item, text)
+            elif _is_superseded(item, mark):
+                item.released_on += (node.index,)
+                item.is_failed = item.is_recovering = True
+                ban(item, node.index, text)
             elif (failure is not None and not failure.is_ignored) or (item.history_id, node.id) in released:
                 item.released_on += (node.index,)
+                if item.may_be_promoted and failure is None:  # Only a stop settles its role.
+                    item.is_failed = item.is_recovering = True
             else:
                 item.awaits_answer_on += (node.index,)
                 _hold(item, text)
@@ -98,6 +104,15 @@ def _hold(item: Item, text: str) -> None:
     item.held_on += item.active
     if item.is_recovering:
         block(item, text)  # Nothing may start after it.
+
+
+def _is_superseded(item: Item, mark: ActionResult) -> bool:
+    """Was it promoted when its agent last answered, and has another primary been found since? That one has to stay."""
+    if item.clone is None or mark.rc != OCF_RUNNING_PROMOTED:
+        return False
+    others = [one for one in item.clone.primitives() if one.base_id == item.base_id and one.stage is Stage.PROMOTED]
+    found = sum(one is not item and not (one.is_failed or one.is_shown_blocked) for one in others)
+    return found >= item.clone.promoted_max > 0
 
 
 def _doubt(item: Item, node: Node, *, is_released: bool) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from msgspec.structs import replace
 
 from hashelld.model.action import ActionKind
@@ -27,3 +28,19 @@ def test_a_fencing_for_another_resource_does_not_lose_the_time_of_the_next_chanc
     assert [one.node for one in beside.actions if one.kind is ActionKind.FENCE] == ["n3"]
     assert alone.wake_ms is not None
     assert beside.wake_ms == alone.wake_ms
+
+
+ROLES = """cluster nodes=n1,n2 fencing=yes
+  primitive db ocf:heartbeat:Stateful
+  clone dbs db meta promotable=true
+  location any dbs rule $role=Promoted 5: defined #uname
+active db on n1
+unknown db on n2
+failed db stop on n2
+"""
+
+
+@pytest.mark.parametrize("then", ["", "failed db monitor on n2 interval=0"])
+def test_an_instance_whose_history_shows_no_role_is_fenced_before_a_promotion(then: str) -> None:
+    actions = plan(replace(cluster(ROLES + then), can_reach=False)).actions
+    assert [one.operation for one in actions if one.operation in ("reboot", "promote")] == ["reboot", "promote"]

@@ -53,6 +53,8 @@ def _take_mark(reading: Reading) -> None:
         node.unasked[item.history_id] = item, mark
         if mark.operation == HELD and reading.stage is Stage.UNKNOWN:
             reading.stage = Stage.PROMOTED if mark.rc == OCF_RUNNING_PROMOTED else Stage.STARTED
+        if mark.operation == HELD and item.is_promotable and Stage.STOPPED < reading.stage < Stage.PROMOTED:
+            item.may_be_promoted |= node.id in reading.notes.situation.view.unmanaged.probes.get(mark.resource, ())
 
 
 def _weigh(reading: Reading) -> None:

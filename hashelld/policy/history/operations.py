@@ -287,7 +287,9 @@ class Reading:
             self.stage = Stage.STOPPED
         elif self.stage < Stage.STARTED:
             self.rise()
-            item.may_be_promoted |= is_probe
+            item.may_be_promoted |= is_probe or (self._is_own and item.is_promotable and result.operation != "start")
+        elif item.is_promotable and self.stage < Stage.PROMOTED:
+            item.may_be_promoted |= is_probe and self._is_own  # Perhaps by hand.
         if on_fail == "stop" or (on_fail == "reset-remote" and item.reconnect_ms):
             ban(item, None, failure_text(result, node.id))
 

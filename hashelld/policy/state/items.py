@@ -137,7 +137,7 @@ class Item(msgspec.Struct, eq=False):
     released_on: tuple[int, ...] = ()
     """Nodes on which it has to stop although its agent does not answer."""
     may_be_promoted: bool = False
-    """Its demote or its probe failed: until it has stopped, nobody knows that it is not promoted."""
+    """Its demote failed, or its probe has shown no role: until it has stopped, nobody knows that it is not promoted."""
     migrating_from: int | None = None
     migrating_to: int | None = None
     """The target of a half-finished migration. It continues if this node is still chosen."""

@@ -17,6 +17,7 @@ from hashelld.wire.client import SetTicket
 from hashelld.wire.self_check import SECRET
 from tests.sim.checks.witness import SimClient
 from tests.sim.features.tickets.steps import TICKET, ask, grant
+from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import PROCESSES
 from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
 from tests.sim.scenarios.steps import say, switch_off_all_but
@@ -380,3 +381,42 @@ def test_what_a_blocked_member_that_has_run_needs_does_not_start_elsewhere():
     trial.crash("fs", "n2")
     trial.do("maintenance off", "resource ban fs n2")
     assert trial.places("fs") in ("", "n2") or not trial.places("web")
+
+
+# A role that is not known.
+
+
+def switched_by_hand() -> Sick:
+    trial = Sick(DATABASE + CLONE)
+    trial.do("maintenance on")
+    trial.agents("n2").running["db"], trial.agents("n3").running["db"] = Running.YES, Running.PROMOTED
+    return trial
+
+
+def test_no_instance_is_promoted_beside_one_that_may_have_been_promoted_by_hand_and_refuses():
+    trial = switched_by_hand()
+    trial.agents("n3").refusing["db"] = 2
+    trial.do("maintenance off", "")
+    assert (trial.promoted(), trial.fenced()) == (["n2"], ["reboot n3"])
+
+
+def test_no_instance_is_promoted_beside_one_that_fails_its_probe_and_its_stop():
+    trial = switched_by_hand().fail("db", "probe stop", "n3")
+    trial.do("maintenance off", "")
+    assert (trial.promoted(), trial.fenced()) == (["n2"], ["reboot n3"])
+
+
+def test_a_primary_that_was_promoted_by_hand_is_not_demoted_for_the_old_one_that_refuses():
+    trial = switched_by_hand().refuse("db")
+    trial.do("maintenance off", "")
+    assert (trial.promoted(), trial.called("promote"), trial.fenced()) == (["n3"], [], FENCED)
+
+
+def test_a_standby_that_has_refused_since_a_maintenance_prevents_no_failover():
+    trial = Sick(DATABASE + CLONE)
+    trial.do("maintenance on")
+    trial.agents("n3").refusing["db"] = 2
+    trial.do("maintenance off")
+    trial.world.host("n2").power_cut()
+    trial.do("", "")
+    assert (trial.promoted(), trial.fenced()) == (["n1"], FENCED)

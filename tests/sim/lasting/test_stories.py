@@ -213,3 +213,35 @@ def test_a_node_that_has_lost_a_file_in_a_maintenance_prevents_no_failover(seed,
         else:
             cluster.kill(active, "web")
     assert cluster.serving(WEB) == [spare]
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("then", ["nothing", "cleanup", "daemon", "dc", "death"])
+@pytest.mark.parametrize("where", ["old", "new", "all"])
+@pytest.mark.parametrize("fault", [REFUSAL, NO_FORK, FAILING, HANGING, Fault(Symptom.UNCALLABLE, "web")], ids=str)
+def test_a_fault_after_a_switchover_by_hand_gives_no_second_primary(fault, where, then):
+    web = Part("web", Kind.PROMOTABLE)
+    with checked(make_world(1, 3), (web,)) as cluster:
+        world = cluster.world
+        [old] = cluster.serving(web)
+        new = next(node for node in world.names if node != old)
+        cluster.set_maintenance(is_on=True)
+        world.run(1_000)
+        world.host(old).agents.running["web"], world.host(new).agents.running["web"] = Running.YES, Running.PROMOTED
+        cluster.give(fault, {"old": [old], "new": [new], "all": world.names}[where])
+        cluster.touched_ms["web"] = cluster.now
+        if where != "all":
+            world.checkers.excused.update(cluster.faults)  # Only a fencing settles the role of its instance.
+        cluster.set_maintenance(is_on=False)
+        world.run(2_000)
+        if then == "cleanup":
+            cluster.clean_up("web")
+        elif then == "death":
+            cluster.kill(new, "web")
+        elif then != "nothing":
+            cluster.restart_daemon(new if then == "daemon" else world.dc())
+        if where == "old":  # It may be a second primary, so its fencing needs no other gain.
+            world.run(30_000)
+            cluster.disturbed_ms = cluster.now
+    assert set(rebooted(cluster)) <= set(cluster.faults)
+    assert len(cluster.serving(web)) == 1 or where == "all"
