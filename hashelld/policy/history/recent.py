@@ -64,13 +64,23 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     counts = () if node.view is None else node.view.status.failures
     is_looping = any(one.in_a_row and one.resource == first.history_id for one in counts)
     moments = [one.ended_ms for one in failed if is_looping or not one.interval_ms]  # After one crash, it may work.
-    if node.view is not None and begun < 0:
-        moments.append(node.view.fenced_for.get(without_number(first.history_id), 0))
+    fenced_ms = 0 if node.view is None else node.view.fenced_for.get(without_number(first.history_id), 0)
+    if fenced_ms and (failed or not _has_lasted(situation, [one for one in results if one.call == begun])):
+        moments.append(fenced_ms)
     failed_ms = max(moments, default=0)
     if not failed_ms or worked_ms >= failed_ms + PROVEN_MS or situation.now_ms > failed_ms + JUST_FAILED_MS:
         return False
     situation.wake_at(failed_ms + JUST_FAILED_MS + PAST_MS)
     return True
+
+
+def _has_lasted(situation: Situation, starts: list[ActionResult]) -> bool:
+    """Was the start long enough ago? Its success alone says little: the first monitor may fail again."""
+    for one in starts:
+        if situation.now_ms >= one.ended_ms + PROVEN_MS:
+            return True
+        situation.wake_at(one.ended_ms + PROVEN_MS + PAST_MS)
+    return False
 
 
 def _is_too_sick(node: Node, item: Item) -> bool:

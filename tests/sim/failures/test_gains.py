@@ -420,3 +420,13 @@ def test_a_standby_that_has_refused_since_a_maintenance_prevents_no_failover():
     trial.world.host("n2").power_cut()
     trial.do("", "")
     assert (trial.promoted(), trial.fenced()) == (["n1"], FENCED)
+
+
+def test_a_node_that_was_fenced_takes_over_again_when_its_standby_has_lasted():
+    trial = Sick(f"{DATABASE}{CLONE}rsc_defaults resource-stickiness=500", nodes=2)
+    trial.fail("db", "demote stop", "n1 n2")
+    trial.world.boots_fenced = True
+    trial.crash("db", "n2", 15_000)
+    assert (trial.promoted(), trial.fenced()) == (["n1"], FENCED)
+    trial.crash("db", "n1", 40_000)
+    assert trial.promoted() == ["n2"]

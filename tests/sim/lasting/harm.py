@@ -90,10 +90,10 @@ class Harm:
 
     def _on_begun(self, node: NodeId, process: Process) -> None:
         cluster, name = self._cluster, process.instance
-        if name not in cluster.parts:
-            return
         if process.operation in ("start", "promote") and not self._is_in_vain(node, name):
             self._on_gain(name)
+        if name not in cluster.parts:
+            return
         is_ending = process.operation in ("stop", "demote") and cluster.world.hosts[node].agents.is_running(name)
         if is_ending and not cluster.is_up(node):
             self._failed_ms[name] = cluster.now  # It has lost its node.
@@ -112,12 +112,12 @@ class Harm:
 
     def _is_in_vain(self, node: NodeId, resource: str) -> bool:
         has_failed = self._unable_ms.get((node, resource), NEVER) >= self._cluster.disturbed_ms
-        return has_failed and self._cluster.fault_of(node, resource) is not None
+        return has_failed and (resource == FAILING.name or self._cluster.fault_of(node, resource) is not None)
 
     def _on_ended(self, node: NodeId, process: Process, rc: int | None) -> None:
         if process.operation in ("start", "promote") and rc == OCF_OK:
             self._on_gain(process.instance)
-        if process.instance in self._cluster.parts and self._is_failure(process, rc):
+        if process.instance in (*self._cluster.parts, FAILING.name) and self._is_failure(process, rc):
             self._failed_ms[process.instance] = self._cluster.now
             if process.operation != "monitor":
                 self._unable_ms[node, process.instance] = self._cluster.now

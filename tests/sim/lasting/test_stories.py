@@ -245,3 +245,10 @@ def test_a_fault_after_a_switchover_by_hand_gives_no_second_primary(fault, where
             cluster.disturbed_ms = cluster.now
     assert set(rebooted(cluster)) <= set(cluster.faults)
     assert len(cluster.serving(web)) == 1 or where == "all"
+
+
+@pytest.mark.parametrize("nodes", [2, 4])
+def test_a_start_after_a_fencing_is_no_proof_that_the_node_can_take_over(nodes):
+    with checked(make_world(1, nodes), (Part("web", Kind.PROMOTABLE),)) as cluster:
+        cluster.give(Fault(Symptom.FAILS, "web", ("monitor", "demote", "stop")), cluster.world.names)
+    assert len(rebooted(cluster)) == len(set(rebooted(cluster)))
