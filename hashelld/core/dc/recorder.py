@@ -377,6 +377,8 @@ class Recorder:
             incident.interval_ms,
         ):
             outcome = RECOVERED
+        elif node == incident.node and incident.operation in (*STARTS, "promote") and is_up and at_ms > incident.at_ms:
+            outcome = RECOVERED  # It was repaired by hand, or this DC has learnt of the failure after the next start.
         elif node != incident.node and nature.is_single and is_up:
             outcome = MOVED
         if outcome:

@@ -233,6 +233,18 @@ def test_nothing_is_shown_as_failed_after_a_repair_by_hand_and_a_cleanup():
     assert not [one for one in trial.status().findings if one.label in ("FAILED", "BLOCKED")]
 
 
+@pytest.mark.parametrize("is_running", [True, False])
+def test_a_failed_start_is_over_when_a_probe_finds_the_service_running(is_running):
+    trial = Sick("").fail("web", "start")
+    trial.configure(web(f"op start on-fail=block {WATCHED}"))
+    trial.do("maintenance on")
+    if is_running:
+        trial.start_by_hand("web", "n2")
+    trial.do("resource cleanup web")
+    incidents = Session(SimClient(trial.world, trial.world.dc())).status().incidents
+    assert [one.is_over for one in incidents if one.operation == "start"] == [is_running]
+
+
 def test_a_failed_stop_does_not_expire():
     trial = Sick("").fail("web", "start stop")
     trial.do("node standby n1 n3")
