@@ -8,6 +8,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView, Unmanaged
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive
 
@@ -31,9 +32,22 @@ class Down:
         homes = self._homes | dict(started)
         down = sorted(configured.intersection(homes).difference(running))
         self._lost = {name for name in down if name in self._lost or homes[name] in away}
+        self._lost |= _found_dead(view, {name: home for name in down if (home := homes[name])})
         self._homes = dict.fromkeys(down) | running
         return replace(view, down=tuple(down), lost=tuple(sorted(self._lost)))
 
     def on_plan(self, unmanaged: Unmanaged) -> None:
         """People may start an unmanaged resource by hand, so its loss no longer shows that it is down."""
         self._lost.difference_update(map(without_number, unmanaged.resources))
+
+
+def _found_dead(view: ClusterView, ended: dict[ResourceId, NodeId]) -> set[ResourceId]:
+    """Those whose end a probe has shown, which counts as no failure. After a maintenance, they may have been moved."""
+    newest: dict[ResourceId, ActionResult] = {}
+    for node in view.nodes if ended else ():
+        for one in node.status.operations:
+            name = without_number(one.resource)
+            if ended.get(name) == node.node and one.call >= newest.get(name, one).call:
+                newest[name] = one
+    resumed = map(without_number, (*view.unmanaged.resources, *view.unmanaged.probes))
+    return {name for name, one in newest.items() if one.finds_stopped}.difference(resumed)

@@ -442,3 +442,10 @@ def test_a_node_that_was_fenced_takes_over_again_when_its_standby_has_lasted():
     assert (trial.promoted(), trial.fenced()) == (["n1"], FENCED)
     trial.crash("db", "n1", 40_000)
     assert trial.promoted() == ["n2"]
+
+
+def test_a_planned_stop_and_a_cleanup_fence_no_standby_that_has_lost_a_file():
+    trial = Sick(WEB)
+    trial.agents("n3").equipment.take(SECRET, "pw")
+    trial.do("resource stop web", "resource cleanup web", "resource start web", "", "resource cleanup web n3")
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])

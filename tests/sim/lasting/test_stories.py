@@ -252,3 +252,13 @@ def test_a_start_after_a_fencing_is_no_proof_that_the_node_can_take_over(nodes):
     with checked(make_world(1, nodes), (Part("web", Kind.PROMOTABLE),)) as cluster:
         cluster.give(Fault(Symptom.FAILS, "web", ("monitor", "demote", "stop")), cluster.world.names)
     assert len(rebooted(cluster)) == len(set(rebooted(cluster)))
+
+
+def test_a_node_that_has_lost_a_file_prevents_no_restart_of_what_a_cleanup_finds_dead():
+    web = Part("web", has_process=False)
+    with checked(make_world(1, 3), (web,)) as cluster:
+        active, sick, _ = roles(cluster)
+        cluster.give(Fault(Symptom.UNCALLABLE, "web"), [sick])
+        cluster.kill(active, "web")
+        cluster.clean_up("web")
+    assert len(cluster.serving(web)) == 1
