@@ -7,6 +7,8 @@ The allowances are for what the cluster cannot know. Even then `status` must not
 - Only nodes that had the fault too can run the service, because a reboot has cured them. Finding that out may cost
   another fencing, so the cluster may wait for ten minutes.
 - Probes and stops fail on so many nodes that the rest would have no quorum after fencing them.
+
+A node where a part is down below one that cannot stop could run it only after its own fencing, which is no gain.
 """
 
 from __future__ import annotations
@@ -68,7 +70,16 @@ class Availability:
         cluster = self._cluster
         if cluster.is_in_maintenance or not cluster.has_quorum:
             return False
-        return all(map(cluster.fit_for, colocated(parts))) and not any(self._is_hidden(part.name) for part in parts)
+        has_nodes = all(any(not self._is_stuck(node, one) for node in cluster.fit_for(one)) for one in colocated(parts))
+        return has_nodes and not any(self._is_hidden(part.name) for part in parts)
+
+    def _is_stuck(self, node: NodeId, parts: Service) -> bool:
+        fault, agents = self._cluster.faults.get(node), self._cluster.world.hosts[node].agents
+        if fault is None or not (fault.gives_no_answer or "stop" in fault.operations):
+            return False
+        service = self._cluster.service_of(parts[0].name)
+        is_above = any(one.name == fault.resource for one in service[service.index(parts[-1]) + 1 :])
+        return is_above and agents.is_active(fault.resource) and not all(agents.is_running(one.name) for one in parts)
 
     def _is_hidden(self, resource: str) -> bool:
         cluster = self._cluster

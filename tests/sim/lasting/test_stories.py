@@ -262,3 +262,15 @@ def test_a_node_that_has_lost_a_file_prevents_no_restart_of_what_a_cleanup_finds
         cluster.kill(active, "web")
         cluster.clean_up("web")
     assert len(cluster.serving(web)) == 1
+
+
+def test_the_only_usable_node_is_fenced_for_what_has_died_below_a_failed_stop_when_another_is_allowed():
+    with checked(make_world(1, 2), GROUP) as cluster:
+        active, idle = roles(cluster)
+        cluster.ban("web", [idle])
+        cluster.give(Fault(Symptom.FAILS, "ip", ("stop",)), [active])
+        cluster.kill(active, "web")
+        cluster.world.run(90_000)
+        assert not rebooted(cluster)
+        cluster.ban("web", [])
+    assert (cluster.serving(WEB), rebooted(cluster)) == ([idle], [active])
