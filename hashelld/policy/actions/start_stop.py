@@ -12,6 +12,7 @@ from typing import Final
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
 from hashelld.model.score import INFINITY
+from hashelld.model.unasked import HELD
 from hashelld.model.wording import counted
 from hashelld.policy.actions.migration import add_migration, can_migrate
 from hashelld.policy.actions.monitors import Recurring
@@ -96,7 +97,7 @@ class _Planner:
             course = None
         if busy:
             require_under_way(self._maker, item, busy)
-        elif not (is_halfway or item.why_unasked):
+        elif not (is_halfway or _is_unanswered(item)):
             self._recurring.add(item, changed)
         if course is not None and course.migrates and course.present is not None:
             add_migration(self._maker, item, course.present)
@@ -321,3 +322,8 @@ def _many(tally: Tally) -> str:
     if tally.count >= INFINITY:
         return "lasting failure"
     return counted(tally.count, "failure")
+
+
+def _is_unanswered(item: Item) -> bool:
+    """Is it held because of its own agent? One that only waits for another can be monitored."""
+    return bool(item.why_unasked) and any(one.operation == HELD for found in item.results.values() for one in found)

@@ -274,3 +274,16 @@ def test_the_only_usable_node_is_fenced_for_what_has_died_below_a_failed_stop_wh
         assert not rebooted(cluster)
         cluster.ban("web", [])
     assert (cluster.serving(WEB), rebooted(cluster)) == ([idle], [active])
+
+
+@pytest.mark.parametrize("link", list(Link))
+def test_what_waits_to_move_with_a_held_resource_is_monitored_after_a_maintenance(link):
+    with checked(make_world(1, 2), (WEB, Part("ip", link=link))) as cluster:
+        [active], [beside] = cluster.serving(WEB), cluster.world.active_on("ip")
+        cluster.set_maintenance(is_on=True)
+        cluster.give(REFUSAL, [active])
+        cluster.ban("ip", [beside])
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(5_000)
+        cluster.kill(beside, "ip")
+    assert len(cluster.world.active_on("ip")) == 1
