@@ -79,7 +79,9 @@ class Availability:
             return False
         service = self._cluster.service_of(parts[0].name)
         is_above = any(one.name == fault.resource for one in service[service.index(parts[-1]) + 1 :])
-        return is_above and agents.is_active(fault.resource) and not all(agents.is_running(one.name) for one in parts)
+        was_started = any(start[1:3] == (node, fault.resource) for start in self._cluster.world.checkers.starts)
+        may_be_active = agents.is_active(fault.resource) or (was_started and agents.has_failed_stop)
+        return is_above and may_be_active and not all(agents.is_running(one.name) for one in parts)
 
     def _is_hidden(self, resource: str) -> bool:
         cluster = self._cluster
