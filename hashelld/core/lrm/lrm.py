@@ -450,7 +450,8 @@ class Lrm(Schedule):
         """The agent could not be called: try the job again, or give it back."""
         job, action, resource = run.job, run.job.action, resource_of(run.job.action)
         self._unasked.take_back(run)
-        pause_ms = self._unasked.pause_ms(now, job)
+        is_called_off = action.ends_hold and self._is_unmanaged(resource)
+        pause_ms = None if is_called_off else self._unasked.pause_ms(now, job)
         if why.is_lack and (pause_ms is None or job.refusal) and self.started.try_new_secrets(job):
             self._queue(resource).jobs.appendleft(job)
             return

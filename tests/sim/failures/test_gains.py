@@ -449,3 +449,19 @@ def test_a_planned_stop_and_a_cleanup_fence_no_standby_that_has_lost_a_file():
     trial.agents("n3").equipment.take(SECRET, "pw")
     trial.do("resource stop web", "resource cleanup web", "resource start web", "", "resource cleanup web n3")
     assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+def test_a_maintenance_ends_the_attempts_at_a_refused_stop():
+    trial = Sick(WEB).refuse()
+    trial.do()
+    trial.crash("web", "n2", 1_500)
+    assert trial.called("stop")
+    trial.do("maintenance on", rest_ms=1_500)
+    trial.watch()
+    trial.do()
+    assert (trial.called("stop"), trial.fenced()) == ([], [])
+    trial.do("maintenance off")
+    assert "not known whether" in trial.critical()  # Someone may have restarted it.
+    trial.agents("n2").refusing.clear()
+    trial.do()
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
