@@ -54,7 +54,7 @@ class Evidence(Flag):
     PROBE_ANSWERED = auto()
     """The agent has refused this operation before, and has answered the probe right after that."""
     SIGN_GONE = auto()
-    """The watched process or address is gone."""
+    """The watched process or address is gone, or the agent's last answer was a failed promotion."""
     OVERDUE = auto()
     """A recovery waits for this operation, and the time for further attempts is over."""
     REBOOTED = auto()

@@ -121,6 +121,8 @@ class Watches:
         ended = self.forget(resource, keeps_name=is_look or not is_done)
         if gone is not None and is_look and run.started < gone[0] + DEAD_MS:
             self._set_gone(resource, gone)
+        elif run.job.action.operation == "promote" and not is_done:  # Its process is then no sign of a primary.
+            self._set_gone(resource, (run.started, "its promotion has failed"))
         return ended
 
     def forget(self, resource: ResourceId, *, keeps_name: bool = False) -> list[Watch]:

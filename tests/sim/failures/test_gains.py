@@ -465,3 +465,15 @@ def test_a_maintenance_ends_the_attempts_at_a_refused_stop():
     trial.agents("n2").refusing.clear()
     trial.do()
     assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+@pytest.mark.parametrize("is_repaired", [False, True])
+def test_a_cleanup_does_not_turn_a_refused_promotion_into_a_held_primary(is_repaired):
+    trial = Sick(DATABASE + CLONE)
+    trial.do("node standby n1 n3", "resource demote dbs")
+    trial.refuse("db").do("resource promote dbs", "")
+    assert trial.called("promote")
+    if is_repaired:
+        trial.agents("n2").refusing.clear()
+    trial.do("resource cleanup db", "node online n1", "")
+    assert (trial.promoted(), trial.fenced()) == ((["n2"], []) if is_repaired else (["n1"], FENCED))
