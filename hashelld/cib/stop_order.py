@@ -2,24 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import pairwise
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
-from hashelld.model.constraint import Order
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Group, Primitive, Tag, Template, value_of
+from hashelld.cib.relations import DOWN, UP, Names, is_ordered, orders_of
+from hashelld.model.resource import Group, Primitive
 
 
 _NEAREST: Final = 8
 """Indirect ones are named until there are so many. They only matter if all between have stopped already."""
-_UP: Final = frozenset({"start", "promote"})
-_DOWN: Final = frozenset({"stop", "demote"})
-
-_Side = tuple[Sequence[str], str]
-"""Ids in a constraint, and their action."""
 
 
 def stopped_after(cib: Cib, name: str) -> tuple[str, ...]:
@@ -42,29 +35,15 @@ def _direct(cib: Cib) -> dict[str, dict[str, None]]:
     return found
 
 
-def _pairs(cib: Cib) -> Iterator[tuple[Sequence[str], Sequence[str]]]:
+def _pairs(cib: Cib) -> Iterator[tuple[Names, Names]]:
     """Ids that stop sooner, with ids that stop later."""
-    for one in cib.objects:
-        if isinstance(one, Group) and _is_ordered(one):
-            yield from (([then], [first]) for first, then in pairwise(one.members))
-        elif isinstance(one, Order) and (one.kind or "").lower() != "serialize":
-            for (firsts, first_action), (thens, then_action) in _sides(one):
-                actions = {first_action.lower(), then_action.lower()}
-                if actions <= _DOWN:
-                    yield firsts, thens
-                elif actions <= _UP and one.symmetrical is not False:
-                    yield thens, firsts
-
-
-def _sides(order: Order) -> Iterator[tuple[_Side, _Side]]:
-    if order.first is not None and order.then is not None:
-        action = order.first_action or "start"
-        yield ([order.first], action), ([order.then], order.then_action or action)
-    sides: list[_Side] = []
-    for one in order.sets:
-        parts = [one.members] if one.sequential is False else [(member,) for member in one.members]
-        sides += [(part, one.action or "start") for part in parts]
-    yield from pairwise(sides)
+    for one in orders_of(cib):
+        actions = {one.needed_action, one.action}
+        is_symmetrical = isinstance(one.source, Group) or one.source.symmetrical is not False
+        if actions <= DOWN:
+            yield one.needed, one.resources
+        elif actions <= UP and is_symmetrical:
+            yield one.resources, one.needed
 
 
 def _primitives(cib: Cib, names: Iterable[str], end: slice) -> Iterator[str]:
@@ -75,13 +54,5 @@ def _primitives(cib: Cib, names: Iterable[str], end: slice) -> Iterator[str]:
         seen.add(name)
         if isinstance(one, Primitive):
             yield name
-        elif isinstance(one, Tag):
-            pending += one.members
-        elif isinstance(one, Template):
-            pending += [user.id for user in cib.resources if isinstance(user, Primitive) and user.template == name]
         else:
-            pending += one.members[end] if isinstance(one, Group) and _is_ordered(one) else children_of(one)
-
-
-def _is_ordered(group: Group) -> bool:
-    return parse_boolean(value_of(group.meta, "ordered") or "") is not False
+            pending += one.members[end] if isinstance(one, Group) and is_ordered(one) else children_of(one)

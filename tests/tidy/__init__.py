@@ -6,6 +6,7 @@ In the daemon and the library that both programs share:
 
 - Read a cluster property, by any of its names: `hashelld/cib/properties.py`
 - Ask about a resource: is it promotable, what contains it: `hashelld/cib/resources.py`
+- Ask what a resource needs or what needs it; open sets, tags and templates: `hashelld/cib/relations.py`
 - Ask which nodes can be fenced, and by what: `hashelld/takeover/coverage.py`
 - A regular expression that a user wrote: `hashelld/model/regex/matching.py`
 - Check a name: `hashelld/model/names.py`

@@ -50,6 +50,7 @@ def basis_of(cib: Cib) -> str:
     Rules and references in parameters may lead anywhere: with them, the whole configuration counts.
     """
     read: list[object] = [one for one in cib.objects if isinstance(one, Order | Tag)]
+    read += [one.sets for one in cib.constraints if one.sets]  # An order may refer to them.
     for one in cib.resources:
         sets = one.params
         if isinstance(one, Primitive | Template):

@@ -15,8 +15,8 @@ from typing import Final, NamedTuple
 from hashelld.agents.needs import Attachment, Need
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
-from hashelld.model.constraint import Order
-from hashelld.model.resource import Agent, Group, Primitive, Tag
+from hashelld.cib.relations import DOWN, Names, orders_of
+from hashelld.model.resource import Agent, Group
 
 
 _PATH_PARAMETERS: Final = {"Filesystem": ("directory", "2"), "symlink": ("link",), "ZFS": ("pool",)}
@@ -32,7 +32,8 @@ _WORD: Final = re.compile(r"[\w.-]+")
 _ESCAPED: Final = re.compile(r"\\x([2-7][0-9a-f])")
 _BEGIN, _END = "begin", "end"
 
-_Moment = tuple[str, str]
+_Moment = tuple[str, str | Names]
+"""The beginning or the end of the start of a resource, or of a list of them."""
 
 
 class Resolved(NamedTuple):
@@ -102,22 +103,26 @@ class Providers:
 
     def _after(self, names: Iterable[str]) -> set[str]:
         """Everything that starts only when one of these has started."""
-        waiting, seen = [(_END, name) for name in names], set[_Moment]()
+        waiting: list[_Moment] = [(_END, name) for name in names]
+        seen = set[_Moment]()
         while waiting:
             new = self._next.get(waiting.pop(), set()) - seen
             seen |= new
             waiting += new
-        return {name for moment, name in seen if moment == _BEGIN}
+        return {name for moment, name in seen if moment == _BEGIN and isinstance(name, str)}
 
     @cached_property
     def _next(self) -> dict[_Moment, set[_Moment]]:
         """For the beginning and the end of each start, those that come right after it."""
-        found = defaultdict(set)
-        for whole, part in _parts(self._cib):
-            found[_BEGIN, whole].add((_BEGIN, part))
-            found[_END, part].add((_END, whole))
+        found: dict[_Moment, set[_Moment]] = defaultdict(set)
+        wholes: dict[str | Names, Names] = {one.id: children_of(one) for one in self._cib.resources}
         for first, then in _sequences(self._cib):
             found[_END, first].add((_BEGIN, then))
+            wholes |= {first: first, then: then}
+        for whole, parts in wholes.items():
+            for part in parts:
+                found[_BEGIN, whole].add((_BEGIN, part))
+                found[_END, part].add((_END, whole))
         for name in self._primitives:
             found[_BEGIN, name].add((_END, name))
         return found
@@ -132,26 +137,10 @@ def _path_of(one: Resolved) -> str:
     return f"/{path.strip('/')}" if path else ""
 
 
-def _parts(cib: Cib) -> Iterator[tuple[str, str]]:
-    """Each name that stands for several resources, with each of them. The sets of a constraint get names, too."""
-    for one in cib.objects:
-        if isinstance(one, Order):
-            for at, each in enumerate(one.sets):
-                yield from ((each.id or f"{one.id} {at}", member) for member in each.members)
-        elif isinstance(one, Primitive) and one.template:
-            yield one.template, one.id
-        else:
-            yield from ((one.id, part) for part in (one.members if isinstance(one, Tag) else children_of(one)))
-
-
-def _sequences(cib: Cib) -> Iterator[tuple[str, str]]:
-    """Pairs of names of which the first starts before the second."""
-    for one in cib.objects:
-        if isinstance(one, Group):
-            yield from pairwise(one.members)
-        elif isinstance(one, Order) and (one.kind or "").lower() != "serialize":
-            if one.first and one.then:
-                yield (one.then, one.first) if one.first_action in ("stop", "demote") else (one.first, one.then)
-            yield from pairwise(each.id_ref or each.id or f"{one.id} {at}" for at, each in enumerate(one.sets))
-            for each in one.sets:
-                yield from pairwise(() if each.sequential is False else each.members)
+def _sequences(cib: Cib) -> Iterator[tuple[Names, Names]]:
+    """Pairs of lists of which the first starts before the second."""
+    for one in orders_of(cib):
+        yield (one.resources, one.needed) if one.needed_action in DOWN else (one.needed, one.resources)
+    for group in cib.resources:
+        if isinstance(group, Group):  # Also without ordered=true, a member brings its folder to the group's node.
+            yield from pairwise((member,) for member in group.members)

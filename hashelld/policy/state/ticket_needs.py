@@ -7,10 +7,11 @@ from collections.abc import Iterator
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.relations import resources_behind
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint
-from hashelld.model.resource import Primitive, Tag, Template
+from hashelld.model.resource import Primitive
 from hashelld.policy.state.stages import STAGES, Stage
 
 
@@ -46,9 +47,5 @@ def _needs(cib: Cib) -> tuple[Need, ...]:
 
 
 def _primitives(cib: Cib, name: str) -> Iterator[str]:
-    item = cib.find(name)
-    if isinstance(item, Template):
-        yield from (one.id for one in cib.resources if isinstance(one, Primitive) and one.template == name)
-        return
-    for each in item.members if isinstance(item, Tag) else (name,):
+    for each in resources_behind(cib, name):
         yield from (one for one in (each, *members_of(cib, each)) if isinstance(cib.find(one), Primitive))
