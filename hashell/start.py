@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Final, NoReturn
 
 from hashell.errors import report_of
+from hashell.interrupts import ending_by_signals
 from hashell.views.redaction.streams import complain
 
 
@@ -76,7 +77,8 @@ def run_program(main: Callable[[], int]) -> NoReturn:
     collect_less_often()
     report_errors_of_threads()
     try:
-        code = main()
+        with ending_by_signals():
+            code = main()
         sys.stdout.flush()
     except BrokenPipeError:
         code = EXIT_PIPE

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import signal
-import threading
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
 from hashell.configuration.gate.sentences import NAMED_MAX, as_groups
-from hashell.configuration.objects import resource_of
+from hashell.configuration.objects import delete_temporary, resource_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
+from hashell.interrupts import uninterrupted
 from hashell.outcomes import Change, Message, Outcome, Table
 from hashell.planning.changes import planned
 from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
@@ -29,8 +27,7 @@ from hashell.planning.failures import failures_of
 from hashell.planning.interruptions import Interruption, interrupted, measured
 from hashell.planning.preview import active, until_idle
 from hashell.planning.wait import settle
-from hashell.session.draft import Conflicted
-from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session
+from hashell.session.session import Session
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
@@ -47,7 +44,6 @@ from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 BUSY_MS: Final = 30_000
 """Without --wait, so long a failback waits for the cluster to finish what it is doing."""
-_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 
 
 def fail_back(
@@ -66,8 +62,8 @@ def fail_back(
     _check(session, resources)
     session.options.tells_effects = False  # The report tells them, and no service is given up.
     _await_rest(session)
-    if temporary_constraints(session.applied().cib):
-        settle(session, _release(session))
+    if left := temporary_constraints(session.applied().cib):
+        settle(session, session.commit(tuple(Delete(one.id) for one in left)).version)
     view = session.applied_view()
     way = _way(session, view, resources, nodes, past)
     if not way.going:
@@ -163,17 +159,15 @@ def _together(away: Away) -> tuple[str, ...]:
 
 def _go(session: Session, way: Way) -> Version:
     """Move, and return the version without the constraints."""
-    with ended_later_by_signals():
-        try:
-            settle(session, session.commit(tuple(Put(one) for one in way.constraints)).version)
-        except TimedOut as late:
-            _release(session, way)
-            raise TimedOut(
-                f"{late}\n  The failback was aborted, and its constraints were deleted. To see the result: status"
-            ) from None
-        except BaseException:
-            _release(session, way)
-            raise
+    try:
+        with uninterrupted():
+            version = session.commit(tuple(Put(one) for one in way.constraints)).version
+        settle(session, version)
+    except TimedOut as late:
+        raise TimedOut(
+            f"{late}\n  The failback was aborted, and its constraints were deleted. To see the result: status"
+        ) from None
+    finally:
         version = _release(session, way)
     if session.options.wait or _is_unsettled(session, way):
         settle(session, version)
@@ -186,48 +180,15 @@ def _is_unsettled(session: Session, way: Way) -> bool:
     return bool(not_home(view, way.going)) or active(at_rest(view)) != active(view)
 
 
-def _release(session: Session, way: Way | None = None) -> Version:
-    """Delete the constraints of this failback; without one, those that another has left."""
+def _release(session: Session, way: Way) -> Version:
+    """Delete the constraints of this failback."""
     try:
-        for _attempt in range(COMMIT_ATTEMPTS_MAX):
-            session.forget()
-            left = [one.id for one in temporary_constraints(session.applied().cib)]
-            own = left if way is None else [one.id for one in way.constraints if one.id in left]
-            try:
-                return session.commit(tuple(Delete(name) for name in own)).version
-            except Conflicted:
-                continue
-        raise Refused("Others keep changing them.")
+        return delete_temporary(session, [one.id for one in way.constraints]).version
     except HashellError as error:
-        if way is None:
-            raise
         raise Failed(
             f"The constraints of the failback could not be deleted: {error}\n"
             f"  They have no effect after {local_time(way.until_ms, TIME_OF_DAY)}, and the next failback deletes them."
         ) from error
-
-
-@contextmanager
-def ended_later_by_signals() -> Iterator[None]:
-    """SIGTERM and the loss of the terminal interrupt the block as Ctrl-C does, and end the program after it."""
-    is_main = threading.current_thread() is threading.main_thread()
-    fatal = [number for number in _SIGNALS if is_main and signal.getsignal(number) is signal.SIG_DFL]
-    received: list[int] = []
-
-    def interrupt(number: int, _frame: object) -> None:
-        received.append(number)
-        if len(received) == 1:
-            raise KeyboardInterrupt
-
-    for number in fatal:
-        signal.signal(number, interrupt)
-    try:
-        yield
-    finally:
-        for number in fatal:
-            signal.signal(number, signal.SIG_DFL)
-        if received:
-            signal.raise_signal(received[0])
 
 
 # Reporting.

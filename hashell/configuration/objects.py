@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Collection
+from contextlib import suppress
+
 from msgspec.structs import replace
 
 from hashell.errors import NoSuch, Refused
+from hashell.interrupts import uninterrupted
 from hashell.outcomes import Message
-from hashell.session.session import Session
+from hashell.session.draft import Conflicted, Settled
+from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put
+from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.node import Node
 from hashelld.model.resource import Resource, value_of, with_value
@@ -74,6 +79,36 @@ def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: boo
         settle(session, settled.version)
     warnings = (settled.warning,) if settled.warning else ()
     return Message(text=text, data={"changed": True, "version": str(settled.version)}, warnings=warnings)
+
+
+def commit_temporary(session: Session, edits: tuple[Edit, ...]) -> Message:
+    """Commit edits that the command will wait for, and then `take_back`."""
+    session.running.before = session.status()
+    with uninterrupted():
+        return carry_out(session, edits, "")
+
+
+@uninterrupted()
+def take_back(session: Session, edits_for: Callable[[Cib], tuple[Edit, ...]]) -> Settled:
+    """End a temporary change. `edits_for` makes the edits from the latest configuration.
+
+    Nothing is asked, even if this gets a node fenced: the user may be gone, and the change must not stay.
+    """
+    options = session.options
+    session.options = replace(options, is_force_given=True, yes=True)
+    try:
+        for _attempt in range(COMMIT_ATTEMPTS_MAX):
+            session.forget()
+            with suppress(Conflicted):
+                return session.commit(edits_for(session.applied().cib))
+        raise Refused("Others keep changing the same objects.")
+    finally:
+        session.options = options
+
+
+def delete_temporary(session: Session, names: Collection[str]) -> Settled:
+    """Take back those of these constraints that still exist."""
+    return take_back(session, lambda cib: tuple(Delete(one.id) for one in cib.constraints if one.id in names))
 
 
 def settle(session: Session, version: Version | None = None) -> None:

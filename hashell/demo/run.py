@@ -8,11 +8,8 @@ import shutil
 import signal
 import subprocess  # noqa: TID251 - the prompt is a program of its own, with the terminal to itself
 import sys
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from pathlib import Path
-from types import FrameType
-from typing import Final, NoReturn
+from typing import Final
 
 import msgspec
 
@@ -25,6 +22,7 @@ from hashell.demo.polling import Poller
 from hashell.demo.script import run_failover
 from hashell.demo.supervisor import Supervisor
 from hashell.errors import HashellError, Refused, TimedOut
+from hashell.interrupts import handled, keeping_exit_code
 from hashell.outcomes import Message, Outcome
 from hashell.views.progress import Progress
 
@@ -33,13 +31,12 @@ STICKINESS: Final = 200
 """More than web prefers node1, so that it stays away until failback."""
 TAKEOVER_DELAY: Final = "1s"
 """At the prompt a node can be cut off. It then needs a moment to stop its resources, before the others start them."""
-_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 
 
 def run_demo(script: str | None, old: str | None, progress: Progress) -> Outcome:
     """Run the demo: the example of an `old` cluster, a script, or else the prompt."""
     names = NAMES if old is None else tuple(ADDRESSES)
-    with _ended_by_signals(), DemoCluster(names) as cluster:
+    with keeping_exit_code(), DemoCluster(names) as cluster:
         try:
             if old is not None:
                 return Message(text="", data=msgspec.to_builtins(run_example(cluster, EXAMPLES[old], progress)))
@@ -71,7 +68,7 @@ def _run_prompt(cluster: DemoCluster, progress: Progress, link: str) -> int:
     progress.event(f"web answers at {cluster.url} from {seen.node}")
     progress.text(_welcome(cluster, link))
     socket = cluster.nodes[0].socket  # In the environment, it also counts for a hashell that the user starts with "!".
-    with _interrupts_are_for_the_prompt():
+    with handled((signal.SIGINT,), lambda _number: None):  # Ctrl-C is for the prompt, but reaches this program, too.
         ended = subprocess.run(  # noqa: S603 - this very program
             program("hashell", "--socket", socket), env={**os.environ, "HASHELL_SOCKET": socket}, check=False
         )
@@ -100,40 +97,3 @@ def _welcome(cluster: DemoCluster, link: str) -> str:
         f"In another terminal:\n  curl {cluster.url}\n  {shell} --socket {cluster.nodes[1].socket}\n"
         f"  source <({shell} completion bash)  # for Tab\n"
     )
-
-
-@contextmanager
-def _ended_by_signals() -> Iterator[None]:
-    """Make SIGTERM and SIGHUP raise an exception, as Ctrl-C does, so that the demo cleans up."""
-
-    told: list[int] = []
-
-    def end(number: int, _frame: FrameType | None) -> NoReturn:
-        told.append(number)
-        raise KeyboardInterrupt
-
-    with _handled(_SIGNALS, end):
-        yield
-        if told:  # Python drops an exception that is raised while it releases an object.
-            raise KeyboardInterrupt
-
-
-@contextmanager
-def _interrupts_are_for_the_prompt() -> Iterator[None]:
-    """Ignore Ctrl-C here: it is for the prompt, but reaches every program on the terminal."""
-
-    def ignore(_number: int, _frame: FrameType | None) -> None:
-        return
-
-    with _handled((signal.SIGINT,), ignore):
-        yield
-
-
-@contextmanager
-def _handled(numbers: tuple[signal.Signals, ...], handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
-    before = {number: signal.signal(number, handler) for number in numbers}
-    try:
-        yield
-    finally:
-        for number, old in before.items():
-            signal.signal(number, old)

@@ -8,6 +8,7 @@ from typing import TextIO
 import msgspec
 
 from hashell.errors import HashellError, Refused
+from hashell.interrupts import raise_if_ending
 from hashell.outcomes import StatusReport
 from hashell.run import run_line
 from hashell.session.session import Session
@@ -40,7 +41,7 @@ def follow(
         for found in news.follow(session, EVENT_MS):
             write(found)
     except KeyboardInterrupt:
-        return
+        raise_if_ending()
 
 
 class News:

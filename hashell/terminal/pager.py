@@ -12,6 +12,7 @@ from typing import Final, TextIO
 from hashell.caller import owner_of
 from hashell.errors import Refused
 from hashell.files import append_file, write_file
+from hashell.interrupts import raise_if_ending
 from hashell.outcomes import Incidents, Message, Outcome, StatusReport, Table
 from hashell.views.render import show, tell_warnings, theme_of, written
 
@@ -89,7 +90,7 @@ def _feed(text: str, words: list[str]) -> bool:
         with os.fdopen(write, "w", encoding="utf-8", errors="replace") as pipe:
             pipe.write(text)
     except (BrokenPipeError, KeyboardInterrupt):
-        pass  # The user has left the pager.
+        raise_if_ending()  # Otherwise the user has left the pager.
     _wait(child)
     return True
 
@@ -99,4 +100,4 @@ def _wait(child: int) -> int:
         try:
             return os.waitpid(child, 0)[1]
         except KeyboardInterrupt:
-            continue  # While a program runs, Ctrl-C is meant for it.
+            raise_if_ending()  # While a program runs, Ctrl-C is meant for it.

@@ -6,6 +6,7 @@ import io
 import sys
 from typing import TextIO
 
+from hashell.interrupts import raise_if_ending
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.views.render import show
@@ -22,6 +23,7 @@ def watch(session: Session, line: str, *, stream: TextIO = sys.stdout, is_plain:
         for _event in session.client.events(REFRESH_MS):
             _draw(session, line, stream, is_plain=is_plain)
     except KeyboardInterrupt:
+        raise_if_ending()
         stream.write("\n")
 
 

@@ -6,7 +6,7 @@ import os
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Final, TextIO
 
 from hashell.outcomes import Outcome
@@ -90,8 +90,7 @@ class Progress:
             self._spinner.text = text
         elif self._terminal is not None:
             line = one_line(text)[:PLAIN_LENGTH_MAX]
-            self._terminal.write(f"\r{line:<{self._plain_width}}")
-            self._terminal.flush()
+            _show(self._terminal, f"\r{line:<{self._plain_width}}")
             self._plain_width = len(line)
 
     def steps(self, text: str, steps: Sequence[Step]) -> None:
@@ -100,8 +99,7 @@ class Progress:
         if self._spinner is not None:
             self._spinner.text, self._spinner.steps = text, steps
         elif self._log is not None:
-            self._log.writelines(f"{step.told}\n" for step in steps if self._is_due(step))
-            self._log.flush()
+            _show(self._log, "".join(f"{step.told}\n" for step in steps if self._is_due(step)))
         else:
             self.update(", ".join(step.told for step in steps if step.state is StepState.RUNNING) or text)
 
@@ -170,6 +168,12 @@ class Progress:
 
     def _erase_plain(self) -> None:
         if self._terminal is not None and self._plain_width:
-            self._terminal.write(f"\r{'':<{self._plain_width}}\r")
-            self._terminal.flush()
+            _show(self._terminal, f"\r{'':<{self._plain_width}}\r")
             self._plain_width = 0
+
+
+def _show(stream: TextIO, text: str) -> None:
+    """Show the state of a wait. If nobody reads it any more, the wait goes on: it may be part of a cleanup."""
+    with suppress(OSError):
+        stream.write(text)
+        stream.flush()

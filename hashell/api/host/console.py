@@ -38,6 +38,7 @@ from hashell.api.host.frames import (
 from hashell.api.host.link import Link
 from hashell.api.host.needs import Needs
 from hashell.errors import TimedOut
+from hashell.interrupts import handled
 
 
 _IN: Final = 0
@@ -162,9 +163,7 @@ def _signals() -> Iterator[int]:
         stack.callback(os.close, source)
         stack.callback(os.close, sink)
         stack.callback(signal.set_wakeup_fd, signal.set_wakeup_fd(sink, warn_on_full_buffer=False))
-        for number in (signal.SIGINT, signal.SIGWINCH):
-            if signal.getsignal(number) != signal.SIG_IGN:
-                stack.callback(signal.signal, number, signal.signal(number, lambda _number, _frame: None))
+        stack.enter_context(handled((signal.SIGINT, signal.SIGWINCH), lambda _number: None))
         yield source
 
 

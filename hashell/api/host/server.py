@@ -142,7 +142,7 @@ class _Relay:
         os.close(theirs)
         try:
             self._until_exit(Channel(ours, ours))
-        except Closed:
+        except (Closed, KeyboardInterrupt):
             self._abandon(ours)
             return
         code = os.waitstatus_to_exitcode(os.waitpid(self._child, 0)[1])

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import signal
 import syslog
-import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
@@ -25,6 +24,7 @@ from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of, status_now
 from hashell.cluster.rejoin import missing_of
 from hashell.errors import Failed, HashellError
+from hashell.interrupts import handled, keeping_exit_code
 from hashell.session.draft import Conflicted
 from hashell.session.intent import Intent
 from hashell.session.retry import Clock, NotYet, wait_until
@@ -313,8 +313,5 @@ def _logged(text: str) -> Failed:
 @contextmanager
 def _through_hangups() -> Iterator[None]:
     """The work goes on if the terminal is lost, and so do the programs that it runs. SIGTERM acts as Ctrl-C does."""
-    with ExitStack() as restoring:
-        if threading.current_thread() is threading.main_thread():
-            restoring.callback(signal.signal, signal.SIGHUP, signal.signal(signal.SIGHUP, signal.SIG_IGN))
-            restoring.callback(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, signal.default_int_handler))
+    with keeping_exit_code(), handled((signal.SIGHUP,), None):
         yield

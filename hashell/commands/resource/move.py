@@ -9,8 +9,15 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_lifetime_request
-from hashell.configuration.objects import carry_out, check_runnable, resource_of, settle
-from hashell.errors import Failed, Refused, TimedOut, Usage
+from hashell.configuration.objects import (
+    carry_out,
+    check_runnable,
+    commit_temporary,
+    delete_temporary,
+    resource_of,
+    settle,
+)
+from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -80,7 +87,8 @@ def resource_move(
     target node, its promoted role moves there (a switchover). This is refused if that copy is behind.
 
     The command waits for the move and then deletes the constraint that caused it, unless the resource would move back.
-    It fails if the resource does not arrive, except for a resource that you have stopped.
+    It fails if the resource does not arrive, except for a resource that you have stopped. If you interrupt it, it
+    deletes the constraint at once, so the resource may stay or move back.
 
     With --keep or without a node, the constraint remains until `resource clear`; with `for 2h`, it expires after that
     time. In a CIB file or a shadow, it always remains. `force` after the node keeps it, and also bans the node that
@@ -115,12 +123,14 @@ def resource_move(
     session.intend(edits=edits)
     left = f"{preference_id(resource)} may still bind {resource} to {target}. To delete it: resource clear {resource}"
     try:
-        return _finish_move(session, moved, target, carry_out(session, edits, "", wait=True))
+        said = commit_temporary(session, edits)
+        settle(session, session.running.committed)
+        return _finish_move(session, moved, target, said)
     except TimedOut as late:
         raise TimedOut(f"{late}\n  {left}", problems=late.problems) from None
-    except KeyboardInterrupt:  # To delete the constraint now could send the resource back halfway.
-        with suppress(OSError):
-            session.progress.warn(left)
+    except KeyboardInterrupt:
+        if session.running.committed is not None:
+            _abort_move(session, resource, left)
         raise
 
 
@@ -204,6 +214,17 @@ def _is_disabled(session: Session, resource: ResourceId) -> bool:
     from hashelld.answers.crm_resource import named
 
     return all(item.is_disabled for item in named(observed(session.view()), resource))
+
+
+def _abort_move(session: Session, resource: ResourceId, left: str) -> None:
+    """Delete the constraint of an interrupted move. If that fails, warn with the text `left`."""
+    try:
+        delete_temporary(session, (preference_id(resource),))
+        told = f"The move was interrupted, and its constraint was deleted. To see where {resource} runs: status"
+    except HashellError:
+        told = left
+    with suppress(OSError):
+        session.progress.warn(told)
 
 
 def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message) -> Outcome:

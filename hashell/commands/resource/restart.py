@@ -8,7 +8,15 @@ from typing import Annotated, Final
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import end_of
-from hashell.configuration.objects import carry_out, obstacles_to, resource_of, settle, with_meta
+from hashell.configuration.objects import (
+    commit_temporary,
+    delete_temporary,
+    obstacles_to,
+    resource_of,
+    settle,
+    take_back,
+    with_meta,
+)
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import Kind, ResourceRef, node_candidates, resource_candidates
 from hashell.grammar.registry import command
@@ -19,7 +27,7 @@ from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
-from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.moves import ban, until
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -154,11 +162,13 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
     _intend(session, names, stop)
     status, nodes = session.status(), {name: active_nodes(session, name) for name in names}
     try:
-        carry_out(session, stop, "", wait=True)
+        commit_temporary(session, stop)
+        settle(session, session.running.committed)
         found = troubles(session)
     finally:
-        now = session.applied().cib
-        _take_back(session, tuple(edit for name in names for edit in with_meta(now, name, _ROLE, roles[name])))
+        take_back(
+            session, lambda now: tuple(edit for name in names for edit in with_meta(now, name, _ROLE, roles[name]))
+        )
     settle(session)
     for name in names:
         _tell_fencing(session, name, nodes[name], status)  # A failed stop fences only when the start is due.
@@ -178,27 +188,17 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     _intend(session, (resource,), stop, node)
     status = session.status()
     try:
-        carry_out(session, stop, "", wait=True)
+        commit_temporary(session, stop)
+        settle(session, session.running.committed)
         if node in active_nodes(session, resource):
             raise Failed(f"{resource} was not restarted: it did not stop on {node}. See: resource why {resource}")
     finally:
-        session.forget()
-        if session.applied().cib.find(name) is not None:
-            _take_back(session, (Delete(name),))
+        delete_temporary(session, (name,))
     settle(session, session.running.committed)
     _tell_fencing(session, resource, (node,), status)
     if node not in active_nodes(session, resource):
         complain(session, f"{resource} has not started on {node} again; it runs {whereabouts(session, resource)}.")
     return Message(text=f"{resource} was restarted on {node}.", data={"resource": resource, "node": node})
-
-
-def _take_back(session: Session, edits: tuple[Edit, ...]) -> None:
-    """End the stop without a question, even if the start gets a node fenced: the service must not stay stopped."""
-    given, session.options.is_force_given = session.options.is_force_given, True
-    try:
-        session.commit(edits)
-    finally:
-        session.options.is_force_given = given
 
 
 def _tell_fencing(session: Session, resource: ResourceId, nodes: Collection[str], before: StatusIs) -> None:

@@ -18,10 +18,11 @@ from hashell.commands.undo.reversal import Log, around, in_the_way, read_log, re
 from hashell.commands.undo.steps import Step, interrupted_undo
 from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_commit
-from hashell.configuration.failback import ended_later_by_signals
 from hashell.configuration.gate.dry_run import preview
 from hashell.configuration.masking import shown_pair
+from hashell.configuration.objects import delete_temporary
 from hashell.errors import HashellError, Refused, TimedOut
+from hashell.interrupts import uninterrupted
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning.engine import briefly
 from hashell.planning.failback.away import temporary_constraints
@@ -195,19 +196,20 @@ def _move(session: Session, plan: UndoPlan) -> str:
     """Commit, wait for the moves, and delete the constraints whatever happens. Returns the cluster's warning."""
     names = frozenset(one.id for one in plan.back.way.constraints)
     session.marking.undoing(plan.step.version.serial, is_finished=False)
-    with ended_later_by_signals():
-        try:
-            settle(session, session.commit(plan.first_commit).version)
-        except BaseException as error:
-            if session.running.committed is None and isinstance(error, Refused):
-                raise
-            with suppress(HashellError):  # The constraints end by themselves, and the next undo deletes them.
-                session.forget()
-                session.commit(_releasing(session.applied().cib, names))
-            if isinstance(error, TimedOut):
-                moving = listed(dict.fromkeys(one.subject for one in plan.back.way.going))
-                raise TimedOut(f"{error}\n  To continue moving {moving} back, run undo again.") from None
+    try:
+        with uninterrupted():
+            version = session.commit(plan.first_commit).version
+        settle(session, version)
+    except BaseException as error:
+        if session.running.committed is None and isinstance(error, Refused):
             raise
+        with suppress(HashellError):  # The constraints end by themselves, and the next undo deletes them.
+            delete_temporary(session, names)
+        if isinstance(error, TimedOut):
+            moving = listed(dict.fromkeys(one.subject for one in plan.back.way.going))
+            raise TimedOut(f"{error}\n  To continue moving {moving} back, run undo again.") from None
+        raise
+    with uninterrupted():
         session.forget()
         warning = _finish(session, plan, _releasing(session.applied().cib, names))
     settle(session, session.running.committed)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import io
 import queue
-import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, nullcontext, suppress
@@ -18,6 +17,7 @@ from msgspec.structs import replace
 from hashell.client.follow import Follower
 from hashell.client.port import Client
 from hashell.errors import HashellError, message_of
+from hashell.interrupts import Interruptible, raise_if_ending, uninterrupted
 from hashell.outcomes import StatusReport
 from hashell.run import run_line
 from hashell.session.session import Session
@@ -57,29 +57,36 @@ class Worker(Follower):
         self._asked_s = self._looked_s = 0.0
         self._report: StatusReport | None = None
         self._news: News | None = None
-        self._changing: list[threading.Thread] = []
+        self._changing: list[Interruptible[None]] = []
         self._answers: list[queue.SimpleQueue[bool]] = []
 
     def stop(self, timeout_s: float | None = None) -> None:
-        """End the threads and wait for them; then the caller may use the session again. Ctrl-C ends the waiting."""
+        """End the threads and wait for them; then the caller may use the session again. Ctrl-C interrupts the jobs."""
         self._ended.set()
         for answers in self._answers:
             answers.put(item=False)
-        super().stop(timeout_s)
-        for thread in self._changing:
-            thread.join(PAUSE_S)
-        if not any(thread.is_alive() for thread in self._changing):
-            return
         try:
-            complain("Waiting for the last command to finish. To leave without waiting: Ctrl-C\n")
-            for thread in self._changing:
-                thread.join()
+            raise_if_ending()
+            super().stop(timeout_s)
+            self._await_jobs()
         except KeyboardInterrupt:
-            complain("The cluster still carries out the last command.\n")
+            with uninterrupted():
+                for thread in self._changing:
+                    thread.interrupt()
+            raise_if_ending()
+            complain("Interrupted. The cluster still carries out what it has already received.\n")
+
+    def _await_jobs(self) -> None:
+        if all(thread.ended.wait(PAUSE_S) for thread in self._changing):
+            return
+        with suppress(OSError):  # The terminal may have hung up.
+            complain("Waiting for the last command to finish. To interrupt it: Ctrl-C\n")
+        for thread in self._changing:
+            thread.ended.wait()
 
     def submit(self, job: Job) -> None:
         """Begin a job."""
-        thread = threading.Thread(target=self._serve, args=(job,), name="hashell-mon-job", daemon=True)
+        thread = Interruptible(lambda: self._serve(job), "hashell-mon-job")
         if not job.only_reads:
             self._changing = [*(one for one in self._changing if one.is_alive()), thread]
         thread.start()

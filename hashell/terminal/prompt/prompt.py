@@ -24,6 +24,7 @@ from hashell.errors import HashellError
 from hashell.files import typed_line
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
+from hashell.interrupts import raise_if_ending
 from hashell.outcomes import Listing, Message, Outcome, Planned
 from hashell.run import Ran
 from hashell.session.draft import Stayed
@@ -98,6 +99,7 @@ class Prompt:
         try:
             while not self._session.is_finished:
                 self._one()
+                raise_if_ending()
         finally:
             self._check.stop()
             self._watch.stop()
@@ -182,6 +184,7 @@ class Prompt:
             tell(f"error: {error}")
             return False
         except KeyboardInterrupt:
+            raise_if_ending()
             tell("Interrupted. The cluster still carries out what it has already received.")
             return False
         return True

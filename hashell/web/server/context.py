@@ -9,12 +9,13 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from hashlib import sha256
 from ipaddress import IPv4Address, IPv6Address
-from typing import Final, TypeVar
+from typing import Any, Final, TypeVar
 
 import msgspec
 
-from hashell.errors import Refused
+from hashell.errors import Failed, Refused
 from hashell.grammar.scope import AgentSource
+from hashell.interrupts import Interruptible
 from hashell.web.server.hub import Hub, in_thread
 from hashell.web.server.sessions import KEY_BYTES, Person, Sessions, SignedIn, SignInMethod
 from hashell.web.server.sign_in_limit import SignInLimit
@@ -98,7 +99,7 @@ class ServerContext:
         self._actors = ThreadPoolExecutor(ACTORS, "hashell-web-act")
         self._password_threads = ThreadPoolExecutor(PASSWORD_THREADS, "hashell-web-sign_in_method")
         self._at_tokens, self._at_passwords = SignInLimit(self.readers), SignInLimit(self._password_threads)
-        self._acting: list[str] = []
+        self._acting: dict[Interruptible[Any], str] = {}
         """The user of each command that runs."""
         self._agents = agents
         self._user_clients: dict[Person, UserClient] = {}
@@ -155,13 +156,14 @@ class ServerContext:
 
     async def act(self, person: Person, do: Callable[[], A]) -> A:
         """Run a command in a thread; refused while too many run."""
-        if self._acting.count(person.user) >= USER_COMMANDS_MAX or len(self._acting) >= ACTORS:
+        if [*self._acting.values()].count(person.user) >= USER_COMMANDS_MAX or len(self._acting) >= ACTORS:
             raise Refused("Too many commands are running; nothing was done. Try again when one has finished.")
-        self._acting.append(person.user)
+        command = Interruptible(do, "hashell-web-command")
+        self._acting[command] = person.user
         try:
-            return await in_thread(self._actors, do)
+            return await in_thread(self._actors, lambda: _result_of(command))
         finally:
-            self._acting.remove(person.user)
+            del self._acting[command]
 
     def tidy_up(self) -> None:
         """Close the connections of users who have not asked for some time, and forget those who have gone."""
@@ -172,8 +174,17 @@ class ServerContext:
                 del self._user_clients[person]
 
     def close(self) -> None:
-        """End all streams and close all connections."""
+        """Interrupt the commands, so that they clean up. Then end all streams and close all connections."""
+        for command in self._acting:
+            command.interrupt()
         self.hub.lost()
         self.readers.shutdown(wait=False, cancel_futures=True)
         self._password_threads.shutdown(wait=False, cancel_futures=True)
         self._actors.shutdown(wait=False, cancel_futures=True)
+
+
+def _result_of(command: Interruptible[A]) -> A:
+    try:
+        return command.result()
+    except KeyboardInterrupt:  # It would end the event loop.
+        raise Failed("The command was interrupted, because the web server is stopping.") from None

@@ -7,7 +7,6 @@ import errno
 import logging
 import os
 import secrets
-import signal
 import socket
 import sys
 from collections.abc import Callable, Sequence
@@ -23,6 +22,7 @@ from tornado.web import Application
 
 from hashell.errors import Refused, Usage
 from hashell.grammar.scope import AgentSource
+from hashell.interrupts import INTERRUPTING, handled
 from hashell.web.server import api, browser, forms
 from hashell.web.server.connections import LimitedServer
 from hashell.web.server.context import ServerAddress, ServerContext
@@ -191,8 +191,6 @@ async def _serve(
     server = Server(ServerContext(sign_in_method, ServerAddress(port=port), agents), person)
     ended = asyncio.Event()
     loop = asyncio.get_running_loop()
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        loop.add_signal_handler(number, ended.set)
     host = f"[{place.address}]" if ":" in place.address else place.address
 
     def tell_link(*, is_first: bool = False) -> None:
@@ -202,7 +200,8 @@ async def _serve(
         sys.stdout.flush()
 
     sign_in_method.used = lambda: loop.call_soon_threadsafe(tell_link)
-    server.start(sockets)
-    tell_link(is_first=True)
-    await ended.wait()
-    await server.stop()
+    with handled(INTERRUPTING, lambda _number: loop.call_soon_threadsafe(ended.set)):
+        server.start(sockets)
+        tell_link(is_first=True)
+        await ended.wait()
+        await server.stop()

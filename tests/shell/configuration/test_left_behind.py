@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.errors import Refused
+from hashell.errors import Refused, Unreachable
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances
@@ -96,15 +96,20 @@ def test_a_terminal_is_asked_before_a_failback_of_several_services(answer: bool)
 
 
 class Interrupting(MemoryClient):
-    """The user presses Ctrl-C as soon as a commit is made."""
+    """The user presses Ctrl-C as soon as a commit is made. Then the daemon is gone."""
+
+    is_gone = False
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
+        if self.is_gone:
+            raise Unreachable("hashelld does not answer")
         if self.serial > 1:
+            self.is_gone = True
             raise KeyboardInterrupt
         return super().ask(request, timeout_ms)
 
 
-def test_an_interrupted_move_names_its_constraint(capfd: pytest.CaptureFixture[str]) -> None:
+def test_an_interrupted_move_names_the_constraint_that_it_cannot_delete(capfd: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(KeyboardInterrupt):
         run_line(Session(Interrupting(), shows_waits=True), "resource move web node3")
     assert "cli-prefer-web may still bind web to node3. To delete it: resource clear web" in capfd.readouterr().err

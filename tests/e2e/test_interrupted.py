@@ -1,0 +1,103 @@
+"""A shell that is interrupted leaves no service stopped or pinned."""
+
+from __future__ import annotations
+
+import signal
+from collections.abc import Iterator
+
+import pytest
+
+from tests.e2e.interrupted import LIMIT_S, Site
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
+
+
+pytestmark = pytest.mark.release
+
+RESTART = ("hashell", "resource", "restart", "web")
+MOVE = ("hashell", "resource", "move", "web", "node2")
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    with LoopbackCluster(tmp_path_factory.mktemp("site"), ("node1", "node2")) as cluster:
+        yield Site(cluster)
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        pytest.param(RESTART, marks=pytest.mark.gate),
+        MOVE,
+        ("hashell", "pcs", "resource", "restart", "web"),
+        ("hashell.compat", "clusvcadm", "-R", "web"),
+        ("hashell.compat", "crm_resource", "--restart", "-r", "web"),
+    ],
+    ids=" ".join,
+)
+def test_a_command_cleans_up_when_its_terminal_hangs_up(site, words):
+    with site.shell(*words) as shell:
+        site.await_stop()
+        shell.terminal.close()
+        assert shell.end() == -signal.SIGHUP
+        assert site.is_as_at_first()
+    site.await_return()
+
+
+@pytest.mark.parametrize("words", [RESTART, pytest.param(MOVE, marks=pytest.mark.gate)], ids=" ".join)
+def test_further_signals_do_not_end_the_cleanup(site, words):
+    with site.shell(*words) as shell:
+        site.await_stop()
+        wait_until(lambda: shell.process.terminate() or shell.process.poll(), LIMIT_S, "the shell ends", 0.002)
+        assert shell.end() == -signal.SIGTERM
+        assert site.is_as_at_first()
+    site.await_return()
+
+
+@pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGTERM])
+@pytest.mark.parametrize(("words", "ready", "key"), [((), "hashell(", ""), (("mon",), "Started", ":")])
+def test_the_prompt_and_mon_clean_up_and_end(site, words, ready, key, number):
+    with site.shell("hashell", *words) as shell:
+        shell.await_text(ready)
+        shell.terminal.write(f"{key}resource restart web\r".encode())
+        site.await_stop()
+        if number == signal.SIGHUP:
+            shell.terminal.close()
+        else:
+            shell.process.terminate()
+        assert shell.end() == -number
+        assert site.is_as_at_first()
+    site.await_return()
+
+
+def test_ctrl_c_ends_only_the_command_and_sigterm_ends_an_idle_prompt(site):
+    with site.shell("hashell") as shell:
+        shell.await_text("hashell(")
+        shell.terminal.write(b"resource restart web\r")
+        site.await_stop()
+        shell.terminal.write(b"\x03")
+        shell.await_text("Interrupted.")
+        assert site.is_as_at_first()
+        shell.terminal.write(b"configure show\r")
+        shell.await_text("timeout")
+        shell.process.terminate()
+        assert shell.end() == -signal.SIGTERM
+    site.await_return()
+
+
+def test_a_script_does_not_go_on_after_a_command_that_ends_at_ctrl_c(site, tmp_path):
+    (tmp_path / "script").write_text("status --watch\nresource stop web\n")
+    with site.shell("hashell", "-f", str(tmp_path / "script")) as shell:
+        shell.await_text("Started")
+        shell.process.terminate()
+        assert shell.end() == -signal.SIGTERM
+    assert site.is_as_at_first()
+
+
+def test_under_nohup_a_command_outlasts_its_terminal(site, tmp_path):
+    with site.shell(*RESTART, through=("env", f"--chdir={tmp_path}", "nohup")) as shell:
+        site.await_stop()
+        shell.terminal.close()
+        site.release()
+        assert shell.end() == 0
+    assert "web was restarted" in (tmp_path / "nohup.out").read_text()
