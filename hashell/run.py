@@ -170,7 +170,7 @@ def _takes_absent_file(session: Session, command: Command) -> bool:
 
 
 def _wait(session: Session, gate: Gate) -> None:
-    """With --wait, wait after a change until the cluster is idle. Raise `Failed` if the cluster could not do it."""
+    """With --wait, wait until a change has taken effect. Raise `Failed` if the cluster could not do it."""
     running = session.running
     is_open = running.committed is not None or ((gate.settings or running.goals) and not running.has_waited)
     if session.options.wait and is_open and session.client.has_cluster:

@@ -126,7 +126,7 @@ KNOWN = {
     "output": Preference("NO_COLOR", "whether output is coloured", ("color", "plain")),
     "sort-elements": Preference("HASHELL_SORT", "whether configure show sorts by kind and id", ("off", "on")),
     "user": Preference("HASHELL_SSH_USER", "the ssh user for other nodes; empty: your own"),
-    "wait": Preference("HASHELL_WAIT", "whether every change waits until the cluster is idle", ("off", "on")),
+    "wait": Preference("HASHELL_WAIT", "whether every change waits until it is done", ("off", "on")),
 }
 
 

@@ -140,7 +140,7 @@ class Cluster:
     def run(self, line: str, *, wait: bool | float = False, stdin: str = "") -> Json:
         """The answer of one command, with quotes as in sh. `stdin` is what it reads from the file `-`.
 
-        With `wait`, a change returns when the cluster is idle; a number is the longest wait in seconds. A command that
+        With `wait`, a change returns when it has taken effect; a number is the longest wait in seconds. A command that
         would ask needs --yes.
         """
         is_timed = not isinstance(wait, bool)

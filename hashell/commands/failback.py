@@ -19,7 +19,7 @@ WaitLonger = Annotated[
     bool,
     Kind(
         name="flag",
-        help="also wait for a busy cluster before the move, and until it is idle afterwards",
+        help="wait longer for busy resources before the move, and also wait afterwards",
         is_flag=True,
         may_take="TIME",
     ),
@@ -48,8 +48,8 @@ def failback(
     failover or standby. Promoted roles move back too. See hashell-concepts(7), and `resource failback` for automatic
     failback.
 
-    The command first waits up to 30s for a busy cluster to become idle. --wait raises this to 10min or TIME, applies
-    the same limit to the move, and waits until the cluster is idle again.
+    If these resources are busy, the command first waits up to 30s for them. --wait raises this to 10min or TIME, and
+    applies the same limit to the move.
     """
     return bring_home(session, resources, node)
 

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import now_of
 from hashell.configuration.masking import shown, shown_pair
-from hashell.configuration.objects import settle
 from hashell.configuration.selection import Selector
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, flag, node_candidates, object_candidates, word
@@ -259,7 +258,10 @@ def history_latest(session: Session) -> Outcome:
 
     It waits until the cluster is idle.
     """
-    settle(session)
+    if session.client.has_cluster:
+        from hashell.planning.wait import settle_all
+
+        settle_all(session)
     return history_transition(session)
 
 

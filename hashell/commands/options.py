@@ -121,7 +121,7 @@ def options_output(session: Session, colours: Output) -> Outcome:
 def options_wait(session: Session, state: OnOff) -> Outcome:
     """Choose whether every change waits, as with --wait.
 
-    A change then waits until the cluster is idle.
+    A change then waits until it has taken effect.
     """
     return _set(session, "wait", "on" if state else "off")
 

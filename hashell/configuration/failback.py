@@ -23,10 +23,11 @@ from hashell.planning.failback.way_home import (
     way_home,
     with_constraints,
 )
-from hashell.planning.failures import failures_of
 from hashell.planning.interruptions import Interruption, interrupted, measured
 from hashell.planning.preview import active, until_idle
-from hashell.planning.wait import settle
+from hashell.planning.reach import reach_of, told_failures
+from hashell.planning.wait import settle, settle_resources
+from hashell.planning.work import finished
 from hashell.session.session import Session
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib
@@ -37,7 +38,6 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
 from hashelld.model.resource import Group
 from hashelld.model.wording import listed, shortened, stated
-from hashelld.policy.history.report import failure_text
 from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
@@ -61,7 +61,7 @@ def fail_back(
     """
     _check(session, resources)
     session.options.tells_effects = False  # The report tells them, and no service is given up.
-    _await_rest(session)
+    _await_rest(session, resources, nodes, past)
     if left := temporary_constraints(session.applied().cib):
         settle(session, session.commit(tuple(Delete(one.id) for one in left)).version)
     view = session.applied_view()
@@ -122,10 +122,13 @@ def check_cluster(session: Session) -> None:
         raise Refused("The cluster has no quorum, so it cannot move anything. See: cluster quorum")
 
 
-def _await_rest(session: Session) -> None:
+def _await_rest(session: Session, resources: Sequence[str], nodes: Sequence[NodeId], past: Past | None) -> None:
     """A home may still be joining or probing, and nobody knows where a resource is while it moves."""
+    names = [_outermost(session.applied().cib, name) for name in resources]
+    if not names and session.status().phase != "idle":
+        names = [one.resource for one in _away(session, at_rest(finished(session.applied_view())), nodes, past)]
     try:
-        settle(session, timeout_ms=None if session.options.wait else BUSY_MS)
+        settle_resources(session, names, timeout_ms=None if session.options.wait else BUSY_MS)
     except TimedOut as busy:
         advice = "" if session.options.wait else " To wait longer, add --wait."
         raise TimedOut(f"{busy} Nothing was moved back.{advice}") from None
@@ -139,15 +142,16 @@ def _way(
     session: Session, view: ClusterView, resources: Sequence[str], nodes: Sequence[NodeId], past: Past | None = None
 ) -> Way:
     """Plan for what was named, and for what has to go with it."""
-    away = [
-        one
-        for one in away_from_home(view, past or read_past(session.client, session.status(), view.cib))
-        if not nodes or one.home in nodes
-    ]
+    away = _away(session, view, nodes, past)
     names = {_outermost(view.cib, name) for name in resources} or {one.resource for one in away}
     while more := {name for one in away for name in _together(one) if not names.isdisjoint(_together(one))} - names:
         names |= more
     return way_home(view, [one for one in away if one.resource in names], session.agents.metadata)
+
+
+def _away(session: Session, view: ClusterView, nodes: Sequence[NodeId], past: Past | None) -> list[Away]:
+    found = away_from_home(view, past or read_past(session.client, session.status(), view.cib))
+    return [one for one in found if not nodes or one.home in nodes]
 
 
 def _together(away: Away) -> tuple[str, ...]:
@@ -247,13 +251,14 @@ def _report(session: Session, way: Way, view: ClusterView, before: StatusIs, ver
     after, now = session.status(), session.applied_view()
     names = interrupted(way.planned.changes)
     outages = measured(before, after, names, is_pacemaker=session.client.software == "Pacemaker")
-    missing, lost = not_home(now, way.going), lost_services(view, now)
+    missing, reach = not_home(now, way.going), reach_of(session)
+    lost = [name for name in lost_services(view, now) if reach.concerns(name, (one.node for one in view.nodes))]
     lines = [_arrived(one, view.cib, outages) for one in way.going if one not in missing]
     own = {name for one in way.going for name in (one.resource, *members_of(view.cib, one.resource))}
     lines += [f"{one.resource} was interrupted for {_span(one)}." for one in outages if one.resource not in own]
     if missing or lost:
         troubles = [*(_missed(one, now) for one in missing), *(f"{name} does not work now." for name in lost)]
-        raise Failed("\n".join((*troubles, *_causes(before, after, missing), *lines, *_staying(way))))
+        raise Failed("\n".join((*troubles, *_causes(session, before, missing), *lines, *_staying(way))))
     data: dict[str, object] = {
         "changed": True,
         "version": str(version),
@@ -289,8 +294,6 @@ def _missed(away: Away, now: ClusterView) -> str:
     return f"The failback of {away.subject} to {away.home} has failed. {state}"
 
 
-def _causes(before: StatusIs, after: StatusIs, missing: list[Away]) -> list[str]:
-    old = failures_of(before)
-    fresh = [(node, result) for node, result in failures_of(after) if (node, result) not in old]
-    told = [f"  {without_number(result.resource)}: {failure_text(result, node)}" for node, result in fresh]
+def _causes(session: Session, before: StatusIs, missing: list[Away]) -> list[str]:
+    told = [f"  {text}" for text in told_failures(session, before)]
     return told or [f"  Next: resource why {one.resource} {one.home}" for one in missing]

@@ -63,7 +63,7 @@ def with_attribute(cib: Cib, node: NodeId, name: str, value: str | None) -> tupl
 
 
 def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: bool = False) -> Message:
-    """Commit edits at once and report it; with `wait`, return when the cluster is idle.
+    """Commit edits at once and report it; with `wait`, return when they have taken effect.
 
     It also waits if there is nothing to commit: an earlier command may have asked for the same, and not be done.
     """
@@ -112,7 +112,7 @@ def delete_temporary(session: Session, names: Collection[str]) -> Settled:
 
 
 def settle(session: Session, version: Version | None = None) -> None:
-    """Wait until the version is applied and the cluster is idle.
+    """Wait until the version is applied and has taken effect.
 
     For a file or a shadow there is nothing to wait for: no cluster carries it out.
     """

@@ -15,7 +15,7 @@ from hashell.configuration.objects import carry_out
 from hashell.errors import NoSuch, Refused, TimedOut, Unreachable
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.readiness.voters import electorate_of
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.change import delete, set_property
@@ -180,7 +180,7 @@ class RunningDemo:
         """Wait until the cluster sees something, and is idle again. False if that takes too long."""
         with suppress(TimedOut, Unreachable):
             if self._sees(doing, is_so):
-                settle(self._session, timeout_ms=REACTION_MS)
+                settle_all(self._session, timeout_ms=REACTION_MS)
                 return True
         return False
 

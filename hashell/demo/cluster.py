@@ -8,7 +8,7 @@ from typing import Final
 from hashell.client.zmq import ZmqClient
 from hashell.demo.nodes import ADDRESS, DemoCluster, DemoNode
 from hashell.errors import TimedOut, Unreachable
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.views.progress import Progress
@@ -81,7 +81,7 @@ class Watcher:
 
     def wait_idle(self) -> StatusIs:
         """Wait until the cluster is idle."""
-        return settle(self.session, timeout_ms=int(SETTLE_S * 1000))
+        return settle_all(self.session, timeout_ms=int(SETTLE_S * 1000))
 
     def configure(self, text: str) -> None:
         """Commit a configuration, and keep the nodes that the cluster knows."""

@@ -156,10 +156,18 @@ is one JSON object with the fields `type` (`error`), `kind` (`refused`, `failed`
 
 With `--wait`, the exit code is 0 if the change has taken effect, 1 if it failed or is blocked, and 4 on a timeout.
 
+A command waits for the resources that it names, and for those that the cluster starts, stops or moves because of it.
+Another service that is failing or starting neither delays it nor changes its exit code. A standby also waits for any
+action under way on its node, and all commands wait for a fencing. Pacemaker itself carries out a change only after its
+running actions have ended. Afterwards, "The cluster did" lists what happened, with a warning for each failed action.
+
+`crm_resource --wait`, `pcs status wait`, `history latest` and the procedures `cluster rolling`, `restart` and `restore`
+wait for the whole cluster, except for the retries of what was already failing.
+
 A change can be blocked by maintenance, `is-managed`, a ban or another constraint, standby, an offline node, stickiness,
 failures, a ticket or a loss of quorum. It can also be blocked at a resource that it depends on. The command lists each
 obstacle and how to remove it. The change remains in the configuration and takes effect once the obstacles are gone.
-Without `--wait`, the exit code is 0. With `--wait`, the command fails as soon as the cluster is idle:
+Without `--wait`, the exit code is 0. With `--wait`, the command fails as soon as nothing is left to do:
 
 ```console
 $ hashell resource stop web --wait

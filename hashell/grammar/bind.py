@@ -21,7 +21,7 @@ COMMON: Final = {
     "--json": "print data as JSON",
     "--yes": "answer yes to all questions",
     "--force": "ignore objections, but not errors",
-    "--wait": "wait until the cluster is idle (default: at most 10min)",
+    "--wait": "wait until the change is done (default: at most 10min)",
     "--help": "show this help",
 }
 """Options that every command takes, with their help."""

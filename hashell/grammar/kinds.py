@@ -322,7 +322,7 @@ Cascade = Annotated[bool, flag("also change or delete objects that refer to it")
 Limit = Annotated[int, number("show only this many of the newest entries", 10, 50, 500)]
 Wait = Annotated[
     bool,
-    Kind(name="flag", help="wait until the cluster is idle (default: at most 10min)", is_flag=True, may_take="TIME"),
+    Kind(name="flag", help="wait until the change is done (default: at most 10min)", is_flag=True, may_take="TIME"),
 ]
 
 

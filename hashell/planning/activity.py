@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from hashell.views.steps import Step, StepState
@@ -48,16 +48,28 @@ def under_way(status: StatusIs, seen_ms: Mapping[str, int] | None = None) -> tup
     return tuple(steps.values())
 
 
-def ended(before: StatusIs, status: StatusIs) -> tuple[Step, ...]:
+def ended(before: StatusIs, status: StatusIs, ignored: Collection[str] = ()) -> tuple[Step, ...]:
     """The operations and fencings that have ended since `before`, the newest last. Probes and monitors are left out."""
-    known = set(_results(before))
-    found = [(one.ended_ms, _ended(node, one)) for node, one in _results(status) if (node, one) not in known]
+    results = results_since(before, status)
+    found = [(one.ended_ms, _ended(node, one)) for node, one in results if without_number(one.resource) not in ignored]
     found += [
         (one.ended_ms, Step(f"{'unfenced' if one.operation == 'on' else 'fenced'} {one.target}", StepState.DONE))
         for one in status.fenced
         if one.ok and one not in before.fenced
     ]
     return tuple(dict.fromkeys(step for _at_ms, step in sorted(found, key=lambda pair: pair[0])))
+
+
+def operation_of(label: str) -> tuple[str, str, str] | None:
+    """The primitive, node and operation in the label of an action; None for other kinds of actions."""
+    found = _OPERATION.fullmatch(label)
+    return None if found is None else (without_number(found[1]), found[4], found[2])
+
+
+def results_since(before: StatusIs, status: StatusIs) -> list[tuple[NodeId, ActionResult]]:
+    """The operations that have changed a resource in between, or have failed to. The newest comes last."""
+    known = set(_results(before))
+    return sorted((one for one in _results(status) if one not in known), key=lambda one: one[1].ended_ms)
 
 
 def _results(status: StatusIs) -> Iterator[tuple[NodeId, ActionResult]]:

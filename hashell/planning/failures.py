@@ -2,23 +2,22 @@
 
 from __future__ import annotations
 
-from hashell.session.session import Session
 from hashelld.model.history import ActionResult
-from hashelld.model.ids import NodeId, without_number
-from hashelld.policy.history.report import failure_text
+from hashelld.model.ids import NodeId
 from hashelld.wire.client import StatusIs
 
 
 Failure = tuple[NodeId, ActionResult]
 
 
-def fresh_failures(session: Session) -> tuple[str, ...]:
-    """The operations that have failed since the current command changed something."""
-    if session.running.before is None:
-        return ()
-    before = failures_of(session.running.before)
-    fresh = (failure for failure in failures_of(session.status()) if failure not in before)
-    return tuple(f"{without_number(result.resource)}: {failure_text(result, node)}" for node, result in fresh)
+def failures_since(before: StatusIs, status: StatusIs) -> list[Failure]:
+    """The operations that have failed in between, even if a newer result has replaced them."""
+    known = set(_with_past(before))
+    return [failure for failure in dict.fromkeys(_with_past(status)) if failure not in known]
+
+
+def _with_past(status: StatusIs) -> list[Failure]:
+    return [*failures_of(status), *((view.node, one) for view in status.nodes for one in view.status.past_failures)]
 
 
 def failures_of(status: StatusIs) -> list[Failure]:

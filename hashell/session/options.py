@@ -34,7 +34,7 @@ class Options(msgspec.Struct, kw_only=True):
     tells_effects: bool = True
     """Say what the cluster does after a change. Programs that answer as other clusters' commands do not."""
     wait: bool = False
-    """After a change, wait until the cluster is idle."""
+    """After a change, wait until it has taken effect."""
     wait_ms: int = 600_000
     """How long to wait at most."""
     shows_secrets: bool = True

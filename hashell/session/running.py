@@ -9,11 +9,32 @@ import msgspec
 
 from hashell.session.goals import Goal
 from hashell.session.intent import Intent
+from hashelld.cib.document import Cib
+from hashelld.cib.edit import Edit
 from hashelld.model.ids import Version
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import Request, StatusIs
 
 
 S = TypeVar("S")
+
+
+class Stage(msgspec.Struct):
+    """The changes of a command up to one of its waits, with the cluster as it was before them."""
+
+    status: StatusIs
+    cib: Cib
+    edits: tuple[Edit, ...] = ()
+    requests: tuple[Request, ...] = ()
+    awaited: tuple[str, ...] = ()
+    """Resources that are waited for, although nothing changes them."""
+    is_whole: bool = False
+    """All resources are waited for."""
+    is_closed: bool = False
+    """The wait has begun, so the next change begins another stage."""
+    # What `hashell.planning.reach` has found out. Each costs plans, and is None until it is needed.
+    affected: set[str] | None = None
+    busy: set[tuple[str, str]] | None = None
+    failing: set[tuple[str, str]] | None = None
 
 
 class Running(msgspec.Struct, Generic[S], kw_only=True):
@@ -34,4 +55,10 @@ class Running(msgspec.Struct, Generic[S], kw_only=True):
     committed: Version | None = None
     """The last version that it has committed, unless it has waited for that one."""
     has_waited: bool = False
-    """Has it waited until the cluster was idle?"""
+    """Has it waited until the cluster had carried out its change?"""
+    stages: tuple[Stage, ...] = ()
+
+    @property
+    def open_stage(self) -> Stage | None:
+        """The changes that it has not waited for."""
+        return self.stages[-1] if self.stages and not self.stages[-1].is_closed else None

@@ -20,7 +20,7 @@ from hashell.session.intent import Intent, intent_of, is_change
 from hashell.session.marking import Marking
 from hashell.session.names import refuse_new_options, refuse_option
 from hashell.session.options import Options, Window
-from hashell.session.running import Running
+from hashell.session.running import Running, Stage
 from hashell.views.redaction.free_text import heard
 from hashelld.cib.document import Cib, Object, Properties
 from hashelld.cib.edit import Edit, Put, touched
@@ -121,6 +121,7 @@ class Session:
             refuse_option(request.name)
         if is_change(request):
             self._admit(intent_of(request))
+            self._begin_stage()
         answer = retry.ask(self.client, request, timeout_ms, self.patience, lambda: self.progress)
         if isinstance(answer, wire.Refused):
             from hashell.refusals import error_of
@@ -128,7 +129,16 @@ class Session:
             raise error_of(answer, request, self._seen)
         if is_change(request) and not isinstance(request, wire.MakeCommit):
             self.marking.record(self.client, self.command_line)
+            if (stage := self.running.open_stage) is not None:
+                stage.requests += (request,)
         return answer
+
+    def _begin_stage(self) -> None:
+        """Note the cluster as it is before a change. A command that waits without --wait has read the status."""
+        running = self.running
+        may_wait = self.options.wait or self._status is not None or running.stages
+        if may_wait and self.client.has_cluster and running.open_stage is None:
+            running.stages += (Stage(self.status(), self.applied().cib),)
 
     def _heard(self, answer: wire.Answer, applied: Callable[[], wire.CibIs]) -> wire.Answer:
         """The answer without secrets in what agents said and users typed."""
@@ -485,6 +495,8 @@ class Session:
         if not isinstance(answer, wire.Committed):
             raise Refused(f"hashelld answered {type(answer).__name__} to a commit: is it another version?")
         self.running.committed = answer.version
+        if (stage := self.running.open_stage) is not None:
+            stage.edits += edits
         self.marking.on_committed()
         return Settled(answer.version, answer.warning, edits)
 

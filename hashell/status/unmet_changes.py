@@ -12,6 +12,7 @@ from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import problems_of, told
+from hashell.planning.reach import own_failures
 from hashell.planning.tickets import tickets_of, waiting_in
 from hashell.problems import Problem
 from hashell.session.session import Session
@@ -20,7 +21,7 @@ from hashell.status.overview import active_nodes, instances, node_lines
 from hashell.status.roles import unmet_roles
 from hashelld.cib.document import Cib
 from hashelld.cib.moves import is_ban, moves_of, node_of
-from hashelld.cib.resources import members_of
+from hashelld.cib.resources import members_of, with_members
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FENCING
@@ -98,8 +99,8 @@ def _troubles(session: Session) -> dict[str, str]:
     if session.running.before is None:
         return {}
     status, cib = session.status(), session.applied().cib
-    before, by_resource = set(failures_of(session.running.before)), _failures_by_resource(status)
-    meant = {name for one in session.running.touched for name in (one, *members_of(cib, one))}
+    own, by_resource = set(own_failures(session, session.running.before)), _failures_by_resource(status)
+    meant = with_members(cib, session.running.touched)
     emptied = {line.node for line in node_lines(session, ()) if line.state == "standby"} & session.running.touched
     left = set(_to_leave(session)) if session.options.wait else set()
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
@@ -112,7 +113,7 @@ def _troubles(session: Session) -> dict[str, str]:
             found |= {f"{one.resource} is not running: {blocked[one.resource]}": one.resource} if is_wanted else {}
             continue
         failed = by_resource.get(one.resource, [])
-        fresh = [failure for failure in failed if failure not in before]
+        fresh = [failure for failure in failed if failure in own]
         is_stuck = any(result.operation == "stop" for _, result in failed)  # Without fencing, it is then not managed.
         if not one.is_managed and not is_stuck:
             continue

@@ -5,6 +5,7 @@ The answers are those of the policy engine, but do not change with time: no rule
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 
 from hashelld.cib.attribute_sets import AttributeSets
@@ -25,6 +26,11 @@ def members_of(cib: Cib, name: str) -> tuple[str, ...]:
     if isinstance(resource, Clone) and isinstance(inner := cib.find(resource.child), Group):
         return (*children, *inner.members)
     return children
+
+
+def with_members(cib: Cib, names: Iterable[str]) -> frozenset[str]:
+    """The resources, and all that they contain."""
+    return frozenset(one for name in names for one in (name, *members_of(cib, name)))
 
 
 def parents_of(cib: Cib, name: str) -> tuple[Group | Clone | Bundle, ...]:

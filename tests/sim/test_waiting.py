@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import Failed, Refused, TimedOut
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
@@ -291,5 +291,5 @@ def test_waiting_goes_on_while_this_node_carries_out_an_order_that_the_dc_has_no
             world.timeline.step()
     session = Session(SimClient(world, member))
     assert session.status().phase == "idle"
-    settle(session)
+    settle_all(session)
     assert len(runs_on(world, name)) == 1

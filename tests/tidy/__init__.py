@@ -50,6 +50,7 @@ In the shell:
   `hashell/planning/obstacles/suspects.py` has the obstacles
 - Plan in the shell, within bounds: `hashell/planning/engine.py`
 - Keep what the policy engine has made of a state, for later commands: `hashell/status/kept.py`
+- Say which work and which failures belong to a command: `hashell/planning/reach.py`
 - Wait for a state: `hashell/session/retry.py`
 - Read or replace a user's file: `hashell/files.py`
 - Take the output of a program, up to a limit: `hashell/client/output.py`

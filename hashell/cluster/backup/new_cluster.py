@@ -15,7 +15,7 @@ from hashell.cluster.waiting import await_status
 from hashell.configuration.changes import with_agents_values
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.status.overview import instances
@@ -66,7 +66,7 @@ class NewCluster:
         )
         self._set_modes()
         session.running.touched = frozenset()  # Nothing is promoted in maintenance, so no score is waited for.
-        settle(session, session.running.committed)
+        settle_all(session, session.running.committed)
         self._await_all()
 
     def is_as_saved(self) -> bool:
@@ -174,7 +174,7 @@ class NewCluster:
             if properties(now).is_in_maintenance:
                 self._commit(saved if is_untouched else apply(now, unset_property(now, MAINTENANCE)))
             session.running.touched = frozenset(one.id for one in saved.resources)
-            settle(session, session.running.committed)
+            settle_all(session, session.running.committed)
             wrong = troubles(session)
         except HashellError as error:
             self._run.undone()

@@ -15,7 +15,7 @@ from hashell.configuration.agents import made_of
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -74,7 +74,7 @@ def _let_finish(session: Session) -> None:
     status = session.status()
     if status.dc is not None and (status.phase != "idle" or status.in_flight or status.pending):
         with suppress(TimedOut):
-            settle(session, timeout_ms=FINISH_MS)
+            settle_all(session, timeout_ms=FINISH_MS)
 
 
 def _task(session: Session, test: str, target: str, for_ms: int) -> Task:

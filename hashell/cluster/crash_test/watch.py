@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashell.errors import TimedOut, Unreachable
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.policy.incident_text import span_text
@@ -91,7 +91,7 @@ class Watch:
     def settle(self) -> None:
         """Wait until the cluster is idle."""
         try:
-            settle(self.session, timeout_ms=self.within_ms)
+            settle_all(self.session, timeout_ms=self.within_ms)
         except TimedOut as late:
             raise NotSeen(str(late)) from None
         except Unreachable as silence:

@@ -18,11 +18,11 @@ from hashell.cluster.rebuild import checks
 from hashell.cluster.rebuild.server import Server, replication_of
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.waiting import await_status
-from hashell.configuration.objects import settle
 from hashell.configuration.releasing import release
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.stale_copies import stale_copies
+from hashell.planning.wait import settle_resources
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes
@@ -94,11 +94,11 @@ class Rebuild:
         """The command may follow the recipe at once. pgsql promotes only after several monitors."""
         if not all(map(self._is_begun, self._nodes)) or not self._session.status().quorum.has_quorum:
             return
-        settle(self._session)
+        settle_resources(self._session, (self._clone,))
         if self._active() and not self._active(Role.PROMOTED):
             doing = f"waiting for a primary of {self._clone}"
             await_status(self._session, doing, lambda _: self._active(Role.PROMOTED) or NotYet(), WAIT_S, Clock(LOOK_S))
-            settle(self._session)
+            settle_resources(self._session, (self._clone,))
 
     def _primary(self) -> NodeId:
         """The only primary, by the latest status."""
@@ -150,7 +150,7 @@ class Rebuild:
         session, progress = self._session, self._session.progress
         self._require_primary(primary)
         edits = () if self._is_begun(node) else (Put(rebuild_ban(self._clone, node)),)
-        settle(session, session.commit(edits).version)
+        settle_resources(session, (self._clone,), session.commit(edits).version)
         self._require_stopped(node)
         doing = f"{node}: copying {(seen.number('size_kib') or 0) // 1024} MiB from {primary.node}"
         tenths = {0}
@@ -191,7 +191,7 @@ class Rebuild:
         release(session, self._clone, node)
         session.forget()
         bans = checks.bans_of(session.applied().cib, self._clone, node)
-        settle(session, session.commit(tuple(map(Delete, bans))).version)
+        settle_resources(session, (self._clone,), session.commit(tuple(map(Delete, bans))).version)
         if node not in (*self._active(), *self._resting):
             raise Failed(f"{self._clone} has not started on {node}. See: resource why {self._clone}")
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.cluster.rolling.record import SET, RollingRecord, as_object, record_in
 from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.errors import Failed, Refused, TimedOut, Unreachable
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.draft import Conflicted
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
@@ -81,7 +81,7 @@ class RecordStore:
         ends_s = self.clock.now() + limit_ms / 1000
 
         def look() -> RollingSnapshot | NotYet:
-            settle(self.session, self._version, max(round(ends_s - self.clock.now()), 1) * 1000)
+            settle_all(self.session, self._version, max(round(ends_s - self.clock.now()), 1) * 1000)
             snapshot = RollingSnapshot(self.session.status(), self.session.applied_view())
             self._check(snapshot.cib)
             return NotYet(missing) if (missing := judge(snapshot)) else snapshot

@@ -20,7 +20,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.planning.preview import left_running
 from hashell.planning.readiness.voters import Voters
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
@@ -212,7 +212,7 @@ def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ..
 def _busy(session: Session) -> str:
     """Wait until what the restart has stopped runs again. Returns what the cluster still does, if it takes too long."""
     try:
-        settle(session)
+        settle_all(session)
     except HashellError as error:
         return str(error)
     return ""

@@ -21,7 +21,6 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.planning.failures import fresh_failures
 from hashell.planning.stale_copies import stale_copies
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
@@ -239,14 +238,20 @@ def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message)
         text = f"{moved} is stopped, and moves to {target} when it is started. {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     if not moved.is_on(session, target):
+        from hashell.planning.reach import told_failures
         from hashell.status.unmet_changes import shortfall
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
-        raise shortfall(session, text, *fresh_failures(session), about=moved.resource) or Failed(text)
+        raise shortfall(session, text, *told_failures(session, session.running.before), about=moved.resource) or Failed(
+            text
+        )
     gone = (Delete(constraint),)
-    from hashell.planning.preview import foresee
+    from hashell.planning.reach import reach_of
+    from hashell.planning.work import caused
 
-    if foresee(replace(session.view(), cib=apply(session.applied().cib, gone)), "").changes:
+    view = session.applied_view()
+    undone = caused(view, replace(view, cib=apply(view.cib, gone)), session.planner)
+    if any(map(reach_of(session).answers_for, undone)):
         text = f"{moved} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     session.running.goals = (Goal(Want.RUNNING, moved.resource, is_implied=True),)  # A member may not have come along.

@@ -71,7 +71,7 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
     """
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
-    _await_joins(session)
+    _await_joins(session, (resource, *more))
     cib = session.applied().cib
     node = NodeId(more[0]) if more and more[0] in session.node_names() else None
     names = (resource,) if node else (resource, *map(ResourceId, more))
@@ -88,11 +88,13 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
     return _restart(session, names)
 
 
-def _await_joins(session: Session) -> None:
+def _await_joins(session: Session, names: tuple[str, ...]) -> None:
     """hashelld starts nothing while a node is pending. The resource is to serve during that time."""
     view = session.view()
     if view.dc and any(one.pending for one in view.nodes) and not (view.feature_set or session.options.dry_run):
-        settle(session)
+        from hashell.planning.wait import settle_resources
+
+        settle_resources(session, names)
         session.running.has_waited = False  # Not for its own change.
 
 

@@ -51,7 +51,7 @@ _SETTINGS_FILE: Final = "CRM_CONFIG_FILE"
 USAGE: Final = """usage: crm [OPTION …] [LEVEL] [COMMAND …]
   -f FILE   run the commands in a file; - is standard input
   -F        agree to all questions, and ignore objections
-  -w        wait after each change until the cluster is idle
+  -w        wait after each change until it has taken effect
   -c NAME   work on a shadow configuration
   -n        answer no to all questions
   -d        print "CIB commit successful" after each commit

@@ -119,10 +119,10 @@ class LiveCluster:
 
     def settle(self, limit_ms: int) -> None:
         """Wait until the cluster has nothing to do."""
-        from hashell.configuration.objects import settle
+        from hashell.planning.wait import settle_all
 
-        self.session.options.wait_ms = limit_ms
-        _answered(lambda: settle(self.session), late=TIMED_OUT)
+        if self.session.client.has_cluster:
+            _answered(lambda: settle_all(self.session, timeout_ms=limit_ms), late=TIMED_OUT)
 
     def forget(self) -> None:
         """Ask the daemon again from now on."""

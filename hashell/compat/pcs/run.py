@@ -251,7 +251,7 @@ def _run_own(session: Session, own: Own) -> Outcome:
 
 
 def _set_wait(session: Session, line: Line) -> None:
-    """`--wait[=SECONDS]`: after the change, wait until the cluster is idle."""
+    """`--wait[=SECONDS]`: after the change, wait until it has taken effect."""
     if WAIT in line.options:
         limit_ms = parse_duration(line.options[WAIT] or "0")
         if limit_ms is None:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from hashell.errors import HashellError
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Message, Outcome, Planned
 from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
@@ -116,11 +116,13 @@ class Gate:
 
         secrets = unusable_secrets(session, self._seen[0].cib, self._seen[2].edits)
         is_hindered = any(hinders(one, found.planned) for one in secrets)
+        planned, failures = _course(session, found, self._seen[1])
+        told = HINDERED if is_hindered else effect(session, self._seen[2], found, planned)
         said = replace(
             outcome,
-            effect=f"{HINDERED if is_hindered else effect(session, self._seen[2], found)}\n{outcome.effect}".strip(),
-            data=outcome.data if is_hindered else {**facts(found.planned), **outcome.data},
-            warnings=(*outcome.warnings, *map(warning, secrets), *cautions(session, found)),
+            effect=f"{told}\n{outcome.effect}".strip(),
+            data=outcome.data if is_hindered else {**facts(planned), **outcome.data},
+            warnings=(*outcome.warnings, *failures, *map(warning, secrets), *cautions(session, found)),
         )
         return _with_obstacles(session, said, found)
 
@@ -137,6 +139,16 @@ class Gate:
         except Unplannable as failure:
             self._unforeseen = unforeseen(failure)
             return None
+
+
+def _course(session: Session, found: Forecast, before: StatusIs) -> tuple[Planned, tuple[str, ...]]:
+    """The forecast. After a wait: what the cluster has done for the command, and what has failed on the way."""
+    if not session.running.has_waited:
+        return found.planned, ()
+    from hashell.configuration.gate.happened import happened
+    from hashell.planning.reach import told_failures
+
+    return happened(session, found, before), told_failures(session, before)
 
 
 def _with_obstacles(session: Session, said: Message, found: Forecast | None) -> Message:

@@ -58,28 +58,28 @@ def loss_question(found: Forecast, dangers: Sequence[str], question: str) -> str
     return f"{lost} {question or 'Do it anyway?'}" if lost else question
 
 
-def effect(session: Session, intent: Intent, found: Forecast) -> str:
-    """What the cluster does after a change; after a wait, what it did.
+def effect(session: Session, intent: Intent, found: Forecast, planned: Planned) -> str:
+    """What the cluster does after a change; after a wait, what it did. That is in `planned`.
 
     That it does nothing is told only at a terminal, and only after a change that might have moved something.
     """
-    told = _effect(session, intent, found)
+    told = _effect(session, intent, found, planned)
     if properties(found.before.cib).is_in_maintenance and (held := held_takeover(found.cib, session.status())):
         return f"{told} {held[:1].upper()}{held[1:]}".lstrip()
     return told
 
 
-def _effect(session: Session, intent: Intent, found: Forecast) -> str:
-    changes = _told(found.planned)
+def _effect(session: Session, intent: Intent, found: Forecast, planned: Planned) -> str:
+    changes = _told(planned)
     if not changes:
         is_news = session.is_interactive and not session.options.is_script and _concerns_placement(intent)
         is_partial = any(one.pending for one in found.before.nodes)  # A forecast leaves out what follows a join.
         return NO_EFFECT if is_news and not is_partial else ""
-    if session.running.has_waited and (surprise := _surprise(session, found)):
+    if session.running.has_waited and (surprise := _surprise(session, found, changes)):
         return surprise
     groups = groups_of(found)
     told = f"The cluster {'did' if session.running.has_waited else 'will now'}: {actions(changes, groups)}."
-    lost = losses(found.planned, groups=groups)
+    lost = losses(planned, groups=groups)
     return f"{told} {'Now' if session.running.has_waited else 'Then'} {lost}" if lost else told
 
 
@@ -142,7 +142,7 @@ def _action(change: Change, resources: str) -> str:
     return f"{change.verb} {resources} " + (f"on {nodes}" if change.to is None else f"from {nodes} to {change.to}")
 
 
-def _surprise(session: Session, found: Forecast) -> str:
+def _surprise(session: Session, found: Forecast, changes: Iterable[Change]) -> str:
     """Where the resources of the plan are, if the cluster did something else than was planned; else empty."""
     from hashelld.forecast.foresee import active_of
 
@@ -150,7 +150,7 @@ def _surprise(session: Session, found: Forecast) -> str:
         now = active_of(session.planner.observed(session.applied_view()))
     except HashellError:
         return "What the cluster did is not known: see status."
-    names = dict.fromkeys(without_number(change.resource) for change in found.planned.changes if change.resource)
+    names = dict.fromkeys(without_number(change.resource) for change in changes if change.resource)
     places, planned = _places(now), _places(found.placement)
     if all(places.get(name) == planned.get(name) for name in names):
         return ""

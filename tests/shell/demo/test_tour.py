@@ -16,7 +16,7 @@ import pytest
 from hashell.client.connect import choose, connect, keep_going
 from hashell.demo.nodes import DemoCluster
 from hashell.grammar.complete import complete
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.terminal.prompt.cluster_events import Watch
@@ -62,7 +62,7 @@ def at_the_prompt(session: Session, line: str) -> str:
         return "".join(f"{one.text}  {one.description}\n" for one in found)
     ran = run_line(session, line)
     assert ran.exit_code == 0, line
-    settle(session, timeout_ms=60_000)
+    settle_all(session, timeout_ms=60_000)
     return "" if ran.outcome is None else written(ran.outcome, Theme(has_colour=False, has_unicode=True, width=80))
 
 

@@ -89,7 +89,8 @@ class MemoryClient:
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         self.asked.append(request)
-        if self.answers:
+        is_other = isinstance(request, wire.GetCib) and self.answers and isinstance(self.answers[0], wire.StatusIs)
+        if self.answers and not is_other:
             answer = self.answers.pop(0)
             if isinstance(answer, Exception):
                 raise answer

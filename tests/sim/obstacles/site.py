@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.outcomes import Outcome
-from hashell.planning.wait import settle
+from hashell.planning.wait import settle_all
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.retry import Patience
@@ -16,6 +16,7 @@ from tests.shell.memory import TestAgents, TestPrograms
 from tests.sim.checks.witness import SimClient, runs_on
 from tests.sim.faults.settings import NO_FAULTS
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
+from tests.sim.snapshots import built_once
 from tests.sim.world import SimWorld
 
 
@@ -71,7 +72,7 @@ class Site:
 
     def rest(self) -> None:
         self.world.run(300)
-        settle(self.session())
+        settle_all(self.session())
 
     def nodes(self, resource: str) -> list[str]:
         return runs_on(self.world, resource)
@@ -81,3 +82,10 @@ class Site:
 
     def is_managed(self, resource: str) -> bool:
         return all(one.is_managed for one in instances(self.session(), (resource,)))
+
+
+@built_once
+def site_after(*lines: str) -> Site:
+    site = site_after(*lines[:-1]) if lines else Site()
+    site.do(*lines[-1:])
+    return site

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -12,31 +10,10 @@ from hashell.errors import Failed, Refused
 from hashell.grammar.registry import all_commands
 from hashell.outcomes import Planned
 from tests.sim.obstacles.rows import OBSTACLES, ROWS, WITHOUT_ROW, Row
-from tests.sim.obstacles.site import Site
-from tests.sim.snapshots import built_once
+from tests.sim.obstacles.site import Site, site_after
 
 
 PAIRS = [pytest.param(row, name, id=f"{row.line}: {name}") for row in ROWS for name in row.obstacles or OBSTACLES]
-
-
-@pytest.fixture
-def recipes(tmp_path: Path) -> Iterator[Path]:
-    """The user's folder of recipes. The one in it is also a file for `apply`."""
-    before = dict(os.environ)
-    os.environ["XDG_CONFIG_HOME"] = str(tmp_path)
-    folder = tmp_path / "hashell" / "scripts"
-    folder.mkdir(parents=True)
-    (folder / "new.crm").write_text("#: A new resource\nprimitive new ocf:test:Dummy\n")
-    yield folder
-    del os.environ["XDG_CONFIG_HOME"]
-    os.environ.update(before)
-
-
-@built_once
-def site_after(*lines: str) -> Site:
-    site = site_after(*lines[:-1]) if lines else Site()
-    site.do(*lines[-1:])
-    return site
 
 
 def answer(site: Site, line: str) -> tuple[int, list[str]]:

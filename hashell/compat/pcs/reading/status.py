@@ -142,10 +142,10 @@ def wait(job: Job) -> Asking:
         raise PcsRefused("there is nothing to wait for: no cluster carries out a file or a shadow")
 
     def waited(session: Session) -> Shown:
-        from hashell.planning.wait import settle
+        from hashell.planning.wait import settle_all
 
         try:
-            settle(session, timeout_ms=limit_ms or WAIT_MS)
+            settle_all(session, timeout_ms=limit_ms or WAIT_MS)
         except TimedOut as late:
             raise PcsRefused(f"waiting timeout\n{late}") from None
         return Shown("")

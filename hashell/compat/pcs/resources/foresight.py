@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
 
 import msgspec
 from msgspec.structs import replace
@@ -11,7 +10,7 @@ from msgspec.structs import replace
 from hashell.planning.changes import planned
 from hashell.planning.preview import active, until_idle
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import members_of
+from hashelld.cib.resources import with_members
 from hashelld.cib.view import ClusterView
 from hashelld.forecast.course import Placement
 from hashelld.model.history import Role
@@ -40,11 +39,6 @@ def effect_of(view: ClusterView, cib: Cib) -> Effect:
 def _counts(placement: Placement) -> Counter[tuple[str, str]]:
     promoted = ((without_number(name), role) for name, _, role in placement if role == Role.PROMOTED.value)
     return Counter((*((without_number(name), "") for name, _, _ in placement), *promoted))
-
-
-def with_members(cib: Cib, names: Iterable[str]) -> frozenset[str]:
-    """The resources, and all that they contain."""
-    return frozenset(one for name in names for one in (name, *members_of(cib, name)))
 
 
 def nodes_of(view: ClusterView, name: str, role: str = "") -> frozenset[str]:

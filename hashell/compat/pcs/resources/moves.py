@@ -9,13 +9,13 @@ import msgspec
 
 from hashell.compat.pcs.job import Changed, Job, Reply, own, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.foresight import effect_of, nodes_of, with_members
+from hashell.compat.pcs.resources.foresight import effect_of, nodes_of
 from hashell.configuration.lifetimes import lifetime_ms, moment_of
 from hashell.planning.expiry import has_expired
 from hashelld.cib import moves
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, apply
-from hashelld.cib.resources import clone_of, is_promotable
+from hashelld.cib.resources import clone_of, is_promotable, with_members
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Bundle, Clone

@@ -67,7 +67,8 @@ def stop(job: Job) -> Changed:
 
 def _foreseen(job: Job) -> Reply:
     """Show what a stop would do; or stop, if it affects no other resource."""
-    from hashell.compat.pcs.resources.foresight import effect_of, with_members
+    from hashell.compat.pcs.resources.foresight import effect_of
+    from hashelld.cib.resources import with_members
 
     if job.is_file:
         raise PcsRefused("'--safe', '--no-strict' and '--simulate' need a cluster: they cannot be used with '-f'")
