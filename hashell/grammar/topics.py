@@ -116,10 +116,11 @@ TOPICS: Final = (
         summary="Find out why a resource is down, and bring it back.",
         synonyms="failed troubleshooting problem error debug logs down broken",
         text="By default the cluster restarts a failed resource. After a failed start, or too many failures, it avoids "
-        "that node until the failures are cleared.",
+        "that node until the failures are cleared. For the whole journal of a systemd unit, run "
+        "journalctl -u UNIT on the node where it has failed.",
         steps=(
             ("See all problems", "status full"),
-            ("See why a resource is where it is, and its agent's latest output", "describe web"),
+            ("See why a resource is where it is, and its agent's output or unit's journal", "describe web"),
             ("See what happened, and who changed what", "history resource web", "history log"),
             ("When you have fixed the cause, let the cluster try again", "resource cleanup web"),
             ("To collect the logs of all nodes, see", "help report"),

@@ -95,9 +95,14 @@ def marked_sign(action: Action, exists: Exists) -> MarkedSign | None:
     return MarkedSign(pid_files(action.parameters))
 
 
+def is_unit(action: Action, exists: Exists) -> bool:
+    """Does systemd carry out this action?"""
+    return _standard(action, exists) == "systemd"
+
+
 def fails_only_when_down(action: Action, exists: Exists) -> bool:
     """Does this monitor only look whether the server is there? It reports a crash as an error."""
-    return _standard(action, exists) == "systemd" or action.agent == Agent("ocf", ocf.OWN_PROVIDER, "Process")
+    return is_unit(action, exists) or action.agent == Agent("ocf", ocf.OWN_PROVIDER, "Process")
 
 
 def marked_as(action: Action, exists: Exists) -> ResourceId | None:

@@ -9,6 +9,7 @@ condition was not met; a stop is done when systemd has given up. So the state of
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 from hashelld.agents import systemd_scripts
@@ -22,6 +23,7 @@ from hashelld.agents.kinds import (
     file_name,
     tail,
 )
+from hashelld.agents.systemd_results import dependency_text, is_at_start_limit, properties_of, result_text
 from hashelld.model.action import Action
 from hashelld.model.history import (
     OCF_ERR_GENERIC,
@@ -40,6 +42,8 @@ _NO_SUCH_UNIT: Final = 5
 _SHELL: Final = "/bin/sh"
 _ALIVE: Final = frozenset({"active", "reloading", "refreshing"})
 _MONITORS: Final = ("monitor", "status")
+_STATES: Final = {"failed": "the unit has failed", "inactive": "the unit has stopped"}
+_FAILED_JOB: Final = re.compile(r"Job for \S+ failed|Job failed")
 
 
 def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation:
@@ -64,7 +68,7 @@ def is_at_work(action: Action, stdout: str) -> bool:
 def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, str]:
     """Translate the unit's state into an OCF code. Stopping a unit that does not exist succeeds."""
     unit = unit_name(agent_type(action))
-    shown = dict(line.split("=", 1) for line in stdout.splitlines() if "=" in line)
+    shown = properties_of(stdout)
     if action.operation in _MONITORS:
         if rc != 0 or not shown.get("ActiveState"):
             return OCF_ERR_GENERIC, tail(stderr) or "systemctl did not report the unit's state"
@@ -75,7 +79,8 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, s
         return _failed_start(unit, shown, _complaint(stderr))
     if action.operation == "stop" and (remains := _remains(shown)):
         return OCF_ERR_GENERIC, tail(f"{remains} after the stop. {_complaint(stderr)}")
-    return (OCF_ERR_INSTALLED if rc == _NO_SUCH_UNIT else OCF_ERR_GENERIC), _complaint(stderr)
+    reason = _complaint(stderr) or f"systemd could not {action.operation} {unit}"
+    return (OCF_ERR_INSTALLED if rc == _NO_SUCH_UNIT else OCF_ERR_GENERIC), reason
 
 
 def _script(action: Action) -> str:
@@ -94,18 +99,17 @@ def _failed_start(unit: str, shown: dict[str, str], complaint: str) -> tuple[int
         return OCF_ERR_INSTALLED, f"unit {unit} does not exist"
     if shown.get("LoadState") == "masked":
         return OCF_ERR_INSTALLED, f"unit {unit} is masked: run systemctl unmask {unit}"
-    if complaint:
-        return OCF_ERR_GENERIC, complaint
-    if (result := shown.get("Result", "success")) != "success":
-        status = f" {shown.get('ExecMainStatus')}" if result in ("exit-code", "signal") else ""
-        what = f"has failed right after its start ({result}{status})"
-    elif shown.get("Type") == "oneshot":
+    if is_at_start_limit(shown) or shown.get("Result") == "start-limit-hit":
+        return OCF_ERR_GENERIC, f"reached systemd's start limit: wait, or run systemctl reset-failed {unit}"
+    if reason := dependency_text(shown) or complaint or result_text(shown):
+        return OCF_ERR_GENERIC, tail(reason)
+    if shown.get("Type") == "oneshot":
         what = "is not active after its start: it needs RemainAfterExit=yes, and its conditions must be met"
     elif unit.endswith(".service"):
         what = "is not active after its start: its program has ended, or a condition is not met"
     else:
         what = "is not active after its start: a condition may not be met"
-    return OCF_ERR_GENERIC, f"{unit} {what}. See journalctl -u {unit}"
+    return OCF_ERR_GENERIC, f"{unit} {what}"
 
 
 def _interpret_state(action: Action, unit: str, shown: dict[str, str]) -> tuple[int, str]:
@@ -113,9 +117,11 @@ def _interpret_state(action: Action, unit: str, shown: dict[str, str]) -> tuple[
     if active in _ALIVE:
         return OCF_OK, ""  # Also if its file has been removed.
     is_probe = action.interval_ms == 0
-    state = f"{active} ({sub})"
+    state = _STATES.get(active, f"{active} ({sub})")
     if "Restarting" in shown or (active == "activating" and not sub.startswith("auto-restart")):
         return OCF_OK, state
+    if not is_probe:
+        state = result_text(shown) or state
     if active in ("activating", "deactivating"):
         # It still runs, or systemd is about to start it again: a probe must not call this stopped. For a recurring
         # monitor it is a failure.
@@ -141,6 +147,10 @@ def _remains(shown: dict[str, str]) -> str:
 
 
 def _complaint(stderr: str) -> str:
-    """What systemctl says about a failure. Its further lines only tell where to read more."""
+    """What systemctl says about a failure. Its further lines only tell where to read more.
+
+    Empty if it only says that the job has failed: the result of the unit says more.
+    """
     lines = (tail(line) for line in stderr.splitlines() if not line.startswith("Warning: "))
-    return next(filter(None, lines), "")
+    first = next(filter(None, lines), "")
+    return "" if _FAILED_JOB.match(first) else first

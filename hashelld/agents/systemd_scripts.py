@@ -31,7 +31,7 @@ order=$folder/50-hashelld.conf
 last=$order
 case $unit in *.service) last=$folder/~hashelld.conf ;; esac
 properties=Id,LoadState,ActiveState,SubState,Job,Result,Type,MainPID,ExecMainStatus,KillMode,ControlGroup
-properties=$properties,DropInPaths,NeedDaemonReload,Triggers,ConsistsOf,Accept
+properties=$properties,DropInPaths,NeedDaemonReload,Triggers,ConsistsOf,Accept,ExecMainCode,InvocationID
 
 # Sets `now`, in milliseconds since the boot.
 clock() {
@@ -101,6 +101,18 @@ lives() {
 	state=${state%% *}
 	[ "$state" != Z ]
 }
+# Prints the exit status or signal with which the shown unit has failed: of its main process, or else of a command.
+print_exit_status() {
+	case $Result:$ExecMainCode:$ExecMainStatus in
+	exit-code:1:[1-9]* | signal:2:* | core-dump:3:*) echo "ExitStatus=$ExecMainStatus" && return ;;
+	exit-code:*) how=exited ;;
+	signal:*) how=killed ;;
+	core-dump:*) how=dumped ;;
+	*) return 0 ;;
+	esac
+	timeout --foreground 2 systemctl show -p ExecStartPre,ExecStart,ExecStartPost,ExecMount -- "$unit" 2>/dev/null |
+		sed -n "s/.* ignore_errors=no .* code=$how ; status=\([1-9][0-9]*\).*/ExitStatus=\1/p"
+}
 write_order() {
 	find_daemon
 	[ "$daemon" = hashelld.service ] || daemon="hashelld.service $daemon"
@@ -150,6 +162,24 @@ is_early() {
 	case $MainPID:$state in 0:*) ;; *:[RD]) [ $now -lt $latest ] && return 0 ;; esac
 	[ $now -lt $earliest ] && [ $now -lt $latest ]
 }
+# Follows the required units that are not active. The last one that has failed is the cause of the others.
+print_dependencies() {
+	properties=Id,ActiveState,Requires,Requisite,BindsTo failed= inactive=
+	show "$unit"
+	own=$Id required="$Requires $Requisite $BindsTo"
+	while eval "set -- $required" && [ $# != 0 ]; do
+		show "$@"
+		required=
+		while [ -n "$Id" ]; do
+			case "$ActiveState: $own$inactive " in active:* | *" $Id "*) ;; *)
+				inactive="$inactive $Id" required="$required $Requires $Requisite $BindsTo"
+				[ "$ActiveState" != failed ] || failed=$Id ;;
+			esac
+			next_unit
+		done
+	done
+	printf '%s\n' "FailedDependency=$failed" "InactiveDependencies=$inactive"
+}
 
 [ -s "$order" ] || write_order
 if [ "$last" != "$order" ] && [ ! -s "$last" ]; then
@@ -163,6 +193,7 @@ show "$daemon" "$unit"
 # The daemon's stop waits for this start. With any order between the two, systemd would make the start wait instead.
 case $ActiveState:${Job#0} in activating:* | *:) is_ending= ;; *) is_ending=1 && rm -f "$order" ;; esac
 next_unit
+before=$ActiveState:$InvocationID
 clock
 # On a machine that is slow to answer, programs are also slow to fail.
 wait_ms=$(((now - began) * 4))
@@ -197,7 +228,14 @@ while [ $code = 0 ]; do
 	fi
 done
 printf '%s\n' "$shown"
-case $code:$ActiveState in 0:active | 0:reloading | 0:refreshing) ;; *) exit 1 ;; esac
+case $code:$ActiveState in 0:active | 0:reloading | 0:refreshing) exit 0 ;; esac
+print_exit_status
+case $code:$said in
+0:*) [ "$before" != "failed:$InvocationID" ] || echo Result= ;; # systemd has skipped it, so the result is an old one.
+*'A dependency job'*) print_dependencies ;;
+*'Job for '*' failed'*) [ "$before" != "failed:$InvocationID" ] || echo StartRefused=yes ;;
+esac
+exit 1
 """
 )
 """Ends with 0 if the unit is active, and its program has outlived its start. The stop removes the drop-ins.
@@ -304,7 +342,7 @@ MONITOR: Final = (
     _COMMON
     + r"""
 if [ -e "$order" ] || [ ! -w /run/systemd/system ]; then
-	properties=LoadState,ActiveState,SubState,MainPID,Job
+	properties=LoadState,ActiveState,SubState,MainPID,Job,Result,ExecMainCode,ExecMainStatus,InvocationID
 	show "$unit"
 else
 	show "$unit"
@@ -318,9 +356,18 @@ while [ -n "${Job#0}" ]; do
 	show "$unit"
 done
 printf '%s\n' "$shown"
+case $ActiveState:$SubState in failed:* | deactivating:* | *:auto-restart*) print_exit_status || : ;; esac
 """
 )
 """For a unit that the cluster runs. One that was found running, and so never started, gets the order at shutdown here.
 
 It keeps its `Restart=`: the resource may be unmanaged, and then nobody else would restart it.
 """
+
+JOURNAL: Final = r"""
+unit=$(timeout --foreground 2 systemctl show --value -p Id -- "$1") || unit=$1 # The journal does not know aliases.
+timeout --foreground 2 journalctl --sync
+journalctl --quiet --reverse --lines=200 --output=json --output-fields="$4" --since="$2" --until="$3" \
+	"_SYSTEMD_UNIT=$unit" + "UNIT=$unit" _UID=0 | tac
+"""
+"""Gets a unit, two times and names of fields. Prints what the unit wrote in that period, and systemd about it."""

@@ -356,6 +356,8 @@ class Node:
             self._on_lrm(now, machines.lrm.on_agent_ended(now, wall_ms, event))
         elif machines.lrm.advice.owns(event.run):
             machines.lrm.advice.on_agent_ended(now, event)
+        elif machines.lrm.journals.owns(event.run):
+            self._on_lrm(now, [*machines.lrm.journals.on_agent_ended(event)])
         elif machines.fencer.owns(event.run):
             self._on_stonith(now, machines.fencer.on_agent_ended(now, event, self._objection))
         elif machines.delegated_calls.owns(event.run):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import Annotated, Final
 
 from msgspec.structs import replace
@@ -15,6 +16,7 @@ from hashell.grammar.value_kinds import intervals, operations
 from hashell.outcomes import Outcome
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
+from hashelld.cib.resources import effective_agent
 from hashelld.model.duration import parse_duration
 from hashelld.model.resource import (
     NvPair,
@@ -23,6 +25,7 @@ from hashelld.model.resource import (
     value_of,
     with_value,
 )
+from hashelld.model.units import UNIT_CLASSES, unit_name
 
 
 _TRACED: Final = ("start", "monitor", "stop")
@@ -44,9 +47,11 @@ def resource_trace(
 
     By default it traces start, monitor and stop.
 
-    OCF agents write their traces to /var/lib/heartbeat/trace_ra. `resource untrace` ends the tracing.
+    OCF agents write their traces to /var/lib/heartbeat/trace_ra. `resource untrace` ends the tracing. Other classes of
+    agents cannot be traced: for a systemd unit, read its journal.
     """
     found = _primitive(session, primitive)
+    _check_traceable(session, found)
     operations = list(found.operations)
     for name in (operation,) if operation else _TRACED:
         if not any(one.name == name for one in operations):
@@ -81,6 +86,17 @@ def resource_untrace(
             kept.append(plain)
     changed = replace(found, operations=tuple(kept))
     return set_at_once(session, (Put(changed),) if changed != found else (), f"The tracing of {primitive} has ended.")
+
+
+def _check_traceable(session: Session, primitive: Primitive) -> None:
+    """Only OCF agents read the parameter that asks for a trace."""
+    agent = effective_agent(session.applied().cib, primitive)
+    if agent is None or agent.standard == "ocf":
+        return
+    text = f"{primitive.id} has no OCF shell agent, which a trace needs. For its last failure: describe {primitive.id}"
+    if agent.standard in UNIT_CLASSES:
+        text += f"\nFor all that the unit wrote, on its node: journalctl -u {shlex.quote(unit_name(agent.type))}"
+    raise Refused(text)
 
 
 def _with_trace(operation: Operation, value: str | None) -> Operation:

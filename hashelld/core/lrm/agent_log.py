@@ -51,14 +51,18 @@ class LastWords:
         self._said: dict[ResourceId, list[Said]] = {}
 
     def take(self, action: Action, event: AgentEnded, wall_ms: int) -> None:
-        """A run has ended. Its words replace those of the last run of its operation, also if it said nothing."""
-        resource, operation = resource_of(action), (action.operation, action.interval_ms)
+        """An agent has ended."""
         lines = _lines_of(event.stderr)
-        kept = [one for one in self._said.pop(resource, ()) if (one.operation, one.interval_ms) != operation]
-        if lines:
-            kept.append(Said(self._node, resource, *operation, wall_ms, lines))
+        self.keep(Said(self._node, resource_of(action), action.operation, action.interval_ms, wall_ms, lines))
+
+    def keep(self, words: Said) -> None:
+        """The words of a run replace those of the last run of its operation, also if it said nothing."""
+        operation = (words.operation, words.interval_ms)
+        kept = [one for one in self._said.pop(words.resource, ()) if (one.operation, one.interval_ms) != operation]
+        if words.lines:
+            kept.append(words)
         if kept:
-            self._said[resource] = kept[-TOLD_RUNS_MAX:]
+            self._said[words.resource] = kept[-TOLD_RUNS_MAX:]
 
     def of(self, names: Container[str]) -> tuple[Said, ...]:
         """The words about these primitives, the newest last."""
@@ -66,7 +70,7 @@ class LastWords:
         return tuple(sorted(found, key=lambda one: one.ended_ms))
 
     def forget(self, resource: ResourceId) -> None:
-        """The resource is no longer configured."""
+        """Drop all words about the resource."""
         self._said.pop(resource, None)
 
 

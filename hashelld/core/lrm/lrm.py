@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.classes import fails_only_when_down, invocation, marked_as, marked_sign, sign_of
+from hashelld.agents.classes import fails_only_when_down, invocation, is_unit, marked_as, marked_sign, sign_of
 from hashelld.agents.kinds import AgentRefused, Read, read_nothing
 from hashelld.agents.no_answer import NoAnswer
 from hashelld.agents.systemd import is_at_work
@@ -57,6 +57,7 @@ from hashelld.core.lrm.scripts import Scripts
 from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.tolerance import tolerated
 from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, as_probe, why_unasked
+from hashelld.core.lrm.unit_journals import UnitJournals
 from hashelld.core.lrm.unit_stops import UnitStops, continued, within_limit
 from hashelld.core.lrm.watches import DEAD_MS
 from hashelld.core.settings import Settings
@@ -108,6 +109,7 @@ class Lrm(Schedule):
         self._late = LateMonitors(self._history)
         self._reported_serial = 0
         self.last_words = LastWords(settings.node)
+        self.journals = UnitJournals(settings.node, next_run, self.last_words)
         self.news: list[ActionResult] = []
 
     # Input.
@@ -160,7 +162,9 @@ class Lrm(Schedule):
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
         else:
-            self.last_words.take(run.job.action, event, wall_ms)
+            # A unit's monitor says nothing itself, and must not replace the lines of the failure that it has found.
+            if run.job.recurring is None or not is_unit(run.job.action, self._exists):
+                self.last_words.take(run.job.action, event, wall_ms)
             self._on_ended(now, wall_ms, run, event)
         if run.job not in queue.jobs:
             self._schedule_next(now, run)
@@ -436,11 +440,11 @@ class Lrm(Schedule):
             if settled is None:
                 self._queue(result.resource).jobs.appendleft(job)
             else:
-                self._finish(now, run, wall_ms, settled)
+                self._finish(now, run, wall_ms, settled, event.stdout)
             return
         is_plain = self.watches.has_lost(result.resource) or fails_only_when_down(action, self._exists)
         instead = tolerated(job.recurring, result, is_plain=is_plain)
-        self._finish(now, run, wall_ms, instead or result)
+        self._finish(now, run, wall_ms, instead or result, event.stdout)
         if instead is None:
             self._out += self.watches.on_monitored(now, run, sign_of(action, result, event.stdout, self._exists))
         else:
@@ -480,8 +484,8 @@ class Lrm(Schedule):
                 if recurring.key is None and recurring.due is not None and recurring.due > now + MARKED_PAUSE_MS:
                     self._wake_at(now + MARKED_PAUSE_MS, resource_of(action), recurring)
 
-    def _finish(self, now: Millis, run: Run, wall_ms: int, result: ActionResult) -> None:
-        """Record a result and answer its order."""
+    def _finish(self, now: Millis, run: Run, wall_ms: int, result: ActionResult, stdout: str | None = None) -> None:
+        """Record a result and answer its order. `stdout` is given if the result is that of an agent."""
         job = run.job
         result = job.with_last_good(result)
         self._out += self._devices.on_result(job.action, result)
@@ -489,6 +493,8 @@ class Lrm(Schedule):
         self._loops.on_result(now, job.action, result)
         if not self._is_repeated(job, result):
             self._record(job, wall_ms, result)
+            if result.is_failed and stdout is not None and is_unit(run.began.action, self._exists):
+                self._out.append(self.journals.on_failure(run.began.action, result, stdout))
         elif job.key is not None:
             self._history.put(result)  # It has the digest of the new order.
         self._loops.report(result.resource)

@@ -107,6 +107,8 @@ class Rig:
         if self.lrm.advice.owns(run):
             self.lrm.advice.on_agent_ended(self.now, event)
             return self.at(self.now)
+        if self.lrm.journals.owns(run):
+            return self.take([*self.lrm.journals.on_agent_ended(event)])
         assert self.lrm.owns(run)
         begun = self.take(self.lrm.on_agent_ended(self.now, WALL_MS + self.now, event))
         assert not self.lrm.owns(run)

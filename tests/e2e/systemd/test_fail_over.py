@@ -16,7 +16,7 @@ from tests.services.address import await_address
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs)]
 
-DIES = '[Service]\nExecStart=/bin/sh -c "test -e /etc/app.conf || exit 1; exec sleep 10000"\n'
+DIES = '[Service]\nExecStart=/bin/sh -c "cat /etc/app.conf || exit 1; exec sleep 10000"\n'
 CONDITIONAL = "[Unit]\nConditionPathExists=/etc/app.conf\n[Service]\nExecStart=/bin/sleep 10000\n"
 
 
@@ -42,7 +42,12 @@ def await_on_node2(lab: HashelldLab, unit: str) -> None:
 def test_a_unit_that_dies_at_its_start_moves(lab: HashelldLab):
     lab.configure("primitive app systemd:app op monitor interval=20s\nlocation l app 100: node1\n")
     await_on_node2(lab, "app")
-    assert "app.service has failed right after its start (exit-code 1)" in lab.shell("node1", "status").out
+    assert "exited with status 1" in lab.shell("node1", "status").out
+    line = "/etc/app.conf: No such file"
+    wait_until(lambda: line in lab.shell("node2", "resource", "why", "app").out, LIMIT_S, "the journal is read", LOOK_S)
+    assert line in lab.shell("node2", "describe", "app").out
+    lab.shell("node1", "report", "/root/report.tar").ok()
+    lab.run("node1", "grep", "-q", line, "/root/report.tar").ok()
 
 
 def test_the_address_of_the_recipe_follows_a_unit_whose_condition_is_not_met(lab: HashelldLab):

@@ -104,7 +104,7 @@ def test_a_start_fails_if_the_program_ends_at_once(make: Make, kind: str, code: 
     ("kind", "more", "reason"),
     [
         ("oneshot", "RemainAfterExit=no", "needs RemainAfterExit=yes"),
-        ("simple", "ExecStart=\nExecStart=/bin/sh -c 'exit 3'", "(exit-code 3)"),
+        ("simple", "ExecStart=\nExecStart=/bin/sh -c 'exit 3'", "exited with status 3"),
         ("simple", "ExecStart=\nExecStart=/bin/sleep 0.4\nExecStartPost=/bin/sleep 0.8", ""),
         ("simple", "ExecStart=\nExecStart=/bin/sh -c 'while :; do :; done'\nRuntimeMaxSec=400ms", ""),
         ("forking", "PIDFile=\nGuessMainPID=no\nExecStart=\nExecStart=/bin/sh -c 'exit 1 &'", ""),
@@ -176,7 +176,7 @@ def test_a_stop_fails_if_the_program_outlives_it(make: Make, more: str):
     assert unit.stop(timeout_s=2).rc in (1, None)
     if more == "SendSIGKILL=no":
         unit.await_state("failed")
-        assert unit.probe() == (1, f"failed (failed), but processes of {unit.unit} still run")
+        assert unit.probe() == (1, f"the unit has failed, but processes of {unit.unit} still run")
     unit.host.run("kill", "-KILL", pid).ok()
     unit.assert_stops()
 
@@ -206,7 +206,7 @@ def test_what_a_unit_has_triggered_counts_as_part_of_it(make: Make, kind: str):
     assert unit.monitor() == (0, "")
     unit.assert_stops()
     unit.host.run("systemctl", "start", service).ok()
-    assert unit.probe() == (1, f"inactive (dead), but systemd still runs {service}")
+    assert unit.probe() == (1, f"the unit has stopped, but systemd still runs {service}")
     unit.assert_stops()
 
 

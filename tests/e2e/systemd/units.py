@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import subprocess
+import time
 from typing import NamedTuple
 
 import msgspec
 
+from hashelld.agents import systemd_journal
 from hashelld.agents.classes import interpret, invocation
 from hashelld.agents.kinds import SYSTEM_PATH
+from hashelld.core.lrm.results import local_result
 from tests.agents.build import NODE, Around, action
 from tests.labs.hosts.systemd import SystemdHost, entering
 from tests.labs.waiting import wait_until
@@ -77,6 +80,11 @@ class Unit:
     def monitor(self, expected_rc: int = 0) -> Answer:
         return self._call("monitor", LIMIT_S, interval_ms=1000, expected_rc=expected_rc)
 
+    def lines(self) -> tuple[str, ...]:
+        """What the journal says about the last operation."""
+        read = self.host.run(*systemd_journal.invocation(self._last_run).argv)
+        return systemd_journal.lines_of(self._last_run, read.ok().out)
+
     def show(self, name: str, unit: str = "") -> str:
         """A property of the unit, or of another one."""
         return self.host.run("systemctl", "show", "--value", "-p", name, unit or self.unit).ok().out.strip()
@@ -103,6 +111,7 @@ class Unit:
         ordered = action(f"systemd:{self.unit}", operation, interval_ms=interval_ms, expected_rc=expected_rc)
         ordered = msgspec.structs.replace(ordered, timeout_ms=int(timeout_s * 1000))
         called = invocation(ordered, NODE, Around())
+        begun = local_result(ordered, int(time.time() * 1000))
         done = subprocess.run(
             entering(self.host.pid, "timeout", str(timeout_s), *called.argv),
             env=called.environment | {"PATH": SYSTEM_PATH},
@@ -110,6 +119,8 @@ class Unit:
             text=True,
             check=False,
         )
+        result = msgspec.structs.replace(begun, ended_ms=int(time.time() * 1000))
+        self._last_run = systemd_journal.failed_run(ordered, result, done.stdout)
         if done.returncode == 124:
             return Answer(None)
         return Answer(*interpret(ordered, done.returncode, done.stdout, done.stderr))

@@ -288,6 +288,16 @@ def test_utilization_and_attributes() -> None:
         shell.run("node status-attr node1 show pingd")
 
 
+@pytest.mark.parametrize(
+    ("agent", "advice"),
+    [("systemd:nginx", "journalctl -u nginx.service"), ("@unit", "journalctl -u app.service"), ("lsb:x", "describe a")],
+)
+def test_only_ocf_agents_are_traced(agent: str, advice: str) -> None:
+    shell = Shell(f"rsc_template unit systemd:app\nprimitive a {agent}")
+    with pytest.raises(Refused, match=advice):
+        shell.run("resource trace a")
+
+
 def test_untrace_restores_the_configuration() -> None:
     shell = Shell()
     before = shell.client.cib

@@ -1,0 +1,68 @@
+"""The journal of a failed unit is read once, and nothing waits for it."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from hashelld.model.resource import Agent
+from tests.core.lrm.lrm_rig import VIP, Rig, act, watch
+
+
+UNIT = Agent("systemd", "", "app")
+ACTIVE = "ActiveState=active\n"
+KILLED = "ActiveState=failed\nResult=signal\nExitStatus=9\n"
+
+
+def entry(message: object) -> str:
+    return json.dumps({"__REALTIME_TIMESTAMP": "1", "MESSAGE": message}) + "\n"
+
+
+def words(rig: Rig) -> list[str]:
+    return [line for said in rig.lrm.last_words.of({VIP}) for line in said.lines]
+
+
+def fail_start(rig: Rig, rc: int | None = 1) -> Rig:
+    rig.order(act(agent=UNIT))
+    assert rig.end("vip_start", rc, stdout=KILLED) == ["vip-journal"]
+    return rig
+
+
+@pytest.mark.parametrize("rc", [1, None])
+def test_the_recovery_goes_on_while_the_journal_hangs(rc: int | None) -> None:
+    rig = fail_start(Rig(), rc)
+    assert rig.done[1].is_failed
+    rig.order(act("stop", agent=UNIT))
+    rig.end("vip_stop")
+    before = rig.lrm.status()
+    assert (rig.lrm.active(), rig.lrm.in_flight()) == (set(), ())
+    rig.end("vip-journal", None)
+    assert (rig.lrm.status(), words(rig)) == (before, [])
+
+
+def test_the_lines_are_cleaned_and_logged_but_stay_out_of_the_status() -> None:
+    rig = fail_start(Rig())
+    rig.end("vip-journal", stdout='cut"}\n' + entry(None) + entry([*b"\x1b[31mno\x1b[0m disk\x07"]) + entry("no disk"))
+    assert words(rig) == [note.fields["text"] for note in rig.said] == ["no disk"]
+    assert rig.done[1].reason == "killed by signal 9"
+    assert "no disk" not in repr(rig.lrm.status())
+
+
+def test_a_late_answer_is_not_taken_for_the_cause_of_the_next_failure() -> None:
+    rig = fail_start(fail_start(Rig()))
+    rig.end("vip-journal", stdout=entry("old"))
+    assert words(rig) == []
+
+
+def test_only_a_new_failure_of_a_monitor_is_read_and_its_lines_stay_until_the_next() -> None:
+    rig = Rig()
+    rig.order(watch(agent=UNIT))
+    for shown, begun in ((ACTIVE, []), (KILLED, ["vip-journal"]), (KILLED, []), (ACTIVE, [])):
+        assert rig.end("vip_monitor", stdout=shown) == begun
+        if begun:
+            rig.end("vip-journal", stdout=entry("panic"))
+        rig.at(rig.now + 20_000)
+    assert words(rig) == ["panic"]
+    rig.end("vip_monitor", stdout=KILLED)
+    assert words(rig) == []
