@@ -12,6 +12,7 @@ from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import EditRefused, Put, apply
 from hashelld.cib.properties import properties
 from hashelld.cib.references import names_in
+from hashelld.cib.relations import resources_in
 from hashelld.cib.resources import effective_agent, parents_of, stopped_by, template_of
 from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
@@ -134,10 +135,9 @@ def _called(item: Object) -> str:
 
 def _tickets(cib: Cib, connection: str) -> Iterator[str]:
     """All that runs on a remote node needs the ticket of its connection."""
-    tags = (one.id for one in cib.objects if isinstance(one, Tag) and connection in one.members)
-    names = {connection, *tags, *(one.id for one in parents_of(cib, connection))}
+    names = {connection, *(one.id for one in parents_of(cib, connection))}
     for one in cib.constraints:
-        if isinstance(one, TicketConstraint) and names & names_in(one):
+        if isinstance(one, TicketConstraint) and not names.isdisjoint(resources_in(cib, one)):
             yield f"what runs there no longer needs the ticket {one.ticket}: give these resources an rsc_ticket"
 
 

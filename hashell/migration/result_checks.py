@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import Final
 
 from hashell.migration.account import Account
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import containers_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.verify.configuration import verify
-from hashelld.model.constraint import Colocation, Order
 from hashelld.model.floating import address_parameter
 from hashelld.model.resource import Primitive, value_of
-from hashelld.model.score import INFINITY, parse_score
 from hashelld.model.wording import listed
 
 
@@ -42,21 +41,4 @@ def check_result(configuration: str, addresses: Mapping[str, tuple[str, ...]], a
 
 def _needing(cib: Cib, name: str) -> list[str]:
     """The outermost resources that have this one inside, or cannot start without it."""
-
-    def outermost(resource: str) -> str:
-        return (resource, *containers_of(cib, resource))[-1]
-
-    needs = [(outermost(user), outermost(needed)) for user, needed in _needs(cib)]
-    found = [outermost(name)]
-    for stopped in found:  # The list grows.
-        found += dict.fromkeys(user for user, needed in needs if needed == stopped and user not in found)
-    return found
-
-
-def _needs(cib: Cib) -> Iterator[tuple[str, str]]:
-    """Each resource with one that it needs, by a mandatory constraint between the two."""
-    for one in cib.objects:
-        if isinstance(one, Order) and one.first and one.then and one.kind in {None, "Mandatory"}:
-            yield one.then, one.first
-        elif isinstance(one, Colocation) and parse_score(one.score or "") == INFINITY:
-            yield one.resource or "", one.with_resource or ""
+    return list(dict.fromkeys((one, *containers_of(cib, one))[-1] for one in with_dependents(cib, [name])))

@@ -14,9 +14,9 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from hashell.planning.tickets import with_dependents
 from hashelld.cib.agents_values import DRBD_BAN
 from hashelld.cib.document import Cib
+from hashelld.cib.relations import has_effect, with_dependents
 from hashelld.cib.resources import (
     clone_of,
     copies_of,
@@ -92,7 +92,8 @@ def stale_copies(cib: Cib, nodes: Sequence[NodeView], now_ms: int = 0) -> tuple[
 def settling(view: ClusterView) -> frozenset[str]:
     """The clones whose agents are still rating the copies, while none is known to be behind; and what needs them."""
     found = (one for one in _all(view.cib, view.nodes, view.now_ms) if any(map(one.is_settling, one.unrated())))
-    return with_dependents(view.cib, {one.clone for one in found if all(copy.is_settling for copy in one.stale())})
+    clones = {one.clone for one in found if all(copy.is_settling for copy in one.stale())}
+    return frozenset(with_dependents(view.cib, clones, through=has_effect) if clones else ())
 
 
 def unconfirmed(view: ClusterView) -> Iterator[str]:

@@ -8,7 +8,7 @@ import msgspec
 
 from hashell.outcomes import TicketLine
 from hashell.views.times import local_time
-from hashelld.cib.document import Cib
+from hashelld.cib.relations import has_effect, resources_in, with_dependents
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import EXPIRED, UNCONFIRMED, ClusterView, TicketState
 from hashelld.model.constraint import TicketConstraint
@@ -105,28 +105,15 @@ def tickets_of(view: ClusterView, resource: str) -> tuple[TicketLine, ...]:
 
 def needing(view: ClusterView, line: TicketLine) -> frozenset[str]:
     """The resources that a constraint ties to a ticket, with their members."""
-    from hashell.views.graphs.dependencies import needs_of
-
-    named = [need.resource for need in needs_of(view.cib) if need.needed == f"ticket {line.ticket}"]
+    constraints = (one for one in view.cib.constraints if isinstance(one, TicketConstraint))
+    named = [name for one in constraints if one.ticket == line.ticket for name in resources_in(view.cib, one)]
     return frozenset(part for name in named for part in (name, *members_of(view.cib, name)))
 
 
 def depending(view: ClusterView, tickets: Iterable[TicketLine]) -> frozenset[str]:
     """The resources that need one of the tickets that the site cannot use, also through others, however loosely."""
-    return with_dependents(view.cib, (name for one in tickets if not one.is_usable for name in needing(view, one)))
-
-
-def with_dependents(cib: Cib, names: Iterable[str]) -> frozenset[str]:
-    """These resources and all that need them, however loosely, with their members."""
-    found = {part for name in names for part in (name, *members_of(cib, name))}
-    if not found:
-        return frozenset()
-    from hashell.views.graphs.dependencies import needs_of
-
-    needs = tuple(needs_of(cib))
-    while more := {need.resource for need in needs if need.needed in found} - found:
-        found |= {part for name in more for part in (name, *members_of(cib, name))}
-    return frozenset(found)
+    named = [name for one in tickets if not one.is_usable for name in needing(view, one)]
+    return frozenset(with_dependents(view.cib, named, through=has_effect))
 
 
 def waiting_in(view: ClusterView) -> Waiting:

@@ -141,7 +141,7 @@ def relations_in(cib: Cib, source: Group | Order | Colocation) -> Iterator[Relat
     """The relations of one group or constraint."""
     if isinstance(source, Group):
         is_collocated = parse_boolean(value_of(source.meta, "collocated") or "") is not False
-        for later, earlier in _neighbours(source.members):
+        for later, earlier in _neighbours(tuple(dict.fromkeys(source.members))):
             if is_collocated:
                 yield With(source, later, earlier)
             if is_ordered(source):

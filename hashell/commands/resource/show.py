@@ -15,10 +15,8 @@ from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
-from hashelld.cib.moves import node_of
-from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.resources import members_of
 from hashelld.io.plans.effort import bounded
-from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import without_number
 from hashelld.model.resource import (
     Template,
@@ -101,26 +99,15 @@ def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None =
 def resource_constraints(session: Session, resource: ResourceRef) -> Outcome:
     """List the constraints that concern a resource.
 
-    Those of its groups and clones are included.
+    Those of its groups and clones are included, and those that name it by a set, tag, template or pattern.
     """
+    from hashell.configuration.concerning import constraint_rows
+
     cib = session.cib()
     resource_of(cib, resource)
-    names = {resource, *containers_of(cib, resource)}
-    rows = []
-    for found in cib.constraints:
-        match found:
-            case Location() if found.resource in names:
-                where = f"on {node_of(found)}" if node_of(found) else "by its rules"
-                rows.append((found.id, "location", found.score or "", f"{found.resource} {where}"))
-            case Colocation() if names & {found.resource, found.with_resource}:
-                what = f"{found.resource} with {found.with_resource}"
-                rows.append((found.id, "colocation", found.score or "0", what))
-            case Order() if names & {found.first, found.then}:
-                rows.append((found.id, "order", found.kind or "Mandatory", f"{found.first} before {found.then}"))
-            case _:
-                continue
+    rows = tuple(constraint_rows(cib, resource))
     note = "" if rows else f"No constraints concern {resource}."
-    return Table(columns=("id", "kind", "strength", "what"), rows=tuple(rows), note=note)
+    return Table(columns=("id", "kind", "strength", "what"), rows=rows, note=note)
 
 
 @command("resource", "operations", examples=("resource operations web", "resource operations web node1"))

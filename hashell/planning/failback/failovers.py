@@ -21,6 +21,7 @@ from hashell.views.redaction.free_text import heard_incidents
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, touched
 from hashelld.cib.moves import is_move
+from hashelld.cib.relations import orders_of
 from hashelld.cib.resources import containers_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location, Order
@@ -259,11 +260,7 @@ class Failovers:
 
 def _restarts_with_another(cib: Cib, names: set[str]) -> bool:
     """Is it ordered after another resource? Then a start may also have been a restart on the same node."""
-    orders = (one for one in cib.constraints if isinstance(one, Order))
-    return any(
-        one.then in names or not names.isdisjoint([name for each in one.sets for name in each.members][1:])
-        for one in orders
-    )
+    return any(isinstance(one.source, Order) and not names.isdisjoint(one.resources) for one in orders_of(cib))
 
 
 def _is_about(entry: HistoryEntry, names: set[str]) -> bool:

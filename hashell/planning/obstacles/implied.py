@@ -11,12 +11,13 @@ from hashell.session.goals import Goal, Want
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.moves import is_for_promoted, is_move, node_of
+from hashelld.cib.relations import resources_in
 from hashelld.cib.resources import containers_of, is_promotable, members_of
 from hashelld.forecast.course import essence_of
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, Tag, pairs_of, value_of
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, pairs_of, value_of
 from hashelld.model.score import INFINITY, parse_score
 from hashelld.policy.state.stages import STAGES, Stage
 
@@ -118,10 +119,8 @@ def _score(location: Location) -> int:
 
 
 def _located(cib: Cib, location: Location) -> Iterator[str]:
-    """The resources of a configuration that a location names, also by a set or a tag."""
-    for name in (location.resource or "", *(name for one in location.sets for name in one.members)):
-        names = found.members if isinstance(found := cib.find(name), Tag) else (name,)
-        yield from (one for one in names if isinstance(cib.find(one), _Runnable))
+    """The resources of a configuration that a location names, also by a set, tag or template."""
+    return (name for name in resources_in(cib, location) if isinstance(cib.find(name), _Runnable))
 
 
 def _of_colocation(new: Colocation) -> Iterator[Goal]:

@@ -20,12 +20,13 @@ from hashell.planning.obstacles.state import State
 from hashell.planning.tickets import ticket_lines
 from hashell.session.goals import Goal, Want
 from hashell.session.intent import Intent
-from hashell.views.graphs.dependencies import needs_of
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.holds import CONSTRAINT
 from hashelld.cib.moves import is_ban, is_move, moves_of, node_of
 from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, STOP_ALL, STOP_REMOVED
+from hashelld.cib.references import children_of
+from hashelld.cib.relations import has_effect, reached, relations_of
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView, Event
 from hashelld.model.constraint import Colocation, Location
@@ -94,19 +95,10 @@ def _related(state: State, goal: Goal) -> Collection[str]:
     cib = state.situation.cib
     if not goal.resource and goal.want is not Want.NODE_EMPTY:
         return {one.id for one in cib.resources}
-    near: dict[str, list[str]] = {}
-    for need in needs_of(cib):
-        near.setdefault(need.resource, []).append(need.needed)
-        near.setdefault(need.needed, []).append(need.resource)
-    found = set[str]()
-    waiting: list[str] = (
-        [goal.resource] if goal.resource else [one.id for one in cib.resources if goal.node in state.nodes(one.id)]
-    )
-    while waiting:
-        if (name := waiting.pop()) not in found:
-            found.add(name)
-            waiting += (*near.get(name, ()), *members_of(cib, name), *containers_of(cib, name))
-    return found
+    links = [(one.resources, one.needed) for one in relations_of(cib) if has_effect(one)]
+    links += [((one.id,), children_of(one)) for one in cib.resources]
+    names = [goal.resource] if goal.resource else [one.id for one in cib.resources if goal.node in state.nodes(one.id)]
+    return set(reached(cib, names, (*links, *((target, origin) for origin, target in links))))
 
 
 def _configured(cib: Cib, goal: Goal, related: Collection[str]) -> Iterator[Suspect]:

@@ -9,9 +9,9 @@ from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.recovery import Recovery
 from hashell.planning.stale_copies import StaleCopy
 from hashelld.cib.moves import is_move
-from hashelld.model.constraint import Location, Order
+from hashelld.cib.relations import with_needed
+from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId
-from hashelld.model.score import INFINITY
 from hashelld.policy.placing.location_scores import is_threshold_reached
 from hashelld.policy.reasons.cannot_run import Objections
 from hashelld.policy.reasons.promotion import why_unpromoted
@@ -126,15 +126,15 @@ class Causes:
 
 def _needed(situation: Situation, top: Item) -> list[Item]:
     """The primitives of a service, then those of the services that it must run with or after."""
-    services = [top]
-    orders = (one for one in situation.cib.constraints if isinstance(one, Order) and one.kind in (None, "Mandatory"))
-    pairs = [(situation.named(one.first or ""), situation.named(one.then or "")) for one in orders]
-    for service in services:
-        inside = (service, *service.children, *service.primitives())
-        primaries = (tie.primary.top for item in inside for tie in item.ties_with if tie.score >= INFINITY)
-        firsts = (first.top for first, then in pairs if first is not None and then is not None and then.top is service)
-        services += [one for one in dict.fromkeys((*primaries, *firsts)) if one not in services]
-    return [item for service in services for item in service.primitives()]
+    services = {top.id: top}
+    added = [top]
+    while added:  # A whole service counts if one of its members is needed, and the others may need more.
+        needed = [situation.named(name) for name in with_needed(situation.cib, [one.id for one in added])]
+        needed += [item.container for one in added for item in one.primitives()]
+        new = {item.top.id: item.top for item in needed if item is not None and item.top.id not in services}
+        services |= new
+        added = list(new.values())
+    return [item for service in services.values() for item in service.primitives()]
 
 
 def _forbidding(situation: Situation, item: Item, node: Node) -> Iterator[Location]:

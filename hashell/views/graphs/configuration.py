@@ -12,8 +12,9 @@ from msgspec.structs import replace
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_object
+from hashelld.cib.relations import relations_in
 from hashelld.cib.resources import is_device, members_of
-from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
+from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Tag, Template, value_of
 from hashelld.model.secrecy.values import masked
@@ -108,14 +109,13 @@ class _Graph:
                     )
             case Colocation():
                 kind, style = ("apart", _APART) if (constraint.score or "").startswith("-") else ("with", _WITH)
-                for one, other in _pairs(constraint.sets, constraint.resource, constraint.with_resource):
-                    ends = {**style, "dir": "none"} if constraint.sets else style
+                for one, other in _pairs(constraint):
                     tail, head = self._end(one), self._end(other)
-                    yield Line(tail=tail, head=head, label=_score(constraint.score or "0"), style=ends, kind=kind)
+                    yield Line(tail=tail, head=head, label=_score(constraint.score or "0"), style=style, kind=kind)
             case Order():
                 is_mandatory = (constraint.kind or "Mandatory") == "Mandatory"
                 kind, style = ("order", _ORDER) if is_mandatory else ("optional", _OPTIONAL)
-                for one, other in _pairs(constraint.sets, constraint.first, constraint.then):
+                for other, one in _pairs(constraint):
                     tail, head = self._end(one), self._end(other)
                     yield Line(tail=tail, head=head, label=_manner(constraint), style=style, kind=kind)
 
@@ -271,17 +271,10 @@ def _named(constraint: Location | TicketConstraint, name: str | None) -> list[st
     return [f"pattern {constraint.pattern}"] if isinstance(constraint, Location) and constraint.pattern else []
 
 
-def _pairs(sets: tuple[ResourceSet, ...], one: str | None, other: str | None) -> Iterator[tuple[str, str]]:
-    """The pairs of a constraint: neighbours in sequential sets, and between sets that are not, every combination."""
-    if one is not None and other is not None:
-        yield one, other
-    for found in sets:
-        if found.sequential is not False:
-            yield from pairwise(found.members)
-    for before, behind in pairwise(sets):
-        last = before.members if before.sequential is False else before.members[-1:]
-        first = behind.members if behind.sequential is False else behind.members[:1]
-        yield from product(last, first)
+def _pairs(constraint: Colocation | Order) -> Iterator[tuple[str, str]]:
+    """Each name with one that it needs. Tags and templates have spots of their own, so they are not looked up."""
+    for relation in relations_in(Cib(), constraint):
+        yield from product(relation.resources, relation.needed)
 
 
 def _score(text: str | None) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from itertools import combinations, pairwise, product
+from itertools import product
 from typing import Final
 
 import msgspec
@@ -11,14 +11,12 @@ from msgspec.structs import replace
 
 from hashell.outcomes import Branch
 from hashelld.cib.document import Cib
+from hashelld.cib.relations import After, OrderKind, With, has_effect, relations_of, resources_in
 from hashelld.cib.resources import containers_of, members_of, resource_names_of
-from hashelld.model.constraint import Colocation, Order, ResourceSet, TicketConstraint
-from hashelld.model.ids import ResourceId
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Group, Primitive, Tag, Template, value_of
+from hashelld.model.constraint import TicketConstraint
+from hashelld.model.resource import Group
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import listed
-from hashelld.policy.settings import score_of
 
 
 DEPTH_MAX: Final = 6
@@ -116,49 +114,21 @@ def _relation(needs: Iterable[Need]) -> str:
 
 
 def needs_of(cib: Cib) -> Iterator[Need]:
-    """All direct needs. Sets, tags and templates are read as the policy engine reads them."""
-    for group in cib.resources:
-        if isinstance(group, Group):
-            ways = (("collocated", f"runs with {_OTHER}"), ("ordered", f"starts after {_OTHER}"))
-            words = [text for option, text in ways if parse_boolean(value_of(group.meta, option) or "") is not False]
-            yield from (Need(then, first, text) for first, then in pairwise(group.members) for text in words)
+    """All direct needs, in words."""
+    for one in filter(has_effect, relations_of(cib)):
+        words = _after(one) if isinstance(one, After) else _with(one)
+        source = "" if isinstance(one.source, Group) else one.source.id
+        yield from (Need(name, needed, words, source) for name, needed in product(one.resources, one.needed))
     for constraint in cib.constraints:
-        match constraint:
-            case Colocation():
-                yield from _of_colocation(cib, constraint)
-            case Order():
-                yield from _of_order(cib, constraint)
-            case TicketConstraint():
-                named = [constraint.resource or "", *(name for one in constraint.sets for name in one.members)]
-                ticket = f"ticket {constraint.ticket}"
-                yield from (Need(name, ticket, f"needs {_OTHER}", constraint.id) for name in _resources(cib, named))
-            case _:
-                continue
+        if isinstance(constraint, TicketConstraint):
+            ticket = f"ticket {constraint.ticket}"
+            yield from (Need(name, ticket, f"needs {_OTHER}", constraint.id) for name in resources_in(cib, constraint))
 
 
-def _of_colocation(cib: Cib, colocation: Colocation) -> Iterator[Need]:
-    if all(
-        isinstance(cib.find(name or ""), Tag | Template) for name in (colocation.resource, colocation.with_resource)
-    ):
-        return  # It does not say which resources belong together, and has no effect.
-    sets = [_opened(cib, one) for one in colocation.sets] or [
-        _opened(cib, ResourceSet(members=(name or ResourceId(""),), sequential=False, role=role))
-        for name, role in ((colocation.resource, colocation.role), (colocation.with_resource, colocation.with_role))
-    ]
-    score = score_of(colocation.score, 0)
-    for one in sets:
-        inner = score if one.score is None else score_of(one.score, 0)
-        if inner and one.sequential is not False:
-            pairs = pairwise(one.members) if inner > 0 else combinations(one.members, 2)
-            yield from (Need(then, first, _with(inner, one, one), colocation.id) for first, then in pairs)
-    for left, right in pairwise(sets) if score else ():
-        for name, needed in product(_first(left), _last(right)):
-            yield Need(name, needed, _with(score, left, right), colocation.id)
-
-
-def _with(score: int, dependent: ResourceSet, primary: ResourceSet) -> str:
-    verb = {"promoted": "be promoted", "master": "be promoted"}.get((dependent.role or "").lower(), "run")
-    role = (primary.role or "started").lower()
+def _with(relation: With) -> str:
+    score = relation.score
+    verb = {"promoted": "be promoted", "master": "be promoted"}.get((relation.role or "").lower(), "run")
+    role = (relation.needed_role or "started").lower()
     other = _OTHER if role == "started" else f"{_OTHER} ({role})"
     if abs(score) < INFINITY:
         return f"prefers {'not ' if score < 0 else ''}to {verb} with {other} (score {format_score(score)})"
@@ -167,50 +137,12 @@ def _with(score: int, dependent: ResourceSet, primary: ResourceSet) -> str:
     return f"{'runs' if verb == 'run' else 'is promoted'} with {other}"
 
 
-def _of_order(cib: Cib, order: Order) -> Iterator[Need]:
-    ends = ((order.first, order.first_action), (order.then, order.then_action or order.first_action))
-    sets = [_opened(cib, one) for one in order.sets] or [
-        _opened(cib, ResourceSet(members=(name or ResourceId(""),), sequential=False, action=action))
-        for name, action in ends
-    ]
-    for one in sets:
-        for first, then in pairwise(one.members) if one.sequential is not False else ():
-            yield Need(then, first, _after(one.kind or order.kind, one, one), order.id)
-    for before, behind in pairwise(sets):
-        for needed, name in product(_last(before), _first(behind)):
-            yield Need(name, needed, _after(order.kind, before, behind), order.id)
-
-
-def _after(kind: str | None, first: ResourceSet, then: ResourceSet) -> str:
-    waited, does = (_DOES.get((one.action or "start").lower(), one.action) for one in (first, then))
-    if (kind or "").lower() == "serialize":
+def _after(relation: After) -> str:
+    waited, does = (_DOES.get(action, action) for action in (relation.needed_action, relation.action))
+    if relation.kind is OrderKind.SERIALIZE:
         return f"never starts or stops together with {_OTHER}"
     remarks = (
-        " (optional)" if (kind or "").lower() == "optional" else "",
-        " (or another of its set)" if first.require_all is False else "",
+        " (optional)" if relation.kind is OrderKind.OPTIONAL else "",
+        " (or another of its set)" if relation.is_one_enough else "",
     )
     return f"{does} after {_OTHER}{'' if waited == does == 'starts' else f' {waited}'}{''.join(remarks)}"
-
-
-def _first(one: ResourceSet) -> tuple[str, ...]:
-    return one.members if one.sequential is False else one.members[:1]
-
-
-def _last(one: ResourceSet) -> tuple[str, ...]:
-    return one.members if one.sequential is False else one.members[-1:]
-
-
-def _opened(cib: Cib, one: ResourceSet) -> ResourceSet:
-    return replace(one, members=tuple(map(ResourceId, _resources(cib, one.members))))
-
-
-def _resources(cib: Cib, names: Iterable[str]) -> Iterator[str]:
-    """The names, with the resources of tags and templates in their place."""
-    for name in filter(None, names):
-        match cib.find(name):
-            case Tag(members=members):
-                yield from members
-            case Template():
-                yield from (one.id for one in cib.resources if isinstance(one, Primitive) and one.template == name)
-            case _:
-                yield name

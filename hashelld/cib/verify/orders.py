@@ -3,70 +3,108 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import pairwise, product
+from itertools import pairwise
+from typing import NamedTuple
 
-from hashelld.cib.document import Object
+from hashelld.cib.document import Cib
+from hashelld.cib.relations import Names, OrderKind, orders_of
 from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.constraint import Order
 from hashelld.model.resource import Group
 
 
-Step = tuple[str, str]
-"""A resource and an action."""
-_START = "start"
+class _Step(NamedTuple):
+    resource: str
+    action: str
+
+
+class _Steps(NamedTuple):
+    """One side of an order. It stands between the single steps, so that two lists need no edge for each pair."""
+
+    resources: Names
+    action: str
+    is_first: bool
+
+
+_Vertex = _Step | int
+"""A step, or the number of a `_Steps`: a long list is slow to look up."""
+_Graph = dict[_Vertex, dict[_Vertex, Order | Group | None]]
+"""What waits for each vertex. The edge between two sides has its order or group."""
 
 
 def check_order_loops(verifier: Verifier) -> None:
     """Object if mandatory orders and groups together form a loop."""
-    later: dict[Step, list[tuple[Step, Object]]] = {}
-    for found in verifier.cib.objects:
-        for before, after in _pairs(found):
-            if before == after:
-                continue  # Another check reports this.
-            later.setdefault(before, []).append((after, found))
-    done: set[Step] = set()
-    for first in list(later):
-        if first not in done:
-            _walk(verifier, later, first, done)
+    for source, loop in _loops(verifier.cib):
+        steps = ", then ".join(f"{step.action} {step.resource}" for step in loop)
+        hint = "remove one of the orders, or make it Optional"
+        verifier.objection(source, "order-loop", f"{source.id} closes a loop: {steps}", loop[0].resource, hint)
 
 
-def _walk(verifier: Verifier, later: dict[Step, list[tuple[Step, Object]]], first: Step, done: set[Step]) -> None:
-    """Follow all orders from a step. There is no recursion, because chains can be long."""
-    path: dict[Step, None] = {first: None}
-    trail = [iter(later.get(first, ()))]
-    while trail:
-        following = next(trail[-1], None)
-        if following is None:
-            trail.pop()
-            done.add(path.popitem()[0])
+def closing_old_loops(before: Cib, after: Cib) -> set[str]:
+    """The orders and groups that are objected to in `after` for a loop that `before` had, too.
+
+    Messages cannot tell that: they depend on where the search enters the loop.
+    """
+
+    def waited(first: _Step, then: _Step) -> bool:
+        old = before.derived(_graph)
+        return any(then in old[thens] for firsts in old.get(first, ()) for thens in old[firsts])
+
+    return {source.id for source, loop in _loops(after) if all(waited(*pair) for pair in pairwise(loop))}
+
+
+def _graph(cib: Cib) -> _Graph:
+    graph: _Graph = {}
+    numbers: dict[_Steps, int] = {}
+
+    def vertex_of(side: _Steps) -> int:
+        if side not in numbers:
+            number = numbers[side] = len(numbers)
+            for name in side.resources:
+                step = _Step(name, side.action)
+                if side.is_first:
+                    graph.setdefault(step, {})[number] = None
+                else:
+                    graph.setdefault(number, {})[step] = None
+        return numbers[side]
+
+    for one in orders_of(cib):
+        is_temporary = isinstance(one.source, Order) and bool(one.source.lifetime)
+        if one.kind is OrderKind.MANDATORY and not one.is_one_enough and not is_temporary:
+            firsts = vertex_of(_Steps(one.needed, one.needed_action, is_first=True))
+            thens = vertex_of(_Steps(one.resources, one.action, is_first=False))
+            graph.setdefault(firsts, {}).setdefault(thens, one.source)
+    return graph
+
+
+def _loops(cib: Cib) -> Iterator[tuple[Order | Group, list[_Step]]]:
+    """One loop for each order or group that closes any. There is no recursion, because chains can be long."""
+    graph = _graph(cib)
+    done: set[_Vertex] = set()
+    reported: set[str] = set()
+    for start, edges in graph.items():
+        if start in done:
             continue
-        step, order = following
-        if step in path:
-            loop = [*list(path)[list(path).index(step) :], step]
-            steps = ", then ".join(f"{action} {resource}" for resource, action in loop)
-            message = f"{order.id} closes a loop: {steps}"
-            verifier.objection(order, "order-loop", message, step[0], "remove one of the orders, or make it Optional")
-        elif step not in done:
-            path[step] = None
-            trail.append(iter(later.get(step, ())))
+        path: dict[_Vertex, Order | Group | None] = {start: None}  # Each with the latest source on the way to it.
+        trail = [(start, iter(edges))]
+        while trail:
+            vertex, waiting = trail[-1]
+            following = next(waiting, None)
+            if following is None:
+                trail.pop()
+                done.add(path.popitem()[0])
+                continue
+            source = graph[vertex][following] or path[vertex]
+            if following in path:
+                assert source is not None
+                if source.id not in reported:
+                    reported.add(source.id)
+                    yield source, _loop_from(following, list(path))
+            elif following not in done:
+                path[following] = source
+                trail.append((following, iter(graph.get(following, ()))))
 
 
-def _pairs(item: Object) -> Iterator[tuple[Step, Step]]:
-    """Pairs of steps: the first must be done before the second."""
-    if isinstance(item, Group):
-        yield from pairwise((member, _START) for member in item.members)
-    if not isinstance(item, Order) or item.kind not in (None, "Mandatory"):
-        return
-    if item.first is not None and item.then is not None:
-        first = (item.first, item.first_action or _START)
-        yield first, (item.then, item.then_action or item.first_action or _START)
-        return
-    before: tuple[Step, ...] = ()
-    for one in item.sets:
-        steps = tuple((member, one.action or _START) for member in one.members)
-        is_sequence = one.sequential is not False
-        if is_sequence:
-            yield from pairwise(steps)
-        yield from product(before, steps[:1] if is_sequence else steps)
-        # With require-all=false any member is enough, so no particular one must come first.
-        before = () if one.require_all is False else steps[-1:] if is_sequence else steps
+def _loop_from(vertex: _Vertex, path: list[_Vertex]) -> list[_Step]:
+    steps = [one for one in path[path.index(vertex) :] if isinstance(one, _Step)]
+    return [*steps, steps[0]]

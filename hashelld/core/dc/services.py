@@ -14,8 +14,8 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.relations import With, relations_of
 from hashelld.cib.resources import effective_agent, is_device, is_promotable, parents_of, promoted_max_of
-from hashelld.model.constraint import Colocation
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Bundle, Clone, Primitive, value_of
@@ -148,9 +148,7 @@ class Ignoring:
 
 def keeps_apart(cib: Cib) -> bool:
     """Does a colocation keep resources apart? Then a start may be wrong because of one that is not probed yet."""
-    colocations = [found for found in cib.constraints if isinstance(found, Colocation)]
-    scores = [found.score for found in colocations] + [one.score for found in colocations for one in found.sets]
-    return any((score or "").strip().startswith("-") for score in scores)
+    return any(isinstance(one, With) and one.score < 0 for one in relations_of(cib))
 
 
 def change_by(result: ActionResult, *, is_promotable: bool) -> Change:

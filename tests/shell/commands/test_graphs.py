@@ -196,7 +196,7 @@ def test_a_configuration_as_a_drawing():
         '"d" -> "node n2" [label="-inf", color="red3", fontcolor="red3", arrowhead="tee"]',
         '"both" -> "ticket T"',
         '"d" -> "e" [label="Optional", color="blue3", style="dotted"]',
-        '"d" -> "e" [label="inf", color="darkgreen", style="dashed", dir="none"]',
+        '"e" -> "d" [label="inf", color="darkgreen", style="dashed"]',
     ):
         assert said in dot, dot
 
