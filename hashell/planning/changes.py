@@ -11,6 +11,7 @@ from hashell.outcomes import Change, Planned
 from hashelld.forecast.course import Placement
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
+from hashelld.model.history import STARTS
 from hashelld.policy.graph import Transition
 
 
@@ -42,7 +43,7 @@ class _Work:
 
     @property
     def arrives(self) -> bool:
-        return bool(self.operations & {"start", "migrate_from"}) and not self.operations & {"stop", "migrate_to"}
+        return bool(self.operations & STARTS) and not self.operations & {"stop", "migrate_to"}
 
     @property
     def leaves(self) -> bool:

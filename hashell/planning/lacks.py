@@ -10,7 +10,7 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OpStatus
+from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, STARTS, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
 from hashelld.model.wording import by_count, shortened
@@ -138,7 +138,7 @@ class Lacks:
         if action.kind is not ActionKind.RESOURCE or action.operation == "notify":
             return None
         found = self.of(action.node or "", action.resource or "")
-        if found is None or action.operation in ("start", "migrate_from"):
+        if found is None or action.operation in STARTS:
             return found
         is_device = action.agent is not None and action.agent.standard == "stonith"
         return found if found.is_uncallable and not is_device else None

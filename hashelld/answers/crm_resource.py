@@ -15,7 +15,7 @@ from hashelld.answers.roles import failed_role, shown_role
 from hashelld.answers.times import moment
 from hashelld.cib.xml.tree import Element
 from hashelld.cib.xml.write_status import written_rc
-from hashelld.model.history import ActionResult, OpStatus
+from hashelld.model.history import STARTS, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
@@ -91,7 +91,7 @@ def _operations(situation: Situation, options: Options) -> Iterator[tuple[Item, 
 
 def _last_start(results: Sequence[ActionResult]) -> int:
     """The call that started the resource last: what came before is not part of its present run."""
-    return max((one.call for one in results if one.operation in ("start", "migrate_from")), default=0)
+    return max((one.call for one in results if one.operation in STARTS), default=0)
 
 
 def _line(item: Item, node: NodeId, result: ActionResult) -> str:

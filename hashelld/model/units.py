@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
+from hashelld.model.resource import Agent
+
 
 UNIT_SUFFIXES: Final = (
     ".service", ".socket", ".target", ".mount", ".automount", ".swap", ".timer", ".path", ".device", ".slice",
@@ -57,3 +59,8 @@ def unit_files(name: str) -> tuple[str, ...]:
 def is_listed(name: str, listed: Collection[str]) -> bool:
     """Is the unit, or its template, among these short names?"""
     return any(short_name(file) in listed for file in unit_files(name))
+
+
+def may_be_unit(agent: Agent | None) -> bool:
+    """Is it of a class that runs units? Only a node can tell whether a `service` is an init script instead."""
+    return agent is not None and agent.standard in UNIT_CLASSES

@@ -20,9 +20,9 @@ from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Agent, Primitive, Template
+from hashelld.model.resource import Primitive, Template
 from hashelld.model.rule import AttributeTest
-from hashelld.model.units import UNIT_CLASSES
+from hashelld.model.units import may_be_unit
 from hashelld.policy.ordering.link_steps import DOWN
 from hashelld.policy.ordering.steps import Graph, Step
 from hashelld.policy.placing.location_scores import is_threshold_reached
@@ -55,7 +55,7 @@ class Recoveries(msgspec.Struct, frozen=True, omit_defaults=True):
 def recoveries_in(situation: Situation, graph: Graph) -> Recoveries:
     """The recoveries of a plan. They are not followed on Pacemaker, or in a cluster without units."""
     view = situation.view
-    has_units = view.cib.derived(_has_units) or any(_is_unit(item.agent) for item in situation.items)
+    has_units = view.cib.derived(_has_units) or any(may_be_unit(item.agent) for item in situation.items)
     if view.feature_set or not has_units:
         return Recoveries()
     troubled = {item for item in situation.primitives() if any(_is_troubled(situation, item, at) for at in item.active)}
@@ -80,16 +80,12 @@ def recoveries_in(situation: Situation, graph: Graph) -> Recoveries:
     return Recoveries(tuple(sorted(owed)), tuple(sorted(stops)))
 
 
-def _is_unit(agent: Agent | None) -> bool:
-    return agent is not None and agent.standard in UNIT_CLASSES
-
-
 def _runs_unit(item: Item, at: int) -> bool:
-    return _is_unit(item.agent) or _is_unit(item.last_agents.get(at))
+    return may_be_unit(item.agent) or may_be_unit(item.last_agents.get(at))
 
 
 def _has_units(cib: Cib) -> bool:
-    return any(isinstance(one, Primitive | Template) and _is_unit(one.agent) for one in cib.resources)
+    return any(isinstance(one, Primitive | Template) and may_be_unit(one.agent) for one in cib.resources)
 
 
 def _is_troubled(situation: Situation, item: Item, at: int) -> bool:

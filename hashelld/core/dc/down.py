@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView, Unmanaged
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -23,9 +24,9 @@ class Down:
 
     def shown(self, view: ClusterView) -> ClusterView:
         """The view with `down` and `lost`. Call it before each plan."""
-        configured = {one.id for one in view.cib.resources if isinstance(one, Primitive)}
+        configured = view.cib.derived(_primitives)
         if self._homes is None:
-            self._homes, self._lost = dict.fromkeys(configured), configured
+            self._homes, self._lost = dict.fromkeys(configured), set(configured)
         started = [(without_number(name), node.node) for node in view.nodes for name in node.status.started]
         away = {node.node for node in view.nodes if not node.online}
         running = {name: node for name, node in started if node not in away}
@@ -39,6 +40,10 @@ class Down:
     def on_plan(self, unmanaged: Unmanaged) -> None:
         """People may start an unmanaged resource by hand, so its loss no longer shows that it is down."""
         self._lost.difference_update(map(without_number, unmanaged.resources))
+
+
+def _primitives(cib: Cib) -> frozenset[ResourceId]:
+    return frozenset(one.id for one in cib.resources if isinstance(one, Primitive))
 
 
 def _found_dead(view: ClusterView, ended: dict[ResourceId, NodeId]) -> set[ResourceId]:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hashelld.cib.view import ClusterView
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.history import STARTS
 from hashelld.model.secret import referred
 from hashelld.model.unasked import MARKS, TRIAL
 from hashelld.policy.graph import Transition
@@ -19,7 +20,7 @@ from hashelld.policy.graph import Transition
 def with_trials(transition: Transition, view: ClusterView) -> Transition:
     """The transition with the trials at its end, so that all other actions keep their indexes."""
     actions = list(transition.actions)
-    starts = [one for one in actions if one.operation in ("start", "migrate_from") and _has_secrets(one)]
+    starts = [one for one in actions if one.operation in STARTS and _has_secrets(one)]
     if not starts:
         return transition
     marked = {(node.node, r.resource) for node in view.nodes for r in node.status.operations if r.operation in MARKS}

@@ -320,7 +320,7 @@ class Lrm(Schedule):
 
     def _unwatch(self, resource: ResourceId) -> None:
         """A monitor is cancelled: for a demote, or because people may now restart the resource by hand."""
-        if not self._is_unmanaged(resource) and resource in self.started.promoted():
+        if not self._is_unmanaged(resource) and self.started.is_promoted(resource):
             self.watches.await_answer(resource)
         else:
             self._out += self.watches.forget(resource, keeps_name=self._unasked.is_held(resource))

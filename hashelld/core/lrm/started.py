@@ -83,6 +83,10 @@ class Started:
         """The instances that are promoted, or may be."""
         return frozenset(name for name, record in self._records.items() if record.is_promoted)
 
+    def is_promoted(self, resource: ResourceId) -> bool:
+        """Is it among those?"""
+        return resource in self._records and self._records[resource].is_promoted
+
     def probes(self, node: NodeId) -> list[Action]:
         """The probes of what only an earlier daemon has seen. They get agent and parameters when they begin."""
         probe = Action(kind=ActionKind.RESOURCE, node=node, operation="monitor", expected_rc=OCF_NOT_RUNNING)

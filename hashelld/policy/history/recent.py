@@ -8,7 +8,7 @@ from typing import Final
 from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, PROVEN_MS, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.unasked import NO_PROCESS, NO_SYSTEMD
-from hashelld.model.units import UNIT_CLASSES
+from hashelld.model.units import may_be_unit
 from hashelld.policy.history.fail_counts import PAST_MS
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.node import Node
@@ -65,7 +65,8 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     is_looping = any(one.in_a_row and one.resource == first.history_id for one in counts)
     moments = [one.ended_ms for one in failed if is_looping or not one.interval_ms]  # After one crash, it may work.
     fenced_ms = 0 if node.view is None else node.view.fenced_for.get(without_number(first.history_id), 0)
-    if fenced_ms and (failed or not _has_lasted(situation, [one for one in results if one.call == begun])):
+    start = next((one for one in results if one.call == begun), None)
+    if fenced_ms and (failed or start is None or not _has_lasted(situation, start)):
         moments.append(fenced_ms)
     failed_ms = max(moments, default=0)
     if not failed_ms or worked_ms >= failed_ms + PROVEN_MS or situation.now_ms > failed_ms + JUST_FAILED_MS:
@@ -74,18 +75,17 @@ def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked
     return True
 
 
-def _has_lasted(situation: Situation, starts: list[ActionResult]) -> bool:
+def _has_lasted(situation: Situation, start: ActionResult) -> bool:
     """Was the start long enough ago? Its success alone says little: the first monitor may fail again."""
-    for one in starts:
-        if situation.now_ms >= one.ended_ms + PROVEN_MS:
-            return True
-        situation.wake_at(one.ended_ms + PROVEN_MS + PAST_MS)
+    if situation.now_ms >= start.ended_ms + PROVEN_MS:
+        return True
+    situation.wake_at(start.ended_ms + PROVEN_MS + PAST_MS)
     return False
 
 
 def _is_too_sick(node: Node, item: Item) -> bool:
     """Does the mark of any resource show that the node could not start this one either?"""
-    is_unit = item.agent is not None and item.agent.standard in UNIT_CLASSES
+    is_unit = may_be_unit(item.agent)
     return any(mark.cause == NO_PROCESS or (is_unit and mark.cause == NO_SYSTEMD) for _, mark in node.unasked.values())
 
 

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashelld.cib.document import OP_DEFAULTS
 from hashelld.model.resource import Agent, Operation, Primitive
-from hashelld.model.units import FOLLOWS_UNIT, UNIT_CLASSES, UNIT_TIMEOUT
+from hashelld.model.units import FOLLOWS_UNIT, UNIT_TIMEOUT, may_be_unit
 from hashelld.policy.attributes import META_SUFFIX, Attributes
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import DEFAULT_TIMEOUT_MS, span_ms, truth
@@ -75,7 +75,7 @@ def _with_timeout(
 ) -> Op:
     is_default = attributes.has_own_timeouts and "timeout" not in options
     default = {"timeout": f"{attributes.action_timeout_ms}ms"}
-    if is_default and agent is not None and agent.standard in UNIT_CLASSES:
+    if is_default and may_be_unit(agent):
         default = {"timeout": UNIT_TIMEOUT, FOLLOWS_UNIT: "true"}
     op = make_operation(name, interval_ms, default | options)
     op.has_default_timeout = is_default

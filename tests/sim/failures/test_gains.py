@@ -392,7 +392,7 @@ def test_what_a_blocked_member_that_has_run_needs_does_not_start_elsewhere():
     trial.do("maintenance on")
     trial.crash("fs", "n2")
     trial.do("maintenance off", "resource ban fs n2")
-    assert trial.places("fs") in ("", "n2") or not trial.places("web")
+    assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("", "n2", [])
 
 
 # A role that is not known.
