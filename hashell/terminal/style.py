@@ -15,7 +15,6 @@ _COMMON: Final = {
     "comment": "ansibrightblack",
     "selected": "reverse",
     "question": "bold",
-    "completion-menu.meta.completion.current": "bold",
 }
 _DEFAULT: Final = {
     "prompt": "ansigreen bold",
@@ -57,10 +56,21 @@ _COLOURBLIND: Final = {
     "warning": "#ffaf00",
     "bad": "#ff5f00 bold",
 }
-STYLES: Final = MappingProxyType(
-    {
-        "default": Style.from_dict({**_COMMON, **_DEFAULT}),
-        "colourblind": Style.from_dict({**_COMMON, **_COLOURBLIND}),
+
+
+def _style(colours: dict[str, str]) -> Style:
+    """The Tab menu keeps the terminal's background. Its choice is reversed, which also shows without colours."""
+    menu = {
+        "completion-menu": "noinherit",
+        "completion-menu.completion": colours["level"],
+        "completion-menu.completion.current": f"noinherit {colours['command']} reverse",
+        "completion-menu.meta.completion": "noinherit",
+        "completion-menu.meta.completion.current": f"noinherit {colours['level']} reverse",
+        "scrollbar.background": "noinherit",
+        "scrollbar.button": "bg:ansibrightblack",
     }
-)
+    return Style.from_dict({**_COMMON, **colours, **menu})
+
+
+STYLES: Final = MappingProxyType({"default": _style(_DEFAULT), "colourblind": _style(_COLOURBLIND)})
 """The keys are the names in `settings.THEMES`."""

@@ -162,7 +162,7 @@ def test_the_prompt_begins_without_advice_for_another_cluster(cluster: Pacemaker
     screen = Terminal(None, (100, 20), "xterm-256color")
     try:
         screen.run(cluster["node1"].inside(*SHELL), tmp_path)
-        screen.await_text("hashell(pacemaker/node1)#")
+        screen.await_text("hashell(web/node1)#")
         assert "hashelld" not in screen.text()
     finally:
         screen.close()

@@ -52,6 +52,8 @@ class Watch(Follower):
         self.report: StatusReport | None = None
         """What the status shows of them. It is made in this thread, so that no key waits for it."""
         self.trouble = ""
+        self.cluster = ""
+        """The name of the cluster. It stays when the cluster no longer answers."""
 
     def first(self) -> CibIs | None:
         """The newest configuration. Waits a moment for the first answer or error."""
@@ -92,6 +94,7 @@ class Watch(Follower):
         status, cib = client.ask(GetStatus()), self.cib
         if not isinstance(status, StatusIs):
             return
+        self.cluster = status.cluster
         if cib is None or cib.version != status.version:
             answer = client.ask(GetCib())
             cib = answer if isinstance(answer, CibIs) else cib
@@ -137,6 +140,8 @@ class CachedAgents:
 
 class WatchedScope:
     """The scope of completion at the prompt: the session's level and draft, and the watch's newest configuration."""
+
+    is_script = False
 
     def __init__(self, session: Session, watch: Watch) -> None:
         self._session = session

@@ -46,6 +46,7 @@ from hashell.terminal.style import STYLES
 from hashell.views.layout import paragraph
 from hashell.views.render import tell, theme_of
 from hashell.views.theme import Theme
+from hashelld.model.controls import clean
 from hashelld.model.text import COMMANDS, TextRefused, cleaned
 
 
@@ -210,6 +211,7 @@ class Prompt:
     def _read(self) -> str:
         if self._prompt is None:
             assert self._dumb is not None, "a terminal has either a prompt or a dumb reader"
+            self._watch.first()  # This prompt is not drawn again when the name of the cluster arrives.
             return self._dumb.read(fragment_list_to_text(self._message()))
         with patch_stdout(raw=True):
             lexer = self._lexers.setdefault(self._session.level, LineLexer(self._session.level))
@@ -234,6 +236,7 @@ class Prompt:
             vi_mode=self._settings.editing_mode == "vi",
             style=STYLES[self._settings.theme],
             color_depth=None if self._settings.has_colour else ColorDepth.DEPTH_1_BIT,
+            enable_suspend=True,
             reserve_space_for_menu=6,
         )
         # On a slow connection the cursor position may arrive late. This needs no warning.
@@ -267,15 +270,12 @@ class Prompt:
     def _place(self, mark: str) -> str:
         """The cluster, the node and the level; on a narrow terminal only the level."""
         source, level = source_of(self._session).replace(" ", ":", 1), self._session.level
-        if self._theme().width < NARROW:
-            return (
-                f"{source.partition(':')[0]}:{level}"
-                if source and level
-                else level or source or self._session.client.name
-            ) + mark
         status = self._watch.status
+        cluster = clean(self._watch.cluster) or self._session.client.name
+        if self._theme().width < NARROW:
+            return (f"{source.partition(':')[0]}:{level}" if source and level else level or source or cluster) + mark
         node = f"/{status.node}" if status is not None and status.node else ""
-        return f"hashell({source or self._session.client.name + node}{mark}){level}"
+        return f"hashell({source or cluster + node}{mark}){level}"
 
     def _toolbar(self) -> StyleAndTextTuples:
         assert self._prompt is not None, "only a full terminal has a toolbar"

@@ -65,7 +65,7 @@ def test_ctrl_c_reaches_the_command_through_a_jump_host(lab: HashelldLab, tmp_pa
 def test_the_prompt_completes_and_follows_the_cluster(lab: HashelldLab, tmp_path: Path):
     with closing(Terminal(None, (100, 30), "xterm")) as terminal:
         terminal.run(lab.laptop.inside("env", "TERM=xterm", "hashell", "--host", "shop2"), tmp_path)
-        terminal.await_text("hashell(live/node2")
+        terminal.await_text("hashell(web/node2")
         terminal.send("resource locate sh")
         terminal.await_text("locate sh", "stopped: ocf:hashell:Dummy")
         terminal.send("\t")
@@ -74,7 +74,7 @@ def test_the_prompt_completes_and_follows_the_cluster(lab: HashelldLab, tmp_path
         lab.shell("node3", "resource", "start", "shop").ok()
         terminal.await_text("2 running")
         terminal.send("\x03")
-        terminal.await_text("hashell(live/node2)#\n")
+        terminal.await_text("hashell(web/node2)#\n")
         terminal.send("\x04")
         assert terminal.end() == 0
 

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import sys
+from contextlib import closing
+
 import pytest
 
 from tests.shell.terminal.screen import Terminal
@@ -51,3 +54,17 @@ def test_a_long_line_has_no_prompt_in_the_middle_and_free_text_has_a_hint(termin
     terminal.send(f"{'a' * 40}z \\\rDummy")
     terminal.await_text("az \\", "   > Dummy")
     assert terminal.text().count("   >") == 1
+
+
+def test_ctrl_z_suspends_and_fg_draws_the_line_again(tmp_path):
+    (tmp_path / "x.crm").write_text("node n1\n")
+    with closing(Terminal(None, (80, 40), "xterm")) as bash:
+        bash.run(["/bin/bash", "--norc"], tmp_path)
+        bash.send(f"{sys.executable} -m hashell --cib x.crm\r")
+        bash.await_text("x.crm)#")
+        bash.send("configure show n1\x1a")
+        bash.await_text("Stopped")
+        bash.send("printf '\\033[H\\033[2J%s\\n' ba''ck; fg\r")
+        bash.await_text("|back", "x.crm)# configure show n1")
+        bash.send("\r")
+        bash.await_text("|node n1")

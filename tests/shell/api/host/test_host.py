@@ -250,7 +250,8 @@ def test_a_terminal_has_its_width_and_is_asked(laptop: Laptop, daemon: Daemon):
 def test_the_prompt_says_where_its_files_are_and_ends_with_its_connection(laptop: Laptop):
     with closing(Terminal(None, (100, 24), "xterm")) as terminal:
         terminal.start(laptop.home, "--host", "up", PATH=laptop.path)
-        terminal.await_text("This prompt runs on up", "hashell(live/node1")
+        terminal.await_text("This prompt runs on up", "hashell(test/node1")
+        terminal.send("\x1a")  # No shell there could continue a suspended prompt, so it goes on.
         terminal.resize((90, 30))
         terminal.send("configure save there.crm; !stty size\r")
         terminal.await_text("30 90")
