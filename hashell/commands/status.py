@@ -2,27 +2,65 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from contextlib import suppress
+from fnmatch import fnmatchcase
+from typing import Annotated, Final
 
-from hashell.grammar.kinds import Flag, choice
+from hashell.errors import HashellError, Usage
+from hashell.grammar.kinds import Flag, Kind, choice, node_candidates, resource_candidates
 from hashell.grammar.registry import command
-from hashell.outcomes import Listing, Message, Outcome
+from hashell.grammar.scope import Scope
+from hashell.grammar.spellings import SPELLINGS
+from hashell.grammar.words import join
+from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session.session import Session
 from hashell.status.overview import report
+from hashelld.model.resource import Tag
 
 
-View = Annotated[
+_VIEWS: Final = choice(
+    "bynode:resources under the nodes that run them",
+    "full:all problems, links and fail counts",
+    "inactive:also stopped resources (always shown)",
+    "failcounts:how often resources failed, and where",
+    "ops:the newest operations with their outcome",
+    "timing:the newest operations with time and duration",
+    "tickets:which tickets are granted; they are shown without this word, too",
+    "noheaders:without the first line",
+    "xml:as the XML of crm_mon",
+).words
+_VIEW_WORDS: Final = frozenset(one.text for one in _VIEWS)
+
+
+def _offer(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    names: list[Candidate] = []
+    with suppress(HashellError):  # The views are offered without a cluster, too.
+        tags = (Candidate(one.id, "tag") for one in scope.cib().objects if isinstance(one, Tag))
+        names = [*resource_candidates(scope, before), *node_candidates(scope, before), *tags]
+    return [*_VIEWS, *(one for one in names if one.text not in SPELLINGS["status"])]
+
+
+def _named_by(scope: Scope, word: str) -> list[str]:
+    """The resources and nodes that a name, a tag or a pattern stands for. Users of pcs write `nodes` or `resources`."""
+    resources, nodes = [one.text for one in resource_candidates(scope)], list(scope.node_names())
+    if isinstance(tag := scope.cib().find(word), Tag):
+        return list(tag.members)
+    found = [name for name in (*resources, *nodes) if fnmatchcase(name, word)]
+    return found or {"resources": resources, "nodes": nodes}.get(word, [])
+
+
+def _accepts(scope: Scope, word: str) -> bool:
+    return word in _VIEW_WORDS or bool(_named_by(scope, word))
+
+
+ViewOrName = Annotated[
     str,
-    choice(
-        "bynode:resources under the nodes that run them",
-        "full:all problems, links and fail counts",
-        "inactive:also stopped resources (always shown)",
-        "failcounts:how often resources failed, and where",
-        "ops:the newest operations with their outcome",
-        "timing:the newest operations with time and duration",
-        "tickets:which tickets are granted; they are shown without this word, too",
-        "noheaders:without the first line",
-        "xml:as the XML of crm_mon",
+    Kind(
+        name="resource or node",
+        offer=_offer,
+        is_known_only=True,
+        accepts=_accepts,
+        words=_VIEWS,
     ),
 ]
 
@@ -30,9 +68,9 @@ View = Annotated[
 @command(
     "status",
     aliases=("st",),
-    examples=("status", "status bynode", "status full", "status ops failcounts", "status --watch"),
+    examples=("status", "status web", "status bynode", "status full", "status ops failcounts", "status --watch"),
 )
-def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
+def status(session: Session, *words: ViewOrName, watch: Flag = False) -> Outcome:
     """Show problems, nodes and resources.
 
     Each problem has a label, such as DOWN or EXPOSED; see hashell-findings(7). `check`, `cluster health` and the web UI
@@ -42,16 +80,27 @@ def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
     Starting or Stopping. Otherwise it is Unknown, for example while a lost node may still be running it. The status
     then shows which nodes are unreachable, and since when. Without a DC, a node knows only about its own resources.
 
+    Name resources, nodes, tags or patterns to see only these, and the problems that concern them, their groups, what
+    they need, their nodes or the whole cluster. The words below come before a resource or node of the same name.
+
     With --watch, the status is updated until you press Ctrl-C.
     """
+    views = tuple(word for word in words if word in _VIEW_WORDS)
+    names = tuple(dict.fromkeys(name for word in words if word not in views for name in _named_by(session, word)))
+    if names and "xml" in views:
+        raise Usage("status xml takes no names. For a part of the status as data, use --json.")
     if watch:
         from hashell.terminal import repeat
 
-        repeat.watch(session, " ".join(("status", *words)))
+        repeat.watch(session, join(["hashell", "status", *words]))
         return Message(text="")
     if "xml" in words:
         from hashell.compat.pacemaker.cluster import LiveCluster
         from hashell.compat.pacemaker.crm_mon import xml_of
 
         return Listing(text=xml_of(LiveCluster(session)).rstrip("\n"), language="xml")
-    return report(session, words)
+    if not names:
+        return report(session, views)
+    from hashell.status.selection import selected
+
+    return selected(report(session, views), session.applied().cib, names)

@@ -14,6 +14,7 @@ from hashell.generate.tables import levels
 from hashell.grammar.bind import COMMON
 from hashell.grammar.daily import ways_text
 from hashell.grammar.helptext import continued, is_statement
+from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import DRY_RUN
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands_of
 from hashell.grammar.shells import GLOBAL_OPTIONS
@@ -73,6 +74,7 @@ works in bash, zsh and fish. A command that takes several resources accepts a pa
 | `!ls` | Runs a command in sh. |
 | `clear` | Clears the screen. At the `resource` level, `clear web` still means `resource clear web`. |
 | `resource b`, Up | Recalls the last line that starts with this text. |
+| Ctrl-Z | Suspends the shell. After `fg`, your line and your draft are still there. |
 
 `configure show | grep vip` pipes the output to another program. At the prompt, passwords remain masked in pipes and
 redirections, so use `configure save` for a backup. Within a value such as `pcmk_host_map=node1:1;node2:2`, `;` ends the
@@ -81,6 +83,15 @@ is special inside quotes.
 
 You can paste several lines, even with the prompts of an example session. If a line has an error, it reappears at the
 prompt for editing, together with the remaining lines.
+"""
+_WITHOUT_LEVEL: Final = """
+You can leave out the level if only one level has the command, and you write its name in full: `standby node1`,
+`why web`. `nodes` is `node show`, and `resources` is `resource status`. Commands that fence, delete objects or data, or
+stop daemons need their level. So do all that change something and belong neither to `resource` nor to `node`, except
+`quorum` and `backup`. The short forms are: {}.
+
+Inside a level, its own names and their abbreviations come first. Inside `configure`, only the short forms that change
+nothing work. `crm` takes short forms only at its prompt.
 """
 _CHANGES: Final = """
 **Changes take effect immediately, unless you have entered the `configure` level.**
@@ -250,6 +261,7 @@ def shell_page() -> str:
         "Commands are grouped in levels. At the prompt, the name of a level takes you there, and `up` leaves it. "
         "A hint such as `node online node2` works in every level.",
         table(("Level", "What it is for"), ((code(name), sentence(help_)) for name, help_ in levels().items())),
+        _WITHOUT_LEVEL.strip().format(", ".join(map(code, SHORT_FORMS))),
         "## COMMANDS",
         "Common options, such as `--json` and `--dry-run`, are explained above. You can abbreviate command names, "
         "except for these, which interrupt or delete something: "

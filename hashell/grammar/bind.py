@@ -6,11 +6,12 @@ from typing import Final, cast
 
 import msgspec
 
-from hashell.grammar.elsewhere import argument_hint, topic_hint
 from hashell.grammar.elsewhere import hint as elsewhere_hint
+from hashell.grammar.elsewhere import is_foreign, topic_hint
+from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import BadWord
 from hashell.grammar.mistake import SHOWN_MAX, BadLine, Mistake, did_you_mean
-from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, exact_command
+from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, exact_command, short_command
 from hashell.grammar.scope import Scope
 from hashell.grammar.spellings import SPELLINGS
 from hashell.grammar.words import Word, join, split
@@ -45,6 +46,8 @@ class Target(msgspec.Struct, frozen=True, kw_only=True):
     level: str
     command: Command | None
     used: int
+    is_short: bool = False
+    """The command is of another level, which the line does not name."""
 
 
 class Call(msgspec.Struct, frozen=True, kw_only=True):
@@ -71,13 +74,39 @@ def resolve(line: str, words: list[Word], level: str) -> Target:
     if [word.text for word in words[:2]] == ["site", "ticket"]:
         return Target(level="cluster", command=exact_command("cluster", "ticket"), used=2)
     target = _step(line, words[0], level)
-    if target.command is not None or len(words) == 1:
+    if len(words) == 1:
         return target
+    if target.command is not None:
+        return _inside_configure(words, target) if level == "configure" else target
     if target.level == "configure" and words[1].text in _IN_CONFIGURE:
         inner = resolve(line, words[1:], "")
         return msgspec.structs.replace(inner, used=inner.used + 1)
     inner = _step(line, words[1], target.level, is_below=True)
     return msgspec.structs.replace(inner, used=2)
+
+
+def _inside_configure(words: list[Word], usual: Target) -> Target:
+    """`node` is a statement and a level, and `simulate` is also crmsh's name for `preview`. The next words decide."""
+    first, second = words[0].text, words[1].text
+    if first == "simulate" and second in (*SPELLINGS["configure preview"], "scores", "utilization"):
+        return Target(level="configure", command=exact_command("configure", "preview"), used=1)
+    if first == "node" and not _begins_attributes(_first_argument(words[2:])):
+        of_node = names_at("node", is_below=True).get(second)
+        if of_node is not None:
+            return msgspec.structs.replace(of_node, used=2)
+    return usual
+
+
+def _first_argument(words: list[Word]) -> str:
+    """The first word that is none of the options that a statement takes; empty if there is none."""
+    texts = (word.text for word in words if word.text.partition("=")[0] not in (*COMMON, DRY_RUN))
+    return next((text for text in texts if not is_time(text)), "")
+
+
+def _begins_attributes(text: str) -> bool:
+    """Can the word follow the name in the statement `node`?"""
+    is_keyword = text.lower() in ("attributes", "utilization", "rule")
+    return is_keyword or "=" in text or text.startswith("@") or text.endswith(":")
 
 
 def level_named(texts: list[str]) -> str | None:
@@ -99,20 +128,34 @@ def own_or_top(word: str, level: str) -> Target | None:
 
 
 def _step(line: str, word: Word, level: str, *, is_below: bool = False) -> Target:
-    """Find one word: exact names first, then aliases, then unique abbreviations, at this level and at the top."""
+    """Find one word: exact names first, then aliases, then unique abbreviations, at this level and at the top.
+
+    Short forms come last, so that they take no word away. At the top none of them is an abbreviation, and to look for
+    one would load all commands.
+    """
+    if not level and (short := _short_form(word.text, level)):
+        return short
     levels = () if is_below else (level, "")
     for place in dict.fromkeys((level, *levels)):
         if not is_below and not place and word.text in LEVELS and word.text not in ("", EVERYWHERE):
             return Target(level=word.text, command=None, used=1)
         found = exact_command(place, word.text)
-        if found is not None and (place == level or word.text not in _NEWER_AT_TOP):
+        if found is not None and (place == level or not (word.text in _NEWER_AT_TOP or is_foreign(word.text, level))):
             return Target(level=place, command=found, used=1)
     names = _names(level, is_below=is_below)
     # As in crmsh, the case of commands does not matter, and - stands for _.
     for name in (word.text, word.text.lower(), word.text.replace("-", "_")):
         if name in names:
             return names[name]
+    is_taken = is_below or any(name.startswith(word.text) for name in names)
+    if not is_taken and (short := _short_form(word.text.lower(), level)):
+        return short
     return _abbreviated(line, word, level, names)
+
+
+def _short_form(word: str, level: str) -> Target | None:
+    found = short_command(word, level)
+    return None if found is None else Target(level=found.level, command=found, used=1, is_short=True)
 
 
 def _names(level: str, *, is_below: bool) -> dict[str, Target]:
@@ -126,7 +169,8 @@ def _names(level: str, *, is_below: bool) -> dict[str, Target]:
     for place in dict.fromkeys((level,) if is_below else ("", level)):
         for found in commands_of(place).values():
             for one in (found.name, *found.aliases):
-                names[one] = Target(level=place, command=found, used=1)
+                if place == level or not is_foreign(one, level):
+                    names[one] = Target(level=place, command=found, used=1)
     return names
 
 
@@ -150,7 +194,8 @@ def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) ->
         text = f"'{word.text}' is ambiguous: {', '.join(sorted(own))}"
         raise BadLine(line, [Mistake(text=text, start=word.start, end=word.end)])
     where = f" in {level}" if level else ""
-    hint = elsewhere_hint(word.text, level) or did_you_mean(word.text, names) or topic_hint(word.text)
+    known = names if level else (*names, *SHORT_FORMS)
+    hint = elsewhere_hint(word.text, level) or did_you_mean(word.text, known) or topic_hint(word.text)
     raise BadLine(line, [Mistake(text=f"no command '{word.text}'{where}", start=word.start, end=word.end, hint=hint)])
 
 
@@ -320,13 +365,9 @@ class _Binder:
         try:
             value = kind.parse(text)
         except BadWord as bad:
-            self._wrong(
-                word,
-                f"{parameter.name}: {bad}",
-                argument_hint(self.command.path, text, (one.text for one in kind.words)),
-            )
+            self._wrong(word, f"{parameter.name}: {bad}")
             return text
-        if kind.is_known_only and self.scope is not None:
+        if kind.is_known_only and self.scope is not None and not (kind.accepts and kind.accepts(self.scope, text)):
             known = [one.text for one in kind.candidates(self.scope, tuple(self.texts))]
             if text not in known:
                 again = " again" if text in self.texts else ""
@@ -437,10 +478,14 @@ def call_at(line: str, level: str, scope: Scope | None) -> Call | Target | None:
 def meant(line: str, words: list[Word], level: str, scope: Scope | None) -> Target:
     """Like `resolve`, but a whole line that is valid only at the top is a command of the top. Hints are written so.
 
-    Some commands take any word for a name, as `node` does in `configure` and `history`. There, `node online node2` is
-    a command of the top if something is named node2, and nothing is named online.
+    Some commands take any word for a name, as `node` does in `history`. There, `node online node2` is a command of the
+    top if something is named node2, and nothing is named online.
     """
     own = resolve(line, words, level)
+    if level == "configure" and words[0].text == "node":
+        if own.level == "node" and scope is not None and _declares_node(words, scope):
+            return Target(level=level, command=exact_command(level, "node"), used=1)
+        return own
     first, second, third, *_ = (*(word.text for word in words), "", "")
     if not (level and second and own.level == level and own.used == 1 and (first in LEVELS or first == "status")):
         return own
@@ -451,6 +496,11 @@ def meant(line: str, words: list[Word], level: str, scope: Scope | None) -> Targ
     names = {*scope.node_names(), *(one.id for one in scope.cib().objects)}
     is_named = place and second not in names and (third in names or third == "--all")
     return top if is_named or not _fits(line, words, own, scope) else own
+
+
+def _declares_node(words: list[Word], scope: Scope) -> bool:
+    """Is a line such as `node standby` a part of a configuration? It must then not put this node in standby."""
+    return not _first_argument(words[2:]) and (scope.is_script or words[1].text in scope.node_names())
 
 
 def _fits(line: str, words: list[Word], target: Target, scope: Scope) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
 import msgspec
@@ -12,10 +12,11 @@ from hashell.errors import HashellError
 from hashell.grammar import machine
 from hashell.grammar.bind import COMMON, WAIT, names_at, resolve
 from hashell.grammar.daily import daily_words, usual_for
+from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import DURATIONS
 from hashell.grammar.lines import CLEAR, expected, last_command
 from hashell.grammar.offers import Files, Hint, Offers, OfNode, OfResource, Past, Stem
-from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
+from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, short_command, summaries
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import Word, quote, split
 from hashell.outcomes import Candidate
@@ -51,6 +52,10 @@ def choice_at(text: str, scope: Scope, level: str | None = None) -> Choice:
         target = resolve(text, before, level)
         if target.command is None:
             return narrowed(names_offered(target.level, partial, is_below=True), partial)
+        if level == "configure" and [word.text for word in before] == ["node"]:
+            nodes = _in_command(target.command, [], "", scope)
+            hints = [nodes.hint] if nodes.hint else []
+            return narrowed([*nodes.candidates, *names_offered("node", partial, is_below=True), *hints], partial)
         return _in_command(target.command, before[target.used :], partial, scope)
     except HashellError:
         return Choice(partial=partial)
@@ -204,7 +209,7 @@ def _of_parameter(
 
 
 def names_offered(level: str, partial: str = "", *, is_below: bool = False) -> list[Candidate]:
-    """The words of `names_at`, in the order of `_rank`. Aliases are offered only if no name matches.
+    """The words of `names_at`, in the order of `_rank`, then short forms. Aliases are offered only if no name matches.
 
     The names come from the index, because the modules of a whole level take long to load.
     """
@@ -220,9 +225,17 @@ def names_offered(level: str, partial: str = "", *, is_below: bool = False) -> l
     names |= aliases
     ranked = sorted(names, key=lambda name: (name in aliases, _rank(name, names[name][0], level)))
     first = [name for name in ranked if name not in aliases]
-    return [
-        Candidate(name, names[name][1]) for name in (first if any(one.startswith(partial) for one in first) else ranked)
-    ]
+    begun = sum(name.startswith(partial) for name in first)
+    offered = [Candidate(name, names[name][1]) for name in (first if begun else ranked)]
+    if is_below or begun == 1 or (level and begun):  # Tab must complete `con` to `configure`, despite `constraints`.
+        return offered
+    return [*offered, *_short_forms(level, partial)]
+
+
+def _short_forms(level: str, partial: str) -> Iterator[Candidate]:
+    for word, (home, name) in SHORT_FORMS.items():
+        if word.startswith(partial) and (not level or short_command(word, level)):
+            yield Candidate(word, summaries(home)[name])
 
 
 def _rank(name: str, home: str, level: str) -> tuple[int, int, bool, str]:

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Final
 
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of, summaries
 
 
@@ -98,13 +96,10 @@ def aliased(word: str) -> list[str]:
     return list(dict.fromkeys(one.path for one in found))
 
 
-def argument_hint(path: str, word: str, expected: Iterable[str]) -> str:
-    """A suggestion for a word that a command does not take. Users of systemctl and pcs put a name after `status`."""
-    if path != "status":
-        return ""
-    if word in ("resources", "nodes"):
-        return hint(word, "")
-    return did_you_mean(word, expected) or "for one resource or node, see: describe"
+def is_foreign(word: str, level: str) -> bool:
+    """Does another shell use this word in this level for something else than our command of that name at the top?"""
+    meant = _OTHER_SHELLS.get(f"{level} {word}")
+    return meant is not None and word not in meant
 
 
 def topic_hint(word: str) -> str:

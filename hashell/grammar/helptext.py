@@ -7,6 +7,7 @@ from typing import Final
 
 from hashell.grammar.bind import COMMON
 from hashell.grammar.daily import TASKS, daily_words, ways_text
+from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries, summary_of
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
 from hashell.grammar.words import split
@@ -32,6 +33,9 @@ def command_help(command: Command, width: int = WIDTH) -> Help:
     parts.append(HelpPart(title="Options", rows=tuple(row for one in command.options for row in _explained(one))))
     if command.aliases:
         parts.append(HelpPart(text=f"Also: {', '.join(command.aliases)}"))
+    for word, path in SHORT_FORMS.items():
+        if path == (command.level, command.name):
+            parts.append(HelpPart(text=f"Without its level: {word}"))
     if command.is_exact:
         parts.append(HelpPart(text="This command interrupts or deletes something, so its name cannot be abbreviated."))
     examples = "\n".join(f"  {line}" for one in command.examples for line in continued(one, width - 2))

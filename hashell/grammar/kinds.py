@@ -59,6 +59,8 @@ class Kind(msgspec.Struct, frozen=True, kw_only=True):
     parse: Callable[[str], object] = str
     offer: Offer | None = None
     is_known_only: bool = False
+    accepts: Callable[[Scope, str], bool] | None = None
+    """With `is_known_only`: is this word valid, whether or not it is offered?"""
     is_rest: bool = False
     is_raw: bool = False
     is_flag: bool = False

@@ -16,6 +16,7 @@ import msgspec
 
 from hashell.errors import HashellError, Usage
 from hashell.grammar.bind import COMMON, WAIT, is_time, resolve
+from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
 from hashell.grammar.syntax import KEYWORDS
 from hashell.grammar.words import Word, split
@@ -160,6 +161,8 @@ def _begins_command(text: str, level: str, command: Command) -> bool:
     first = next((word.text.partition(";")[0] for word in split(text.lstrip()[:_NAME_LENGTH])), "")
     if command.takes_rest and (first in KEYWORDS or (command.name == "bundle" and first == "primitive")):
         return False
+    if first in SHORT_FORMS and not command.takes_rest:
+        return True
     known = (LEVELS.keys() - {"", EVERYWHERE}, summaries(level), summaries(""), summaries(EVERYWHERE), (CLEAR,))
     return first.startswith("!") or any(first in names for names in known)
 

@@ -14,7 +14,7 @@ from typing import Final, ParamSpec, TypeVar, cast
 
 import msgspec
 
-from hashell.grammar.index import ROWS
+from hashell.grammar.index import ROWS, SHORT_FORMS
 from hashell.grammar.kinds import DRY_RUN, Integer, Kind, Word
 from hashelld.model.wording import listed
 
@@ -100,7 +100,7 @@ class Parameter(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def placeholder(self) -> str:
         """Stands for the value in the usage: literal words if there are few, otherwise a name in capitals."""
-        if self.kind.words and len(self.kind.name) <= CHOICE_WIDTH:
+        if self.kind.words and not self.kind.accepts and len(self.kind.name) <= CHOICE_WIDTH:
             return self.kind.name
         return (self.kind.name if self.is_option and not self.kind.words else self.name).upper()
 
@@ -134,6 +134,7 @@ class Command(msgspec.Struct, eq=False, dict=True):
     aliases: tuple[str, ...]
     examples: tuple[str, ...]
     is_exact: bool
+    destroys: bool = False
     in_web: bool = False
     changes: bool = False
     """Can it change the cluster, the draft, a file or a machine? Then it takes --dry-run."""
@@ -205,6 +206,7 @@ def command(
     `destroys` and `in_web` imply that.
 
     With `stops` (it interrupts a service) or `destroys` (it deletes something) the command cannot be abbreviated.
+    With `destroys`, which includes fencing, it cannot be typed without its level either.
 
     With `in_web` it changes the cluster and nothing else: it reads and writes no files, and starts no programs, on the
     machine where it is run. Only such commands are run for people who are elsewhere, in a browser.
@@ -222,6 +224,7 @@ def command(
             aliases=aliases,
             examples=examples,
             is_exact=stops or destroys,
+            destroys=destroys,
             in_web=in_web,
             changes=changes or stops or destroys or in_web,
         )
@@ -245,6 +248,15 @@ def exact_command(level: str, word: str) -> Command | None:
             importlib.import_module(row[0])
             return REGISTRY[place].get(word)
     return None
+
+
+def short_command(word: str, level: str) -> Command | None:
+    """The command that a word stands for without its level.
+
+    Inside `configure`, users expect changes to go into the draft. So only commands that change nothing are found there.
+    """
+    found = exact_command(*SHORT_FORMS[word]) if word in SHORT_FORMS else None
+    return None if found is None or (found.changes and level == "configure") else found
 
 
 def summaries(level: str) -> dict[str, str]:

@@ -35,6 +35,10 @@ class Scope(Protocol):
     def level(self) -> str:
         """The current level; "" is the top."""
 
+    @property
+    def is_script(self) -> bool:
+        """Do the lines come from a file or a program?"""
+
     def cib(self) -> Cib:
         """The draft if there is one, else the applied configuration."""
 

@@ -294,6 +294,8 @@ class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """The whole cluster is in maintenance."""
     words: tuple[str, ...] = ()
     """The words given to `status`: bynode, full or noheaders, and extra parts: failcounts, ops, timing."""
+    names: tuple[str, ...] = ()
+    """The resources and nodes that were asked for. If there are any, only `status` is of the whole cluster."""
     operations: tuple[OperationLine, ...] = ()
     tickets: tuple[TicketLine, ...] = ()
     findings: tuple[Finding, ...] = ()

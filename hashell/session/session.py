@@ -192,6 +192,11 @@ class Session:
             self._status = _expected(request, self._heard(self._answer(request), self.applied), wire.StatusIs)
         return self._status
 
+    @property
+    def is_script(self) -> bool:
+        """Do the lines come from a file or a program?"""
+        return self.options.is_script
+
     def cib(self) -> Cib:
         """The draft if there is one, else the applied configuration."""
         drafted = self.drafts.cib

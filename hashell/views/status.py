@@ -51,7 +51,7 @@ def render_status(report: StatusReport, theme: Theme) -> list[str]:
             ]
         if report.instances:
             lines += ["", theme.paint("Resources", Style.HEADING), *_resources(report, theme)]
-        else:
+        elif not report.names:
             lines += ["", theme.paint("No resources are configured.", Style.DIM)]
     for title, rows in _details(report):
         lines += ["", theme.paint(title, Style.HEADING), *columns(theme, rows)]

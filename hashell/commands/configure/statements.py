@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from msgspec.structs import replace
-
 from hashell.configuration.changes import CONFIGURE
-from hashell.errors import Refused
 from hashell.grammar.kinds import Rest
-from hashell.grammar.registry import command, commands_of
-from hashell.outcomes import Message, Outcome, Table
+from hashell.grammar.registry import command
+from hashell.outcomes import Outcome, Table
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
 from hashelld.cib.properties import properties
-from hashelld.model.ids import NodeId
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.resource import pairs_of
@@ -29,17 +25,11 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
     """Describe a node: its attributes and capacities.
 
     Attributes that are not mentioned stay as they are.
+
+    Inside `configure`, the commands of the level `node` come first: `node show` lists the nodes. Such a line declares
+    a node only in a file or script, if attributes follow, or if the cluster has a node of that name.
     """
-    name = statement.partition(" ")[0]
-    is_new = session.level == CONFIGURE and session.draft.cib.node(NodeId(name)) is None
-    if not is_new or not any(name in (one.name, *one.aliases) for one in commands_of("node").values()):
-        return _add(session, "node", statement)
-    meant = f"in configure, this describes a node named {name}; the command is: hashell node {statement}"
-    try:
-        said = _add(session, "node", statement)
-    except Refused as refusal:
-        raise Refused(f"{refusal}\n  {meant}", problems=refusal.problems, line=refusal.line) from refusal
-    return replace(said, warnings=(*said.warnings, meant)) if isinstance(said, Message) else said
+    return _add(session, "node", statement)
 
 
 @command(

@@ -74,6 +74,8 @@ def command_of(session: Session, line: str) -> tuple[str, Words]:
     target = meant(line, words, session.level, session) if words and words[-1].text not in HELP else None
     if target is None or target.command is None:
         return "", []
+    if target.is_short and session.is_script:  # crmsh refuses such a line and goes on, so old scripts may have one.
+        raise Usage(f"this command needs its level: {target.command.path}")
     return target.command.path, [word.text for word in words[target.used :]]
 
 

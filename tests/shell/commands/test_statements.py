@@ -127,12 +127,3 @@ def test_update_keeps_a_secret_that_is_shown_as_stars() -> None:
     assert "port=2" in shown
     with pytest.raises(Refused, match="masked with stars"):
         shell.run('configure update primitive other ocf:test:Dummy params password="******"')
-
-
-def test_a_command_for_nodes_is_not_taken_for_a_statement_in_silence() -> None:
-    shell = Shell()
-    shell.session.enter("configure")
-    with pytest.raises(Refused, match="the command is: hashell node standby node9"):
-        shell.run("node standby node9")
-    assert "this describes a node named list" in said(shell, "node list").warnings[0]
-    assert said(shell, "node node1 attributes rack=7").warnings == ()

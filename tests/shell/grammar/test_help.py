@@ -48,7 +48,7 @@ def test_help_is_found_everywhere(line, told):
 @pytest.mark.parametrize(
     ("line", "hint"),
     [
-        ("why web", "resource why"),
+        ("fence node1", "node fence"),
         ("resource create web", "script run service, configure primitive"),
         ("crm_mon", "'mon'"),
         ("logs web", "history resource"),
@@ -57,8 +57,6 @@ def test_help_is_found_everywhere(line, told):
         ("disable web", "resource stop"),
         ("reset-failed web", "resource cleanup"),
         ("resource describe web", "see: describe"),
-        ("status web", "see: describe"),
-        ("status nodes", "node show"),
         ("status ful", "did you mean 'full'"),
         ("stonith create", "help fencing"),
         ("patching", "help patching"),

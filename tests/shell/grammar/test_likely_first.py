@@ -124,7 +124,8 @@ def test_a_command_after_a_semicolon_is_completed():
     assert first("status > x; node onl", level="") == ["online"]
     assert first("configure; primi", level="") == ["primitive"]
     assert first("up; node onl") == ["online"]
-    assert first("clea", level="") == ["clear"]
+    assert first("clea", level="configure") == ["clear"]
+    assert first("clear", level="") == ["clear"]
 
 
 @pytest.mark.parametrize("line", ["configure primitive x IPa", "cluster import /et", "resource stop --w"])

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import subprocess
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,10 @@ from hashell.compat.crmsh.declared import Call, Row
 from hashell.compat.crmsh.table import ROWS
 from hashell.compat.crmsh.translation import move
 from hashell.errors import Usage
+from hashell.grammar.bind import resolve
+from hashell.grammar.mistake import BadLine
+from hashell.grammar.registry import LEVELS
+from hashell.grammar.words import split
 from tests.shell.compat.crmsh.walk import faults, outcome
 
 
@@ -244,3 +249,18 @@ def test_the_walk_finds_what_is_left_unread(what: str, tmp_path: Path):
     row, fault = UNREAD[what]
     assert found(ROWS["resource move"]) == []
     assert fault in found(row)
+
+
+@pytest.mark.needs("crm")
+def test_inside_a_level_no_word_of_crmsh_runs_a_command_of_another_level(crmsh: dict):
+    strays = set()
+    for path, command in crmsh["commands"].items():
+        level, name, *below = path.split() if " " in path else ("", path)
+        if level not in LEVELS:
+            level, name, below = "", level, [name]
+        for word in (name,) if below else (name, *command["aliases"]):
+            with suppress(BadLine):
+                found = resolve(word, split(word), level).command
+                if found is not None and found.level != level:
+                    strays.add((level, word))
+    assert strays == {("configure", "simulate")}  # It plans for the draft, as in crmsh.

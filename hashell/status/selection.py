@@ -1,0 +1,74 @@
+"""The part of a status that concerns some resources and nodes. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from hashell.outcomes import Finding, Instance, StatusReport
+from hashell.views.graphs.dependencies import needs_of
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import containers_of, members_of
+from hashelld.model.ids import without_number
+
+
+def selected(report: StatusReport, cib: Cib, names: tuple[str, ...]) -> StatusReport:
+    """Keep the named resources with their nodes, the named nodes with their resources, and their findings."""
+    named_nodes: set[str] = {one.node for one in report.nodes if one.node in names}
+    named_resources = {part for name in names for part in (name, *members_of(cib, name))}
+    instances = tuple(
+        one for one in report.instances if one.resource in named_resources or _places_of(one) & named_nodes
+    )
+    nodes = named_nodes | _nodes_of(report, named_resources)
+    related = _with_needed(cib, (*named_resources, *(one.resource for one in instances)))
+    related_nodes = named_nodes | _nodes_of(report, _with_needed(cib, named_resources))
+
+    def is_kept(finding: Finding) -> bool:
+        if finding.is_about(related) or finding.node in named_nodes:
+            return True
+        if finding.resource:
+            return False
+        return not finding.node or finding.node in related_nodes
+
+    return replace(
+        report,
+        names=names,
+        nodes=tuple(one for one in report.nodes if one.node in nodes),
+        instances=instances,
+        findings=tuple(filter(is_kept, report.findings)),
+        leftovers=tuple(one for one in report.leftovers if one.resource in related or one.node in named_nodes),
+        tickets=tuple(one for one in report.tickets if related.intersection(one.resources)),
+        operations=tuple(
+            one
+            for one in report.operations
+            if without_number(one.resource) in named_resources or one.node in named_nodes
+        ),
+    )
+
+
+def _places_of(instance: Instance) -> set[str]:
+    return {*instance.nodes, *instance.may_run_on, *instance.busy_on}
+
+
+def _nodes_of(report: StatusReport, resources: set[str]) -> set[str]:
+    """The nodes on which resources run. Any node can be the reason why a resource, or a copy of a clone, does not."""
+    instances = [one for one in report.instances if one.resource in resources]
+    if any(one.clone or not one.nodes for one in instances):
+        return {one.node for one in report.nodes}
+    return {node for one in instances for node in _places_of(one)}
+
+
+def _with_needed(cib: Cib, resources: Iterable[str]) -> set[str]:
+    """The resources, their whole groups and clones, and all that these need."""
+    needed: dict[str, list[str]] = {}
+    for need in needs_of(cib):
+        needed.setdefault(need.resource, []).append(need.needed)
+    found: set[str] = set()
+    waiting = list(resources)
+    while waiting:
+        name = waiting.pop()
+        if name not in found:
+            found.add(name)
+            waiting += (*containers_of(cib, name), *members_of(cib, name), *needed.get(name, ()))
+    return found
