@@ -65,7 +65,7 @@ def _style(colours: dict[str, str]) -> Style:
         "completion-menu.completion": colours["level"],
         "completion-menu.completion.current": f"noinherit {colours['command']} reverse",
         "completion-menu.meta.completion": "noinherit",
-        "completion-menu.meta.completion.current": f"noinherit {colours['level']} reverse",
+        "completion-menu.meta.completion.current": "noinherit bold",
         "scrollbar.background": "noinherit",
         "scrollbar.button": "bg:ansibrightblack",
     }

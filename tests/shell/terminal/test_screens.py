@@ -147,7 +147,7 @@ def test_all_of_help_is_in_sight_above_the_prompt_and_the_toolbar(folder):
         screen.send("help" + ENTER)
         screen.await_text("Look    status", "quit leaves.\n|hashell(file:web.crm)#\n| ")
         screen.send(TAB)
-        screen.await_text("status       Show problems", "failback     Move resources back to their home nodes.")
+        screen.await_text("|     status            Show problems", "|     failback          Move resources back")
     finally:
         screen.close()
 

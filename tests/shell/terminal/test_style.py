@@ -16,5 +16,6 @@ def test_the_menu_keeps_the_background_and_marks_its_choice_without_colour(theme
     chosen = style.get_attrs_for_style_str(f"class:completion-menu class:completion-menu.{part}.current")
     assert row.bgcolor == chosen.bgcolor == ""
     assert {row.color, chosen.color} <= {"", style.get_attrs_for_style_str("class:level").color}
-    assert chosen.reverse
+    assert chosen.bold
+    assert chosen.reverse == (part == "completion")
     assert not row.reverse
