@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from hashell.outcomes import Finding, Instance, StatusReport
-from hashell.views.graphs.dependencies import needs_of
 from hashelld.cib.document import Cib
+from hashelld.cib.relations import has_effect, with_needed
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import without_number
 
@@ -21,8 +21,8 @@ def selected(report: StatusReport, cib: Cib, names: tuple[str, ...]) -> StatusRe
         one for one in report.instances if one.resource in named_resources or _places_of(one) & named_nodes
     )
     nodes = named_nodes | _nodes_of(report, named_resources)
-    related = _with_needed(cib, (*named_resources, *(one.resource for one in instances)))
-    related_nodes = named_nodes | _nodes_of(report, _with_needed(cib, named_resources))
+    related = _related_to(cib, (*named_resources, *(one.resource for one in instances)))
+    related_nodes = named_nodes | _nodes_of(report, _related_to(cib, named_resources))
 
     def is_kept(finding: Finding) -> bool:
         if finding.is_about(related) or finding.node in named_nodes:
@@ -59,16 +59,7 @@ def _nodes_of(report: StatusReport, resources: set[str]) -> set[str]:
     return {node for one in instances for node in _places_of(one)}
 
 
-def _with_needed(cib: Cib, resources: Iterable[str]) -> set[str]:
+def _related_to(cib: Cib, resources: Iterable[str]) -> set[str]:
     """The resources, their whole groups and clones, and all that these need."""
-    needed: dict[str, list[str]] = {}
-    for need in needs_of(cib):
-        needed.setdefault(need.resource, []).append(need.needed)
-    found: set[str] = set()
-    waiting = list(resources)
-    while waiting:
-        name = waiting.pop()
-        if name not in found:
-            found.add(name)
-            waiting += (*containers_of(cib, name), *members_of(cib, name), *needed.get(name, ()))
-    return found
+    outermost = ((name, *containers_of(cib, name))[-1] for name in resources)
+    return {part for name in with_needed(cib, outermost, has_effect) for part in (name, *containers_of(cib, name))}
