@@ -8,6 +8,7 @@ from hashell.session.session import Session
 from hashelld.cib.holds import held_nodes, primitives_with
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire.client import Cleanup, Done, SetAttribute
+from hashelld.wire.marks import RELEASE
 
 
 def release(session: Session, clone: str, node: NodeId) -> bool:
@@ -19,7 +20,7 @@ def release(session: Session, clone: str, node: NodeId) -> bool:
             if score in view.status.attributes:
                 session.expect(SetAttribute(node=node, name=score, value=None), Done)
         session.expect(Cleanup(ResourceId(clone), node), Done)
-    with session.marking.releasing():
+    with session.marking.flagged(RELEASE):
         try:
             session.commit(release_edits(session.applied().cib, clone, node))
         except Conflicted:  # The primary's agent has just written the score.

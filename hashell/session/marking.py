@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.errors import HashellError
 from hashelld.model.secrecy.texts import masked_command
 from hashelld.wire.client import GetHistory, HistoryIs, RecordCommand
-from hashelld.wire.marks import AUTOMATIC, PROCEDURE, RELEASE, UNFINISHED, Mark
+from hashelld.wire.marks import AUTOMATIC, PROCEDURE, UNFINISHED, Mark
 
 
 if TYPE_CHECKING:
@@ -63,9 +63,9 @@ class Marking:
             self._is_held, self._needs_record = was_held, False
 
     @contextmanager
-    def releasing(self) -> Iterator[None]:
-        """The commits may end holds."""
-        flags, self._mark = self._mark.flags, replace(self._mark, flags=self._mark.flags + RELEASE)
+    def flagged(self, flag: str) -> Iterator[None]:
+        """The commits of the block have this flag."""
+        flags, self._mark = self._mark.flags, replace(self._mark, flags=self._mark.flags + flag)
         try:
             yield
         finally:

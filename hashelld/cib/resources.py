@@ -91,14 +91,14 @@ def is_lockable(cib: Cib, name: str) -> bool:
 
 def fencing_devices(cib: Cib) -> tuple[str, ...]:
     """The configured fencing devices that are not stopped."""
-    return tuple(device.id for device in cib.resources if is_device(cib, device) and not _is_to_stop(device))
+    return tuple(device.id for device in cib.resources if is_device(cib, device) and not is_to_stop(device))
 
 
 def stopped_by(cib: Cib, name: str) -> str | None:
     """The resource itself or the innermost one around it that has target-role=Stopped; None if there is none."""
     item = cib.find(name)
     own = (item,) if isinstance(item, Primitive | Group | Clone | Bundle) else ()
-    return next((resource.id for resource in (*own, *parents_of(cib, name)) if _is_to_stop(resource)), None)
+    return next((resource.id for resource in (*own, *parents_of(cib, name)) if is_to_stop(resource)), None)
 
 
 def is_promotable(cib: Cib, name: str) -> bool:
@@ -155,7 +155,10 @@ def inherited_meta(cib: Cib, resource: Resource) -> dict[str, str]:
     return found
 
 
-def _is_to_stop(resource: Resource) -> bool:
+def is_to_stop(resource: object) -> bool:
+    """Is it a resource that has target-role=Stopped itself?"""
+    if not isinstance(resource, Resource):
+        return False
     return bool(resource.meta) and (value_of(resource.meta, "target-role") or "").lower() == "stopped"
 
 

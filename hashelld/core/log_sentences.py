@@ -45,6 +45,7 @@ SENTENCES: Final = {
     "log.electorate": "The votes are now {votes}: {reason}.",
     "request.done": "{user} on {at}: {what}.",
     "primary.held": "{resource} is held on {peer}, where its primary was lost; see: hashell status.",
+    "restart.continued": "The shell of {user} has not finished its restart ({what}), so the DC does.",
     "commit.acknowledged": "{user} on {at} committed {version}: {what}.",
     "ticket.changed": "{user} on {at}: {what}.",
     "ticket.ended": "The {what}.",

@@ -20,6 +20,8 @@ PROCEDURE: Final = "p"
 """The command also works on machines, so its commits are only a part of it."""
 RELEASE: Final = "r"
 """The commit is meant to end the hold of a lost primary. The DC lets no other one do that."""
+RESTART: Final = "s"
+"""The commit is the stop of a restart. If the shell does not take it back, the DC does."""
 UNFINISHED: Final = "u"
 """The undo still has to move resources back."""
 

@@ -8,8 +8,10 @@ from collections.abc import Iterator
 import pytest
 
 from tests.e2e.interrupted import LIMIT_S, Site
-from tests.labs.loopback import LoopbackCluster
+from tests.e2e.released.releases import RELEASES, unpack
+from tests.labs.loopback import ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
+from tests.shell.api.host.laptop import Laptop
 
 
 pytestmark = pytest.mark.release
@@ -31,12 +33,12 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         MOVE,
         ("hashell", "pcs", "resource", "restart", "web"),
         ("hashell.compat", "clusvcadm", "-R", "web"),
-        ("hashell.compat", "crm_resource", "--restart", "-r", "web"),
+        ("hashell.compat.pacemaker", "{socket}", "crm_resource", "--restart", "-r", "web"),
     ],
     ids=" ".join,
 )
 def test_a_command_cleans_up_when_its_terminal_hangs_up(site, words):
-    with site.shell(*words) as shell:
+    with site.shell(*(word.format(socket=site.cluster["node1"].socket) for word in words)) as shell:
         site.await_stop()
         shell.terminal.close()
         assert shell.end() == -signal.SIGHUP
@@ -101,3 +103,68 @@ def test_under_nohup_a_command_outlasts_its_terminal(site, tmp_path):
         site.release()
         assert shell.end() == 0
     assert "web was restarted" in (tmp_path / "nohup.out").read_text()
+
+
+@pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGKILL])
+def test_a_command_on_another_host_cleans_up_when_its_caller_ends(site, tmp_path, number):
+    laptop = Laptop(tmp_path)
+    laptop.add_host("far", site.cluster["node1"].socket)
+    through = ("env", "--unset=HASHELL_SOCKET", f"PATH={laptop.path}")
+    with site.shell("hashell", "--host", "far", *RESTART[1:], through=through) as shell:
+        site.await_stop()
+        shell.process.send_signal(number)
+        assert shell.end() == -number
+        wait_until(site.is_as_at_first, LIMIT_S, "the host's side cleans up")
+    site.await_return()
+
+
+def test_a_restart_ends_after_its_shell_is_killed(site):
+    with site.shell(*RESTART):
+        site.await_stop()
+    site.await_return()
+
+
+def test_status_shows_the_constraint_of_a_killed_move(site):
+    with site.shell(*MOVE):
+        site.await_stop()
+    site.cluster.await_place("web", "node2")
+    assert "resource clear web" in site.cluster["node1"].shell("status").out
+    site.cluster["node1"].shell("resource", "clear", "web", "--wait").ok()
+
+
+def test_a_stop_by_the_shell_of_the_last_release_stays(site, tmp_path):
+    released, node = unpack(RELEASES[-1], tmp_path), site.cluster["node2"]
+    with site.shell(*RESTART) as shell:
+        site.await_stop()
+        node.shell("resource", "stop", "web", root=released).ok()
+        site.release()
+        assert shell.end() == 1
+        assert "web stays stopped" in shell.text()
+    assert site.calls() == ["stop"]
+    node.shell("resource", "meta", "web", "delete", "target-role", "--force").ok()
+    site.await_return()
+
+
+def test_a_restart_ends_after_the_dc_has_died_with_the_shell(tmp_path):
+    with LoopbackCluster(tmp_path, first_address=11) as cluster:
+        site = Site(cluster)
+        dc = cluster["node1"].status()["status"]["dc"]
+        with site.shell(*RESTART, on=dc):
+            site.await_stop()
+            cluster[dc].end(signal.SIGKILL)
+        site.await_return(min(cluster.daemons.keys() - {dc}))
+
+
+def test_a_dc_of_the_last_release_restarts_and_its_successor_ends_a_stop(tmp_path):
+    with LoopbackCluster(tmp_path, ("node1",), first_address=21) as cluster:
+        node = cluster["node1"]
+        node.root = unpack(RELEASES[-1], tmp_path)
+        site = Site(cluster)
+        node.shell(*RESTART[1:]).ok()
+        assert site.calls() == ["start", "stop", "start"]
+        with site.shell(*RESTART):
+            site.await_stop()
+        node.end(signal.SIGTERM)
+        node.root = ROOT
+        cluster.start()
+        site.await_return()

@@ -7,6 +7,7 @@ import os
 import signal
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -96,6 +97,28 @@ def test_stop_and_start_with_wait(cluster: PacemakerCluster):
     assert cluster.places("web") == []
     cluster.shell(HERE, "--wait", "resource", "start", "web").ok()
     assert cluster.places("web") == [HERE]
+
+
+def test_a_restart_keeps_a_stop_that_crm_resource_orders_meanwhile(cluster: PacemakerCluster):
+    assert "db was restarted" in cluster.shell(HERE, "resource", "restart", "db").ok().out
+
+    def sleeping_agent() -> int:
+        (pid,) = wait_until(lambda: cluster[HERE].pids_of("sleep"), LIMIT_S, "the agent sleeps")
+        return pid
+
+    # Pacemaker stops a resource with the parameters of its start.
+    operations = "op stop timeout=77s op start timeout=77s op_params op_sleep=70"
+    cluster.shell(HERE, *f"configure primitive late {DUMMY} {operations}".split()).ok()
+    os.kill(sleeping_agent(), signal.SIGTERM)
+    cluster.await_ready()
+    with ThreadPoolExecutor() as pool:
+        restart = pool.submit(cluster.shell, HERE, "resource", "restart", "late")
+        pid = sleeping_agent()
+        cluster[HERE].run("crm_resource", "-r", "late", "--meta", "-p", "target-role", "-v", "Stopped")
+        os.kill(pid, signal.SIGTERM)
+    assert "late stays stopped" in restart.result().err
+    assert cluster.places("late") == []
+    cluster.shell(HERE, "--wait", "configure", "delete", "late").ok()
 
 
 def test_scripts_for_crmsh_and_rgmanager_run(cluster: PacemakerCluster):

@@ -41,6 +41,7 @@ In the shell:
 - Where a resource is at home, and whether it can go there: `hashell/planning/failback/away.py`; the homes of all
   services in `preferred.py`
 - Print text, or let an outcome leave: `hashell/views/redaction/`; `clear_text.py` lists the commands that print secrets
+- Commit a temporary change, and take it back: `hashell/configuration/objects.py`
 - Handle a signal, or keep it from a cleanup: `hashell/interrupts.py`
 - Show progress: `hashell/views/progress.py`
 - Say what the cluster is doing, in words: `hashell/planning/activity.py`

@@ -128,7 +128,7 @@ def resource_move(
     except TimedOut as late:
         raise TimedOut(f"{late}\n  {left}", problems=late.problems) from None
     except KeyboardInterrupt:
-        if session.running.committed is not None:
+        if session.running.committed is not None or session.running.has_waited:
             _abort_move(session, resource, left)
         raise
 

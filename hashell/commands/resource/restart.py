@@ -8,15 +8,8 @@ from typing import Annotated, Final
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import end_of
-from hashell.configuration.objects import (
-    commit_temporary,
-    delete_temporary,
-    obstacles_to,
-    resource_of,
-    settle,
-    take_back,
-    with_meta,
-)
+from hashell.configuration.objects import obstacles_to, resource_of, settle
+from hashell.configuration.restarts import check_not_stopped, stop_edits, stopped_for_restart
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import Kind, ResourceRef, node_candidates, resource_candidates
 from hashell.grammar.registry import command
@@ -28,15 +21,16 @@ from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.cib.moves import ban, until
-from hashelld.cib.resources import containers_of, members_of
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId
-from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.cib.moves import until
+from hashelld.cib.resources import containers_of, is_to_stop, members_of, with_members
+from hashelld.cib.restarts import is_restart_stop, restart_ban, target_role_of
+from hashelld.model.history import ActionResult
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.resource import Bundle, Clone
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
 
 
-_ROLE: Final = "target-role"
 _BAN_MARGIN_MS: Final = 60_000
 """The ban that stops an instance outlasts the wait for the stop by this much, in case the clocks differ."""
 
@@ -61,13 +55,16 @@ More = Annotated[
 def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Outcome:
     """Stop a resource, and start it again.
 
-    The target-role is restored afterwards, even after a failure. An unmanaged resource cannot be restarted. The exit
-    code is 1 if the node is fenced during the restart, for example after a failed stop. Several resources all stop
-    before any starts again.
+    The target-role is restored afterwards, even after a failure or an interruption. If the shell is killed or its node
+    dies, hashelld restores it. Several resources all stop before any starts again. An unmanaged resource cannot be
+    restarted.
+
+    If someone stops the resource meanwhile, it stays stopped, and the exit code is 1. It is also 1 if the node is
+    fenced during the restart, for example after a failed stop.
 
     With a node, only the clone instance on that node restarts. It is stopped by a temporary ban, so its promoted role
-    may move to another node. If the shell is killed, the ban expires after the time limit of the wait; `resource clear`
-    removes it sooner.
+    may move to another node. If the shell is killed on Pacemaker, the ban expires after the time limit of the wait;
+    `resource clear` removes it sooner.
     """
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
@@ -78,7 +75,9 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
     if blocked := [text for name in names for text in obstacles_to(session, cib, name)]:
         raise Refused("\n".join(blocked))
     for name in names:
-        if value_of(resource_of(cib, name).meta, _ROLE) == "Stopped":
+        if is_restart_stop(cib.find(name)):
+            raise Refused(f"{name} is stopped by a restart that has not ended. To end it now: resource start {name}")
+        if is_to_stop(resource_of(cib, name)):
             raise Refused(f"{name} is stopped: resource start {name}")
     if node is not None:
         if node not in active_nodes(session, resource):
@@ -103,7 +102,7 @@ def _check_stoppable(session: Session, resource: ResourceId, stop: tuple[Edit, .
     cib = session.applied().cib
     members = members_of(cib, resource)
     unmanaged = [one for one in instances(session) if not one.is_managed]
-    if not unmanaged and not any(value_of(resource_of(cib, name).meta, _ROLE) for name in members):
+    if not unmanaged and not any(target_role_of(cib.find(name)) for name in members):
         return
     from hashell.planning.consequences import forecast
     from hashell.planning.obstacles.words import problems_of, told
@@ -159,21 +158,16 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
     from hashell.status.unmet_changes import troubles
 
     cib = session.applied().cib
-    roles = {name: value_of(resource_of(cib, name).meta, _ROLE) for name in names}
-    stop = tuple(edit for name in names for edit in with_meta(cib, name, _ROLE, "Stopped"))
+    stop = stop_edits(cib, names)
     _intend(session, names, stop)
     status, nodes = session.status(), {name: active_nodes(session, name) for name in names}
-    try:
-        commit_temporary(session, stop)
-        settle(session, session.running.committed)
-        found = troubles(session)
-    finally:
-        take_back(
-            session, lambda now: tuple(edit for name in names for edit in with_meta(now, name, _ROLE, roles[name]))
-        )
+    with stopped_for_restart(session, stop):
+        running = [name for name in names if _kept_running(session, name, nodes[name], status)]
+        found = troubles(session) or [f"{name} did not stop." for name in running]
     settle(session)
     for name in names:
         _tell_fencing(session, name, nodes[name], status)  # A failed stop fences only when the start is due.
+    check_not_stopped(session, cib, names)
     if found:
         raise Failed("\n".join((f"{listed(names)} {'were' if names[1:] else 'was'} not restarted:", *found)))
     text = "\n".join(f"{name} was restarted; it runs {whereabouts(session, name)}." for name in names)
@@ -181,26 +175,33 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
 
 
 def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> Message:
-    """The ban has an id of its own, so that the administrator's constraints stay as they are."""
     from hashell.status.unmet_changes import complain
 
-    usual = ban(resource, node)
-    name = ConstraintId(f"{usual.id}-restart")
-    stop = (Put(until(replace(usual, id=name), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
+    stop = (Put(until(restart_ban(resource, node), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
     _intend(session, (resource,), stop, node)
-    status = session.status()
-    try:
-        commit_temporary(session, stop)
-        settle(session, session.running.committed)
-        if node in active_nodes(session, resource):
+    cib, status = session.applied().cib, session.status()
+    with stopped_for_restart(session, stop):
+        is_banned = session.applied().cib.find(stop[0].object.id) is not None
+        if node in active_nodes(session, resource) and (is_banned or _kept_running(session, resource, (node,), status)):
             raise Failed(f"{resource} was not restarted: it did not stop on {node}. See: resource why {resource}")
-    finally:
-        delete_temporary(session, (name,))
     settle(session, session.running.committed)
     _tell_fencing(session, resource, (node,), status)
+    check_not_stopped(session, cib, (resource,))
     if node not in active_nodes(session, resource):
         complain(session, f"{resource} has not started on {node} again; it runs {whereabouts(session, resource)}.")
     return Message(text=f"{resource} was restarted on {node}.", data={"resource": resource, "node": node})
+
+
+def _kept_running(session: Session, resource: ResourceId, nodes: Collection[str], before: StatusIs) -> bool:
+    """Does it still run on these nodes, with no start or stop since? Someone else may have ended the stop early."""
+    parts = with_members(session.applied().cib, (resource,))
+
+    def results(status: StatusIs) -> set[ActionResult]:
+        found = (one for view in status.nodes if view.node in nodes for one in view.status.operations)
+        return {one for one in found if without_number(one.resource) in parts and one.operation in ("start", "stop")}
+
+    is_active = any(node in nodes for node in active_nodes(session, resource))
+    return is_active and results(session.status()) <= results(before)
 
 
 def _tell_fencing(session: Session, resource: ResourceId, nodes: Collection[str], before: StatusIs) -> None:

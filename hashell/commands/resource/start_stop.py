@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import carry_out, check_runnable, obstacles_to, resource_of, settle, with_meta
+from hashell.configuration.objects import carry_out, check_runnable, obstacles_to, settle, with_meta
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
@@ -12,16 +12,12 @@ from hashell.outcomes import Message, Outcome
 from hashell.planning.obstacles.implied import goals_of_meta
 from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
-from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
-from hashelld.cib.resources import containers_of, is_promotable, members_of
+from hashelld.cib.resources import containers_of, is_promotable, is_to_stop, members_of
+from hashelld.cib.restarts import TARGET_ROLE
 from hashelld.model.history import Role
 from hashelld.model.ids import ResourceId
-from hashelld.model.resource import value_of
 from hashelld.model.wording import by_count, listed, stated
-
-
-TARGET_ROLE = "target-role"
 
 
 @command("resource", "start", examples=("resource start web", "resource start web --wait"), in_web=True)
@@ -37,12 +33,12 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
     for name in (resource, *more):
         check_runnable(session, cib, name)
         wanted: list[tuple[str, str | None]] = [(name, "Started")]
-        wanted += [(m, None) for m in members_of(cib, name) if _meta(cib, m, TARGET_ROLE) == "Stopped"]
+        wanted += [(m, None) for m in members_of(cib, name) if is_to_stop(cib.find(m))]
         for each, value in wanted:
             edits.update((each, edit) for edit in with_meta(cib, each, TARGET_ROLE, value))
     advice = ""
     for name in (resource, *more):
-        if stopped := [outer for outer in containers_of(cib, name) if _meta(cib, outer, TARGET_ROLE) == "Stopped"]:
+        if stopped := [outer for outer in containers_of(cib, name) if is_to_stop(cib.find(outer))]:
             which = f"{listed(sorted(stopped))}, which {by_count(len(stopped), 'is', 'are')} stopped"
             advice = f" {name if more else 'It'} is part of {which}: resource start {min(stopped)}"
             break
@@ -113,10 +109,6 @@ def _check_promotable(session: Session, name: str) -> None:
     """`Refused` unless the resource, or what contains it, can be promoted."""
     if not is_promotable(session.applied().cib, name) and not session.options.force:
         raise Refused(f"{name} is not a promotable clone or part of one (--force overrides this).")
-
-
-def _meta(cib: Cib, name: str, option: str) -> str | None:
-    return value_of(resource_of(cib, name).meta, option)
 
 
 def _set_role(session: Session, names: tuple[ResourceId, ...], role: str, doing: str, *, wait: bool) -> Outcome:

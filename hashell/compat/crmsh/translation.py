@@ -9,15 +9,20 @@ from typing import Final
 from hashell.compat.crmsh.declared import Call, Reply
 from hashell.compat.members import removal_words
 from hashell.compat.run import Answer
+from hashell.configuration.gate.gate import Gate
 from hashell.configuration.selection import is_selector
 from hashell.errors import Refused
+from hashell.grammar import bind
+from hashell.grammar.bind import call_of
 from hashell.grammar.spellings import SPELLINGS
 from hashell.grammar.words import join
 from hashell.run import run_line
+from hashell.session.goals import Goal, Want
 from hashell.session.session import Session
 from hashell.settings import KNOWN
 from hashell.status.deletion import crmsh_cascades
 from hashell.views.render import show
+from hashelld.model.ids import ResourceId
 
 
 _WITH_VALUE: Final = ("--name", "--own", "--arbiter", "--dir")
@@ -46,8 +51,25 @@ def restart(session: Session, call: Call) -> Reply:
     """Several resources end with the target-role Started, also those that were stopped. Nothing waits for the start."""
     if len(call.names) < 2:
         return None
-    run_line(session, join(["hashell", "resource", "stop", *call.names, "--wait"]))
-    return ["resource", "start", *call.names]
+    start = ["resource", "start", *call.names]
+    bound = call_of(join(["hashell", *start]), session)  # This checks the names, and expands tags.
+    if isinstance(bound, bind.Call) and session.client.has_cluster and not session.options.dry_run:
+        _stop_once(session, [ResourceId(str(name)) for name in bound.arguments])
+    return start
+
+
+def _stop_once(session: Session, names: list[ResourceId]) -> None:
+    """Stop the resources, and give them their target-role back. Raises `Failed` if one does not stop."""
+    from hashell.configuration.restarts import check_not_stopped, stop_edits, stopped_for_restart
+    from hashell.status.unmet_changes import complain
+
+    cib = session.applied().cib
+    session.running.gate = Gate().admit
+    session.running.meant_to_stop = frozenset(names)
+    session.running.goals = tuple(Goal(Want.STOPPED, name) for name in names)
+    with stopped_for_restart(session, stop_edits(cib, names)):
+        complain(session)
+    check_not_stopped(session, cib, names)
 
 
 def remove(session: Session, call: Call) -> Reply:

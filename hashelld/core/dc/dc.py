@@ -22,6 +22,7 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.pictures.sender import PictureSender
 from hashelld.core.dc.quorum_changes import QuorumChanges
 from hashelld.core.dc.recorder import Recorder
+from hashelld.core.dc.restart_stops import RestartStops
 from hashelld.core.dc.summary import Phase
 from hashelld.core.dc.tickets.office import TicketOffice
 from hashelld.core.dc.voters import Voters
@@ -69,6 +70,7 @@ class Dc:
         self.controller.reports.listeners.append(self.recorder.on_status)
         self.pictures = PictureSender(state, self.recorder, self._table_of, now)
         self._waits = Waits(state, self.controller, fencer)
+        self._restart_stops = RestartStops(state, self.nodes)
         self._has_all = False
         """Whether all connected nodes had joined in the last round of work."""
         self._answers: list[tuple[Origin, Answer]] = []
@@ -158,6 +160,7 @@ class Dc:
         self.recorder.on_acknowledged(now, entry)
         self._answers += self.commits.on_acknowledged(entry) + self.quorum_changes.on_acknowledged(entry)
         self._answers += self.tickets.on_acknowledged(entry)
+        self._restart_stops.on_acknowledged(entry)
         self.controller.on_acknowledged(entry)
 
     def end(self) -> list[tuple[Origin, Answer]]:
@@ -186,10 +189,12 @@ class Dc:
         self.tickets.on_time(now)
         self.controller.on_time(now, is_leaving=is_leaving)
         self._answers += self.commits.on_time(now)
+        is_idle = self.controller.phase(now) is Phase.IDLE
+        self._restart_stops.on_time(now, is_idle=is_idle)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
         self._waits.on_time(now)
         self._has_all = self.nodes.has_all(now)
-        self.recorder.work(now, has_all=self._has_all, is_idle=self.controller.phase(now) is Phase.IDLE)
+        self.recorder.work(now, has_all=self._has_all, is_idle=is_idle)
         return ()
 
     def go_on(self, now: Millis) -> bool:
@@ -216,7 +221,7 @@ class Dc:
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
         moments += [self.pictures.deadline(), self.controller.disk_wait.until_ms]
         moments += [self.commits.deadline(now), self.quorum_changes.deadline(now)]
-        moments.append(self.tickets.deadline(now))
+        moments += [self.tickets.deadline(now), self._restart_stops.deadline()]
         return min((m for m in moments if m is not None), default=None)
 
     def _replicate(self, now: Millis) -> None:

@@ -89,7 +89,7 @@ def test_several_resources_stop_before_one_starts_again():
     shell = Shell()
     before = shell.client.cib
     shell.run("resource restart web apps")
-    assert {value_of(shell.client.earlier[2].find(name).meta, "target-role") for name in ("web", "apps")} == {"Stopped"}
+    assert {value_of(shell.client.earlier[2].find(name).meta, "target-role") for name in ("web", "apps")} == {"STOPPED"}
     assert shell.client.cib == before
 
 

@@ -109,6 +109,22 @@ class Interrupting(MemoryClient):
         return super().ask(request, timeout_ms)
 
 
+def test_a_move_that_is_interrupted_after_its_wait_deletes_its_constraint() -> None:
+    presses = [KeyboardInterrupt]
+
+    class Late(MemoryClient):
+        def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
+            if session.running.has_waited and presses:
+                raise presses.pop()
+            return super().ask(request, timeout_ms)
+
+    session = Session(Late())
+    run_line(session, "resource meta web set resource-stickiness 5000 --force")
+    with pytest.raises(KeyboardInterrupt):
+        run_line(session, "resource move web node3")
+    assert session.applied().cib.find("cli-prefer-web") is None
+
+
 def test_an_interrupted_move_names_the_constraint_that_it_cannot_delete(capfd: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(KeyboardInterrupt):
         run_line(Session(Interrupting(), shows_waits=True), "resource move web node3")

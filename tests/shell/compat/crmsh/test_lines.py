@@ -235,5 +235,5 @@ def test_the_options():
 
 def test_several_resources_stop_before_all_are_started(cluster: MemoryClient):
     assert all(call(cluster, "resource restart web apps"))
-    for cib, role in ((cluster.earlier[2], "Stopped"), (cluster.cib, "Started")):
+    for cib, role in ((cluster.earlier[2], "STOPPED"), (cluster.cib, "Started")):
         assert {value_of(cib.find(name).meta, "target-role") for name in ("web", "apps")} == {role}
