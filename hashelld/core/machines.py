@@ -71,7 +71,7 @@ class Machines:
         )
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
-        self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills))
+        self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills, self.alerts))
         self.moves = Moves(state, self._last_node)
 
     def _is_unmanaged(self, resource: ResourceId) -> bool:

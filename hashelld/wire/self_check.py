@@ -49,6 +49,14 @@ class Silence(msgspec.Struct, frozen=True, kw_only=True):
     """By the peer's wall clock."""
 
 
+class FailedAlert(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """An alert whose last call for one of its recipients has failed."""
+
+    alert: str
+    reason: str
+    """As for an operation, it has the last line that the program wrote."""
+
+
 class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The last result of one node."""
 
@@ -83,3 +91,4 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     has_unit_timeouts: bool = False
     """Its daemon gives a unit without a timeout the time that systemd gives it."""
     daemon_version: str = UNREPORTED_VERSION
+    failed_alerts: tuple[FailedAlert, ...] = ()

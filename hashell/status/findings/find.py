@@ -14,6 +14,7 @@ from typing import Final
 
 from hashell.outcomes import Finding
 from hashell.status.findings import (
+    alerts,
     away,
     cluster,
     copies,
@@ -85,6 +86,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     self_checks.narrow_links,
     self_checks.sbd_disks,
     self_checks.full_disks,
+    alerts.undelivered,
     protection.used_up,
     protection.unprotected,
     away.away,

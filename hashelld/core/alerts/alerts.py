@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from hashelld.agents.kinds import shim_environment
+from hashelld.agents.kinds import shim_environment, tail
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import enforces_acls
 from hashelld.core.alerts import messages
@@ -24,6 +24,7 @@ from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import Fenced
+from hashelld.wire.self_check import FailedAlert
 
 
 AT_ONCE_MAX: Final = 4
@@ -42,6 +43,8 @@ class Alerts:
         self._recipients = Recipients(state.log.cib, until_ms=0)
         self._waiting: deque[tuple[Message, Recipient]] = deque()
         self._running: dict[int, Recipient] = {}
+        self._undelivered: list[tuple[Recipient, FailedAlert]] = []
+        """The recipients whose last call has failed."""
         self._sequence = 0
         self._dropped = 0
         self._attributes: dict[str, str] | None = None
@@ -109,12 +112,22 @@ class Alerts:
         return run in self._running
 
     def on_agent_ended(self, event: AgentEnded) -> None:
-        """An alert agent ended. If it failed, the log says so; nothing else depends on it."""
+        """An alert agent ended. A failure is logged and reported; nothing that the cluster does depends on it."""
         recipient = self._running.pop(event.run)
+        self._undelivered = [(one, why) for one, why in self._undelivered if one != recipient]
         if event.rc != 0:
             reason = (event.error or "it took too long") if event.rc is None else f"exit code {event.rc}"
-            output = (event.stderr or event.stdout).strip().rpartition("\n")[2]
-            self._state.note("alert.failed", alert=recipient.alert, reason=f"{reason}: {output}" if output else reason)
+            output = tail(event.stderr or event.stdout)
+            why = FailedAlert(alert=recipient.alert.id, reason=tail(f"{reason}: {output}" if output else reason))
+            self._undelivered = [*self._undelivered, (recipient, why)][-FAILURES_KEPT:]
+            self._state.note("alert.failed", alert=why.alert, reason=why.reason)
+
+    def failed(self, now: Millis) -> tuple[FailedAlert, ...]:
+        """The newest failure of each alert. Those of alerts that were changed or deleted are forgotten."""
+        current = self._recipients.recipients if self._undelivered and self._has_recipients(now) else ()
+        self._undelivered = [(one, why) for one, why in self._undelivered if one in current]
+        newest = {why.alert: why for _, why in self._undelivered}
+        return tuple(newest[alert] for alert in sorted(newest))
 
     def go_on(self) -> None:
         """Call the agents that are next."""
@@ -131,10 +144,10 @@ class Alerts:
             self._state.emit(
                 RunAgent(
                     run=run,
-                    argv=(recipient.path,),
+                    argv=(recipient.alert.path,),
                     environment={**settings.environment, **shim_environment(settings), **recipient.environment, **told},
                     timeout_ms=recipient.timeout_ms,
-                    label=f"{recipient.alert} alert",
+                    label=f"{recipient.alert.id} alert",
                     is_unprivileged=True,
                     # Without access rights, whoever may write an alert may also write a resource.
                     may_be_root=not enforces_acls(self._state.log.cib),

@@ -25,8 +25,7 @@ _BY_DEFAULT: Final = (NODES, FENCING, RESOURCES)
 class Recipient(msgspec.Struct, frozen=True, kw_only=True):
     """One recipient of one alert, with what its agent needs."""
 
-    alert: str
-    path: str
+    alert: Alert
     value: str
     kinds: tuple[str, ...]
     attributes: tuple[str, ...]
@@ -78,8 +77,7 @@ def _recipient(alert: Alert, value: str, environment: dict[str, str], meta: dict
     if parse_boolean(meta.get("enabled", "true")) is False:
         return None
     return Recipient(
-        alert=alert.id,
-        path=alert.path,
+        alert=alert,
         value=value,
         kinds=alert.select or _BY_DEFAULT,
         attributes=alert.attributes,

@@ -17,6 +17,7 @@ from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.resource import Bundle, Clone, Group
 from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, ForecastIs, HistoryEntry, HistoryIs, StatusIs
+from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.work import Unplanned
 
 
@@ -66,7 +67,9 @@ class AclFilter:
         if status.nodes is not self._nodes:
             self._nodes, self._seen_nodes = status.nodes, visible_nodes(status.nodes, self.rights)
         if self._reads_status:
-            return msgspec.structs.replace(status, nodes=self._seen_nodes, is_restricted=True)
+            checks = {node: self._check(check) for node, check in status.checks.items()}
+            setup = status.setup and msgspec.structs.replace(status.setup, checks=checks)
+            return msgspec.structs.replace(status, nodes=self._seen_nodes, setup=setup, is_restricted=True)
         is_open = reads_cluster(self.rights)
         return StatusIs(
             cluster=status.cluster,
@@ -86,6 +89,11 @@ class AclFilter:
             refusals=status.refusals if is_open else dict.fromkeys(status.refusals, ""),
             view=self._view(status.view, is_open=is_open),
         )
+
+    def _check(self, check: SelfCheck) -> SelfCheck:
+        """Only the alerts that the user may read."""
+        seen = (one for one in check.failed_alerts if self._visible(self._state.log.cib).find(one.alert))
+        return msgspec.structs.replace(check, failed_alerts=tuple(seen))
 
     def _view(self, view: ClusterView | None, *, is_open: bool) -> ClusterView | None:
         """Only the tickets that the user may read."""

@@ -8,6 +8,7 @@ from typing import Final
 from hashelld import __version__
 from hashelld.agents.needs import Need
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.core.alerts.alerts import Alerts
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import KeysLoaded, MachineChecked
@@ -34,8 +35,8 @@ RETRY_MS: Final = 60_000
 class OwnCheck:
     """Works the needs out anew when the configuration, an attribute or a date has changed them."""
 
-    def __init__(self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills) -> None:
-        self._state, self._lrm, self._disk, self._pills = state, lrm, disk, pills
+    def __init__(self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills, alerts: Alerts) -> None:
+        self._state, self._lrm, self._disk, self._pills, self._alerts = state, lrm, disk, pills, alerts
         self.keys = KeysLoaded(())
         self._basis = ""
         self._attributes: dict[str, str] = {}
@@ -129,6 +130,7 @@ class OwnCheck:
             disk_flaw=self._found.disk_flaw,
             has_unit_timeouts=True,
             daemon_version=__version__,
+            failed_alerts=self._alerts.failed(now),
         )
 
 

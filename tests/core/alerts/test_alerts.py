@@ -16,7 +16,8 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.membership.presence import Presence, PresenceChanged
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId
-from hashelld.wire.client import Fenced, SetAttribute
+from hashelld.wire.client import Fenced, GetStatus, SetAttribute
+from hashelld.wire.log import Author
 from tests.core.alone import N1, ROOT, Alone
 
 
@@ -147,6 +148,46 @@ def test_a_failed_agent_is_logged():
     told.wait()
     told.end(told.calls[0], rc=1, stderr="usage\nno such mailbox")
     assert told.noted("alert.failed") == [{"alert": "log", "reason": "exit code 1: no such mailbox"}]
+
+
+def undelivered(text: str = "alert log /log.sh to x") -> Told:
+    told = Told(text)
+    told.alerts.on_results(told.now, [FAILED, FAILED])
+    told.wait()
+    told.end(told.calls[0], rc=1, stderr="no such mailbox")
+    return told
+
+
+def causes(told: Told, author: Author = ROOT) -> list[str]:
+    told.wait()
+    return [one.reason for one in told.ask(author, GetStatus()).checks[N1].failed_alerts]
+
+
+def test_a_failure_is_reported_until_the_same_recipient_is_reached():
+    told = undelivered("alert log /log.sh to x to y")
+    told.end(told.calls[1])
+    assert causes(told) == ["exit code 1: no such mailbox"]
+    told.end(told.calls[2])
+    assert causes(told) == []
+
+
+@pytest.mark.parametrize(
+    ("change", "left"),
+    [("alert log /new.sh to x", []), ("alert log /log.sh meta enabled=false to x", []),
+     ("alert other /log.sh", ["it took too long"])],
+)  # fmt: skip
+def test_a_change_of_the_alert_ends_the_report_also_for_a_call_under_way(change: str, left: list[str]):
+    told = undelivered()
+    told.configure(change)
+    told.end(told.calls[1], rc=None)
+    assert causes(told) == left
+
+
+@pytest.mark.parametrize(("readable", "count"), [("/cib", 1), ("/cib/status", 0)])
+def test_only_a_user_who_may_read_the_alert_gets_its_failure(readable: str, count: int):
+    told = undelivered()
+    told.configure(f"role reader read xpath:{readable}\nacl_target anna reader\nproperty enable-acl=true")
+    assert len(causes(told, Author(user="anna", uid=1000))) == count
 
 
 @pytest.mark.parametrize(
