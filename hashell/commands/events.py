@@ -36,7 +36,7 @@ def events(
     if announce and not follow:
         raise Usage("--announce reports when --follow has begun: give both.")
     if not follow:
-        return latest_events(session, limit, since, wants_routine=all_)
+        return latest_events(session, "events", set(), limit, since, wants_routine=all_)
     if since is not None:
         raise Usage("--follow shows only new events. To see earlier ones, use --since without it.")
     follow_events(session, sys.stdout, as_json=session.options.json, wants_routine=all_, announces=announce)

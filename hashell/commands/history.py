@@ -19,10 +19,11 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.options import Window
 from hashell.session.session import Session
+from hashell.status.agent_words import agent_words
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, listed_or_named, told
-from hashell.status.events import events, logged
+from hashell.status.events import events, logged, operated
 from hashell.status.results import answer_of, answer_told, operations_between
-from hashell.status.window import is_shown, matches, moment_of
+from hashell.status.window import is_shown, matches, moment_of, newest
 from hashell.views.events import Event
 from hashell.views.times import local_time
 from hashelld.cib.diff import unified
@@ -30,6 +31,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.resources import members_of
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 
 
@@ -99,20 +101,22 @@ def history_log(
 
     Agents change the configuration, too. Their commits are shown with --agents.
     """
-    if limit < 1:
-        raise Usage("--limit needs a number of at least 1")
     window = window_of(session, since)
     wanted = frozenset(ids)
     found = [e for e in all_entries(session) if is_shown(logged(e), window) and (not wanted or ids_of(e) & wanted)]
-    shown = [e for e in found if agents or not e.agent]
-    notes = [] if shown else ["No entries."]
-    notes += ["Commits of agents are left out: --agents shows them."] if len(shown) < len(found) else []
+    meant = [e for e in found if agents or not e.agent]
+    shown, cut = newest(meant, limit, "history log")
+    notes = [cut if shown else "No entries."]
+    notes += ["Commits of agents are left out: --agents shows them."] if len(meant) < len(found) else []
     rows, words = (
-        tuple((str(e.version), local_time(e.at_ms), *author_of(e), text(e)) for e in shown[-limit:])
-        for text in (told, in_words)
+        tuple((str(e.version), local_time(e.at_ms), *author_of(e), text(e)) for e in shown) for text in (told, in_words)
     )
     return Table(
-        columns=("version", "when", "who", "where", "what"), rows=rows, told=words, note=" ".join(notes), is_log=True
+        columns=("version", "when", "who", "where", "what"),
+        rows=rows,
+        told=words,
+        note=" ".join(notes).strip(),
+        is_log=True,
     )
 
 
@@ -124,36 +128,41 @@ def history_events(session: Session, *, limit: Limit = 50, since: Moment | None 
 
     With --all or --json, probes and monitors that succeeded are listed, too.
     """
-    return latest_events(session, limit, since, wants_routine=all_ or session.options.json)
-
-
-def latest_events(session: Session, limit: int, since: str | None, *, wants_routine: bool) -> Outcome:
-    """The list of events; probes and monitors that succeeded are routine."""
-    return _told(session, lambda event: wants_routine or not event.is_routine, limit, since)
+    return latest_events(session, "history events", set(), limit, since, wants_routine=all_ or session.options.json)
 
 
 @command(LEVEL, "resource", examples=("history resource web", "history resource web.*"))
 def history_resource(
-    session: Session, resource: PastResource, *more: PastResource, limit: Limit = 50, since: Moment | None = None
+    session: Session,
+    resource: PastResource,
+    *more: PastResource,
+    limit: Limit = 50,
+    since: Moment | None = None,
+    all_: All = False,
 ) -> Outcome:
     """Show what happened to resources.
 
     The list includes changes, operations, failures and outages. For a group or clone, it also covers the members.
+    With --all or --json, probes and monitors that succeeded are listed, too.
     """
     cib = session.applied().cib
     names = {name for given in (resource, *more) for name in (given, *members_of(cib, given))}
-    return _told(session, concerning(names), limit, since)
+    table = latest_events(session, "history resource", names, limit, since, wants_routine=all_ or session.options.json)
+    return with_output(session, table, names, since)
 
 
 @command(LEVEL, "node", examples=("history node node1",))
 def history_node(
-    session: Session, node: PastNode, *more: PastNode, limit: Limit = 50, since: Moment | None = None
+    session: Session, node: PastNode, *more: PastNode, limit: Limit = 50, since: Moment | None = None, all_: All = False
 ) -> Outcome:
     """Show what happened to nodes and on them.
 
-    It shows changes, operations, failures, losses and fencing.
+    It shows changes, operations, failures, losses and fencing. With --all or --json, probes and monitors that succeeded
+    are listed, too.
     """
-    return _told(session, concerning({node, *more}), limit, since)
+    return latest_events(
+        session, "history node", {node, *more}, limit, since, wants_routine=all_ or session.options.json
+    )
 
 
 @command(
@@ -221,9 +230,10 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
         failed = sum(result.is_failed for _node, result in found)
         outcome = "" if not found else f"{failed} failed" if failed else "all done"
         rows.append((str(entry.version), local_time(entry.at_ms), str(len(found)), outcome, told(entry)))
-    note = "" if rows else "No entries."
+    shown, cut = newest(rows, limit, "history transitions")
+    note = cut if rows else "No entries."
     return Table(
-        columns=("version", "when", "operations", "outcome", "cause"), rows=tuple(rows[-limit:]), note=note, is_log=True
+        columns=("version", "when", "operations", "outcome", "cause"), rows=tuple(shown), note=note, is_log=True
     )
 
 
@@ -341,33 +351,56 @@ def window_of(session: Session, since: str | None) -> Window:
     return window if since is None else replace(window, since_ms=moment_of(since, now_of(session)))
 
 
-def _told(session: Session, is_meant: Callable[[Event], bool], limit: int, since: str | None) -> Outcome:
-    if limit < 1:
-        raise Usage("--limit needs a number of at least 1")
+def latest_events(
+    session: Session, command: str, names: set[str], limit: int, since: str | None, *, wants_routine: bool
+) -> Table:
+    """The events of these names, or of all. Probes and monitors that succeeded are routine."""
+    is_meant = concerning(names)
     window = window_of(session, since)
     answer = answer_with_incidents(session)
     known = events(answer.entries, session.status(), answer.incidents or ())
+    known = [event for event in known if wants_routine or not event.is_routine]
     found = [event for event in known if is_meant(event) and is_shown(event, window)]
-    shown = found[-limit:]
+    shown, cut = newest(found, limit, command)
     return Table(
         columns=("when", "what", "about", "event"),
         headings=("when", "what", "event"),
         rows=tuple((local_time(e.at_ms), e.what, e.about, e.text) for e in shown),
         told=tuple((local_time(e.at_ms), e.kind, e.told) for e in shown),
-        note="" if shown else "Nothing is known.",
+        note=cut if shown else "Nothing is known.",
         is_log=True,
     )
 
 
+def with_output(session: Session, table: Table, names: set[str], since: str | None) -> Table:
+    """Add what the agent or unit wrote at the newest failure that is not cleared, unless its reason has it all."""
+    window, is_meant = window_of(session, since), concerning(names)
+    failures = [
+        (view.node, result)
+        for view in session.status().nodes
+        for result in (*view.status.past_failures, *view.status.operations)
+        if result.is_failed and is_meant(event := operated(view.node, result)) and is_shown(event, window)
+    ]
+    if not failures:
+        return table
+    node, last = max(failures, key=lambda failure: failure[1].ended_ms)
+    runs = agent_words(session, ResourceId(without_number(last.resource)), node)
+    lines = [line for run in runs if run.ended_ms == last.ended_ms for line in run.lines]
+    if all(line in last.reason for line in lines):
+        return table
+    heading = f"Output at the last failure ({last.operation} of {last.resource} on {node}):"
+    return replace(table, note="\n".join((table.note, heading, *lines)).lstrip())
+
+
 def concerning(names: set[str]) -> Callable[[Event], bool]:
-    """Events of these names; one that is not a name may be a regular expression."""
+    """Events of these names, or all without names; one that is not a name may be a regular expression."""
 
     @cache
     def is_meant(name: str) -> bool:
         return name in names or any(matches(pattern, name, is_whole=True) for pattern in names)
 
     is_meant("")  # Refuse an invalid pattern even if nothing has happened.
-    return lambda event: any(map(is_meant, event.names))
+    return lambda event: not names or any(map(is_meant, event.names))
 
 
 def _headline(entry: HistoryEntry) -> str:

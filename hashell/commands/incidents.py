@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Annotated
 
-from hashell.commands.history import Moment, answer_with_incidents, concerning, window_of
-from hashell.errors import Refused, Usage
+from msgspec.structs import replace
+
+from hashell.commands.history import Moment, answer_with_incidents, concerning, window_of, with_output
+from hashell.errors import Refused
 from hashell.grammar.kinds import Kind, Limit, node_candidates, object_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Incidents, Outcome, Table
 from hashell.session.session import Session
 from hashell.status.events import happened
-from hashell.status.window import is_shown
+from hashell.status.window import is_shown, newest
 from hashell.views.times import local_time
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY, Incident
 from hashelld.policy.incident_text import cause_of, grouped, lasted, merged, outcome_of, told
@@ -38,7 +40,8 @@ def history_failures(session: Session, *names: Name, limit: Limit = 50, since: M
     recovery or a cleanup. Every node shows the same list.
     """
     columns = ("when", "resource", "node", "failure", "times", "then")
-    return _shown(session, names, limit, since, (FAILURE,), columns, _failure)
+    shown = _shown(_selected(session, names, since, (FAILURE,)), limit, "history failures", columns, _failure)
+    return replace(shown, table=with_output(session, shown.table, set(names), since))
 
 
 @command(LEVEL, "outages", examples=("history outages", "history outages web --since 2026-07-01"))
@@ -53,13 +56,16 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
     A group is one row. Planned interruptions, such as by standby, a move or a node that leaves, are listed apart. With
     --json, each member of a group is listed, with its service and is_planned.
     """
-    found = _selected(session, names, since, (OUTAGE,), limit)
-    outages, planned = ([one for one in found if merged(one).is_planned is wanted][-limit:] for wanted in (False, True))
+    found = _selected(session, names, since, (OUTAGE,))
+    outages, cut = newest([one for one in found if not merged(one).is_planned], limit, "history outages")
+    planned, planned_cut = newest([one for one in found if merged(one).is_planned], limit, "history outages")
     members = tuple(sorted((one for together in (*outages, *planned) for one in together), key=lambda one: one.at_ms))
-    if not planned:
-        return Incidents(incidents=members, table=_outages(outages, "", "Nothing is recorded."))
+    title, if_none = ("Outages", "None.") if planned else ("", "Nothing is recorded.")
     return Incidents(
-        incidents=members, table=_outages(outages, "Outages", "None."), planned_table=_outages(planned, "Planned")
+        incidents=members,
+        table=_outages(outages, title, cut if outages else if_none),
+        planned_table=_outages(planned, "Planned", planned_cut) if planned else None,
+        note=f"{cut} Planned: {planned_cut}".lstrip() if planned_cut else cut,
     )
 
 
@@ -70,7 +76,7 @@ def history_fencings(session: Session, *names: Name, limit: Limit = 50, since: M
     Each entry includes the device, the duration and the result.
     """
     columns = ("when", "node", "operation", "result", "device", "by", "took", "why")
-    return _shown(session, names, limit, since, (FENCING,), columns, _fencing)
+    return _shown(_selected(session, names, since, (FENCING,)), limit, "history fencings", columns, _fencing)
 
 
 @command(LEVEL, "splits", examples=("history splits", "history splits --since 24h"))
@@ -81,29 +87,26 @@ def history_splits(session: Session, *names: Name, limit: Limit = 50, since: Mom
     happened, compare its data on those nodes. The command also lists hosts with a wrong cluster key.
     """
     columns = ("since", "lasted", "what", "event")
-    return _shown(session, names, limit, since, (LOST, DOUBLE, WRONG_KEY), columns, _split)
+    found = _selected(session, names, since, (LOST, DOUBLE, WRONG_KEY))
+    return _shown(found, limit, "history splits", columns, _split)
 
 
 def _shown(
-    session: Session,
-    names: tuple[str, ...],
+    found: list[list[Incident]],
     limit: int,
-    since: str | None,
-    kinds: tuple[str, ...],
+    command: str,
     columns: tuple[str, ...],
     row_of: Callable[[Incident], tuple[str, ...]],
-) -> Outcome:
-    found = tuple(together[0] for together in _selected(session, names, since, kinds, limit))[-limit:]
-    table = Table(columns=columns, rows=tuple(map(row_of, found)), note="" if found else "Nothing is recorded.")
-    return Incidents(incidents=found, table=table)
+) -> Incidents:
+    shown, cut = newest([together[0] for together in found], limit, command)
+    table = Table(columns=columns, rows=tuple(map(row_of, shown)), note=cut if shown else "Nothing is recorded.")
+    return Incidents(incidents=tuple(shown), table=table, note=cut)
 
 
 def _selected(
-    session: Session, names: tuple[str, ...], since: str | None, kinds: tuple[str, ...], limit: int
+    session: Session, names: tuple[str, ...], since: str | None, kinds: tuple[str, ...]
 ) -> list[list[Incident]]:
     """The incidents that are asked for; those of a group that count as one are in one list."""
-    if limit < 1:
-        raise Usage("--limit needs a number of at least 1")
     known = answer_with_incidents(session).incidents
     if known is None:
         keepers = {"hashelld": "This hashelld is too old: it keeps", "": "A file has"}
@@ -111,13 +114,13 @@ def _selected(
         raise Refused(f"{who} no record of incidents. To see what is known: history events")
     window, is_meant = window_of(session, since), concerning(set(names))
     found = [(happened(*together), together) for together in grouped(one for one in known if one.kind in kinds)]
-    return [together for event, together in found if (not names or is_meant(event)) and is_shown(event, window)]
+    return [together for event, together in found if is_meant(event) and is_shown(event, window)]
 
 
-def _outages(found: list[list[Incident]], title: str, if_none: str = "") -> Table:
+def _outages(found: Sequence[list[Incident]], title: str, note: str) -> Table:
     rows = tuple(_outage(merged(together)) for together in found)
     columns = ("since", "lasted", "resource", "cause", "then")
-    return Table(title=title, columns=columns, rows=rows, note="" if rows else if_none)
+    return Table(title=title, columns=columns, rows=rows, note=note)
 
 
 def _failure(one: Incident) -> tuple[str, ...]:

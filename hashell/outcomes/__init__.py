@@ -64,6 +64,8 @@ class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):
     table: Table
     planned_table: Table | None = None
     """Among outages: the planned interruptions, which people see apart."""
+    note: str = ""
+    """Says that older incidents are left out."""
 
 
 class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="listing"):

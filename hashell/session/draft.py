@@ -15,6 +15,7 @@ from hashelld.cib.edit import Delete, Edit, EditRefused, Put, apply
 from hashelld.model.ids import Version
 from hashelld.model.wording import stated
 from hashelld.wire import client as wire
+from hashelld.wire.marks import person_of
 
 
 if TYPE_CHECKING:
@@ -215,7 +216,8 @@ def _conflict(conflict: wire.Conflict, edits: tuple[Edit, ...]) -> str:
 
     ours = {edit.object.id: edit.object for edit in edits if isinstance(edit, Put)}
     by = conflict.by
-    who = " ".join(part for part in (by.user or "someone", f"on {by.node}" if by.node else "") if part)
+    person = person_of(by.user, conflict.login) or "someone"
+    who = f"{person} on {by.node}" if by.node else person
     command = f" ({by.command})" if by.command else ""
     lines = [f"{who} changed the same objects in the meantime{command}; nothing was committed."]
     for name in conflict.objects:

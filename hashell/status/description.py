@@ -29,6 +29,7 @@ _SECTIONS: Final = {
         "Failures": "history failures {} --limit 5",
         _IF_LOST: "simulate --node-fail {}",
         "Events": "history node {} --limit 10",
+        "Fencings": "history fencings {} --limit 3",
     },
     OBJECT: {"Configuration": "configure show related:{}", "Changes": "history log {} --limit 5"},
 }

@@ -12,6 +12,7 @@ from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.model.ids import Epoch, NodeId, Version
 from hashelld.model.secrecy.texts import masked_command
 from hashelld.wire.client import HistoryEntry
+from hashelld.wire.marks import person_of
 
 
 FOUNDING: Final = "founding"
@@ -27,7 +28,8 @@ def author_of(entry: HistoryEntry) -> tuple[str, str]:
     """Who, and on which node; empty for what nobody in particular did."""
     if entry.author is None:
         return "", ""
-    return f"agent of {entry.agent}" if entry.agent else entry.author.user, entry.author.node or ""
+    who = f"agent of {entry.agent}" if entry.agent else person_of(entry.author.user, entry.login)
+    return who, entry.author.node or ""
 
 
 def told(entry: HistoryEntry) -> str:

@@ -43,7 +43,7 @@ def events(entries: Iterable[HistoryEntry], status: StatusIs, incidents: tuple[I
     nodes = frozenset(view.node for view in status.nodes)
     found = [logged(entry, nodes) for entry in entries]
     found += [happened(*together) for together in incident_text.grouped(incidents)]
-    found += [_done(node, result) for node, result in results if _key_of(node, result) not in recorded]
+    found += [operated(node, result) for node, result in results if _key_of(node, result) not in recorded]
     newest = {one.node: one.ended_ms for one in incidents if one.kind == FENCING}
     found += [fenced(one) for one in status.fenced if one.ended_ms > newest.get(one.target, -1)]
     return sorted(found, key=lambda event: event.at_ms)
@@ -113,7 +113,8 @@ def fenced(one: Fenced) -> Event:
     )
 
 
-def _done(node: NodeId, result: ActionResult) -> Event:
+def operated(node: NodeId, result: ActionResult) -> Event:
+    """The result of an operation."""
     what = f"{result.operation} of {result.resource} on {node}"
     if result.is_failed:
         words = f"{result.resource}: {failure_text(result, node)}"

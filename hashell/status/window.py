@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import time
-from typing import Final
+from collections.abc import Sequence
+from typing import Final, TypeVar
 
 from hashell.errors import Usage
 from hashell.session.options import Window
@@ -12,6 +13,8 @@ from hashelld.model.duration import parse_duration
 from hashelld.model.regex.matching import TooManySteps, first_match, matches_whole, regex
 from hashelld.model.regex.program import BadPattern
 
+
+T = TypeVar("T")
 
 _FORMS: Final = ("%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d")
 _OF_TODAY: Final = ("%H:%M:%S", "%H:%M")
@@ -53,3 +56,12 @@ def moment_of(text: str, now_ms: int) -> int:
         clock = (parsed.tm_hour, parsed.tm_min, parsed.tm_sec)
         return int(time.mktime((today.tm_year, today.tm_mon, today.tm_mday, *clock, 0, 0, -1)) * 1000)
     raise Usage(f"'{text}' is not a time. Use 2h (ago), 12:30, 2026-07-01 or '2026-07-01 12:30'")
+
+
+def newest(found: Sequence[T], limit: int, command: str) -> tuple[Sequence[T], str]:
+    """The last entries of a list and, if it has more, a note that names the command which shows them."""
+    if limit < 1:
+        raise Usage("--limit needs a number of at least 1")
+    if len(found) <= limit:
+        return found, ""
+    return found[-limit:], f"Only the newest {limit} of {len(found)}. For all, use {command} with --limit {len(found)}."

@@ -49,7 +49,8 @@ def plain(value: object) -> Json:
         case Help() | Listing():
             return _listing(value)
         case Incidents():
-            return {"type": "incidents", "incidents": plain(value.incidents)}
+            note = {"note": value.note} if value.note else {}
+            return {"type": "incidents", "incidents": plain(value.incidents), **note}
         case msgspec.Struct():
             return _struct(value)
         case Enum():

@@ -50,10 +50,7 @@ def _without_repeats(found: Description) -> tuple[Description, tuple[Said, ...]]
     said = tuple(run for one in found.sections if isinstance(one.answer, Why) for run in one.answer.said)
     if not any(words in line for run in said for line in run.lines):
         said += (Said(NodeId(last.node), ResourceId(last.resource), last.operation, 1, last.at_ms, (last.text,)),)
-    sections = tuple(
-        replace(one, answer=replace(one.answer, said=())) if isinstance(one.answer, Why) else one
-        for one in found.sections
-    )
+    sections = tuple(replace(one, answer=_without_output(one.answer)) for one in found.sections)
     return rewritten(replace(found, sections=sections), lambda _name, text: text.replace(f" ({words})", "")), said
 
 
@@ -73,3 +70,9 @@ def _section(section: Section, theme: Theme) -> Iterator[str]:
 def _is_empty(outcome: Outcome | None) -> bool:
     table = outcome.table if isinstance(outcome, Incidents) else outcome
     return table is None or (isinstance(table, Table) and not table.rows)
+
+
+def _without_output(answer: Outcome | None) -> Outcome | None:
+    if isinstance(answer, Incidents):
+        return replace(answer, table=replace(answer.table, note=answer.note))
+    return replace(answer, said=()) if isinstance(answer, Why) else answer

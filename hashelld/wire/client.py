@@ -461,10 +461,11 @@ class Conflict(msgspec.Struct, frozen=True, tag="conflict"):
     theirs: Cib
     objects: tuple[str, ...]
     by: Author
+    login: str = ""
 
 
 class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
-    """An entry of the replicated log, for people. Only commits have `edits`."""
+    """An entry of the replicated log, for people. Only commits have `edits`. `login` is the caller of sudo."""
 
     version: Version
     at_ms: int
@@ -477,6 +478,7 @@ class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     agent: str = ""
     """The resource whose agent has made the commit."""
     mark: Mark | None = None
+    login: str = ""
 
 
 class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):
@@ -516,10 +518,9 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
 
 
 class Refused(msgspec.Struct, frozen=True, omit_defaults=True, tag="refused"):
-    """The request was not carried out.
+    """The request was not carried out. After an objection, the commit would be accepted with `force`.
 
-    `code` is stable: no-quorum, no-dc, permission, token, invalid, unknown-node, unknown-commit, lost, or objection,
-    which means that the commit would be accepted with `force`.
+    `code` is stable: no-quorum, no-dc, permission, token, invalid, unknown-node, unknown-commit, lost, or objection.
     """
 
     code: str

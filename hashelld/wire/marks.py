@@ -58,6 +58,17 @@ def mark_of(change: Change) -> Mark | None:
     return read_mark(change.author.command) if isinstance(change, Operation) else None
 
 
+def login_of(change: Change) -> str:
+    """Who has called sudo to make an entry; empty if nobody has, or the entry has no mark."""
+    mark = mark_of(change)
+    return mark.login if mark else ""
+
+
+def person_of(user: str, login: str) -> str:
+    """Behind root stands the user who has called sudo. Nobody else can claim another name."""
+    return login if user == "root" and login else user
+
+
 def is_command_record(change: Change) -> bool:
     """Was the entry made by `RecordCommand`? It changes nothing, and only `undo` reads it."""
     return isinstance(change, Operation) and mark_of(change) is not None

@@ -15,10 +15,9 @@ from hashelld.cib.moves import PREFER, is_move
 from hashelld.cib.procedures import SET_IDS
 from hashelld.model.ids import Version
 from hashelld.wire.client import HistoryEntry
-from hashelld.wire.marks import AUTOMATIC, PROCEDURE, UNFINISHED, Mark
+from hashelld.wire.marks import AUTOMATIC, PROCEDURE, UNFINISHED, Mark, person_of
 
 
-ROOT: Final = "root"
 _NO_MARK: Final = Mark(step="")
 
 
@@ -80,11 +79,6 @@ class Step(msgspec.Struct, frozen=True):
     def is_whole(self) -> bool:
         """Does the log still have its first commit?"""
         return not (self.entries[0].mark or _NO_MARK).number
-
-
-def person_of(user: str, login: str) -> str:
-    """Behind root stands the user who has called sudo. Nobody else can claim another name."""
-    return login if user == ROOT and login else user
 
 
 def steps_of(entries: Sequence[HistoryEntry]) -> list[Step]:

@@ -36,11 +36,13 @@ def history_page(session: Session, _viewer: Viewer, query: Query) -> Page:
     recent = (one for one in answer.incidents or () if one.kind == OUTAGE and (one.ended_ms or now_ms) >= since_ms)
     outages = [one for one in by_service(recent) if not one.is_planned]
     found = [one for one in known_events(session, answer) if one.at_ms >= since_ms and one.what != "operation"]
+    cut = f"Only the newest {_SHOWN_MAX} of {len(found)}. For more, use history events with --limit."
+    note = tag("p", cut, class_="dim") if len(found) > _SHOWN_MAX else None
     pieces = {
         "view": view_of(session.status()),
         "span": _choice(chosen),
         "outages": section("Outages", *_outages(answer, outages, since_ms, now_ms)),
-        "events": section("Events", _days(found[-_SHOWN_MAX:], answer)),
+        "events": section("Events", _days(found[-_SHOWN_MAX:], answer), note),
     }
     return Page(title="History", pieces={name: str(piece) for name, piece in pieces.items()})
 

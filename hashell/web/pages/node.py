@@ -39,7 +39,7 @@ def node_page(session: Session, viewer: Viewer, _query: Query, name: str) -> Pag
         "text": section("Configuration", text_of(session.applied().cib, name)),
         "attributes": _attributes(shown, name),
         "operations": section("Operations", operation_table(one for one in shown.operations if one.node == name)),
-        "past": past_of(session, name),
+        "past": past_of(session, "history node", name),
     }
     return Page(title=name, pieces={key: str(piece) for key, piece in pieces.items()})
 

@@ -7,6 +7,7 @@ from typing import Final
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashell.status.events import events
+from hashell.status.window import newest
 from hashell.views.events import Event
 from hashell.web.pages.markup import Html, tag
 from hashell.web.pages.parts import event_list, section
@@ -54,8 +55,9 @@ def known_events(session: Session, answer: HistoryIs) -> list[Event]:
     return events(answer.entries, session.status(), answer.incidents or ())
 
 
-def past_of(session: Session, *names: str) -> Html:
-    """The newest events that concern one of these names, as a part of a page."""
+def past_of(session: Session, command: str, *names: str) -> Html:
+    """The newest events that concern one of these names, as a part of a page. `command` shows more."""
     found = [one for one in known_events(session, record(session)) if set(one.names) & set(names)]
-    text = event_list(found[-SHOWN_MAX:]) if found else tag("p", "Nothing is known.", class_="dim")
-    return section("History", text)
+    shown, cut = newest([one for one in found if not one.is_routine], SHOWN_MAX, command)
+    text = event_list(shown) if shown else tag("p", "Nothing is known.", class_="dim")
+    return section("History", text, tag("p", cut, class_="dim") if cut else None)

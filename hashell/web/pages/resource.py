@@ -60,7 +60,7 @@ def resource_page(session: Session, viewer: Viewer, _query: Query, name: str) ->
             "Operations", operation_table(one for one in shown.operations if without_number(one.resource) in within)
         ),
         "text": section("Configuration", text_of(cib, *within, *containers_of(cib, name))),
-        "past": past_of(session, *within),
+        "past": past_of(session, "history resource", *within),
     }
     return Page(title=name, pieces={key: str(piece) for key, piece in pieces.items()})
 

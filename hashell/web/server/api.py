@@ -24,6 +24,7 @@ from hashell.web.server.openapi import API, description
 from hashell.web.server.reads import find
 from hashell.web.server.user_client import UserClient
 from hashelld import __version__
+from hashelld.wire.marks import person_of
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -109,7 +110,8 @@ class Api(Guarded):
         """Tell an error of the shell, with its text and codes."""
         more: dict[str, object] = {}
         if isinstance(error, Outdated):
-            more = {"objects": list(error.conflict.objects), "by": error.conflict.by.user}
+            conflict = error.conflict
+            more = {"objects": list(conflict.objects), "by": person_of(conflict.by.user, conflict.login)}
         self.problem(status_of(error, code), str(error), kind=error.kind, code=code, **more)
 
     def problem(self, status: int, text: str, *, kind: str = "", code: str = "", **more: object) -> None:

@@ -33,11 +33,13 @@ from hashelld.wire.log import (
     Return,
     TicketChange,
 )
-from hashelld.wire.marks import is_command_record, mark_of
+from hashelld.wire.marks import is_command_record, login_of, mark_of
 
 
 HISTORY_BYTES_MAX: Final = 32 << 20
 """Older entries are left out of an answer, so that it can be sent."""
+_COMMAND_MS: Final = 600_000
+"""After this time, a pid may be that of another shell. It only decides which name is shown."""
 
 
 def history(
@@ -52,6 +54,7 @@ def history(
     is_cut = len(counted) == limit or not with_agents
     shown = found[counted[0] if counted else len(found) :] if is_cut else found
     summaries = Summaries((log.cib_at(shown[0].version.serial - 1) if shown else None) or Cib())
+    logins = _logins([*log.past(), *log.entries_after(log.acknowledged.serial)])
     told = []
     for entry in shown:
         if isinstance(entry.change, Founding):
@@ -60,8 +63,24 @@ def history(
         if with_agents or not is_of_agent(entry):
             agent = entry.change.agent if isinstance(entry.change, Commit) else ""
             mark = mark_of(entry.change) if with_commands else None
-            told.append(replace(_history_entry(entry), words=words, agent=agent, mark=mark))
+            login = logins.get(entry.version.serial, "")
+            told.append(replace(_history_entry(entry), words=words, agent=agent, mark=mark, login=login))
     return tuple(told[len(told) - fitting(reversed(told), HISTORY_BYTES_MAX) :])
+
+
+def _logins(entries: list[Entry]) -> dict[int, str]:
+    """Who has called sudo, by serial. A cleanup or a fencing has no mark, but its shell then records the command."""
+    found = {}
+    next_marked: dict[object, Entry] = {}
+    for entry in reversed(entries):
+        if (author := author_of(entry.change)) is None:
+            continue
+        process = author.user, author.node, author.pid
+        if isinstance(entry.change, Commit) or is_command_record(entry.change):
+            next_marked[process] = entry
+        if (marked := next_marked.get(process)) and marked.at_ms - entry.at_ms <= _COMMAND_MS:
+            found[entry.version.serial] = login_of(marked.change)
+    return found
 
 
 def author_of(change: Change) -> Author | None:

@@ -28,6 +28,7 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import value_of
 from hashelld.wire.log import Commit
+from hashelld.wire.marks import login_of, person_of
 
 
 _SET_BY_USERS: Final = frozenset({"standby", "maintenance"})
@@ -101,9 +102,10 @@ def commands_of(cib: Cib, commit: Commit) -> dict[str, str]:
 
     The plan's reason would be the score of a constraint that the user has never seen.
     """
+    author = commit.agent or person_of(commit.author.user, login_of(commit))
     made = (edit.object for edit in commit.edits if isinstance(edit, Put))
     return {
-        _outermost(cib, one.resource): f"{_command(commit, one)} by {commit.agent or commit.author.user}"
+        _outermost(cib, one.resource): f"{_command(commit, one)} by {author}"
         for one in made
         if isinstance(one, Location) and one.resource is not None and is_move(one.id)
     }

@@ -45,7 +45,7 @@ from hashelld.model.unplannable import Unplannable
 from hashelld.takeover.upgrades import too_early
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
-from hashelld.wire.marks import RELEASE, read_mark
+from hashelld.wire.marks import RELEASE, login_of, read_mark
 
 
 QUEUE_MAX: Final = 1000
@@ -267,7 +267,7 @@ class Commits:
             if isinstance(change, Commit):
                 clash = ids & touched(change.edits)
                 if clash:
-                    return Conflict(log.version, tail.cib, tuple(sorted(clash)), change.author)
+                    return Conflict(log.version, tail.cib, tuple(sorted(clash)), change.author, login_of(change))
         if earlier is not None:
             return None
         if serial < log.base_serial:  # Agents make the log grow while a draft is open. The shell can merge that.

@@ -45,7 +45,8 @@ def test_a_unit_that_dies_at_its_start_moves(lab: HashelldLab):
     assert "exited with status 1" in lab.shell("node1", "status").out
     line = "/etc/app.conf: No such file"
     wait_until(lambda: line in lab.shell("node2", "resource", "why", "app").out, LIMIT_S, "the journal is read", LOOK_S)
-    assert line in lab.shell("node2", "describe", "app").out
+    for command in ("describe app", "history resource app", "history failures"):
+        assert line in lab.shell("node2", *command.split()).out, command
     lab.shell("node1", "report", "/root/report.tar").ok()
     lab.run("node1", "grep", "-q", line, "/root/report.tar").ok()
 
