@@ -78,3 +78,13 @@ def test_a_conflict_names_the_login() -> None:
     User(site, "root", sudo="bob").run("resource param web set port 82")
     with pytest.raises(HashellError, match="bob on n1 changed the same objects"):
         anna.run("commit")
+
+
+@pytest.mark.parametrize("name", ["web", "apps"])
+def test_a_restart_is_a_planned_outage_but_a_stop_is_none(name: str) -> None:
+    user = User(Site(), "root", sudo="anna")
+    user.run(f"resource stop {name}", f"resource start {name}")
+    assert text(user, f"history outages {name}") == "Nothing is recorded."
+    user.run(f"resource restart {name}")
+    planned = text(user, f"history outages {name}").partition("Planned")[2]
+    assert planned.count("restart by anna") == 1, planned

@@ -21,6 +21,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
 from hashelld.cib.moves import BAN, FAILBACK, PREFER, is_ban, is_move
 from hashelld.cib.resources import containers_of
+from hashelld.cib.restarts import is_restart_stop
 from hashelld.model.action import Action
 from hashelld.model.constraint import Location
 from hashelld.model.history import ActionResult, NodeStatus
@@ -98,17 +99,18 @@ class Causes(msgspec.Struct, omit_defaults=True):
 
 
 def commands_of(cib: Cib, commit: Commit) -> dict[str, str]:
-    """`failback by root`, for each outermost resource that a commit moves by a constraint of failback, move or ban.
+    """`failback by root`, for each outermost resource that a commit restarts, or moves as failback, move or ban do.
 
     The plan's reason would be the score of a constraint that the user has never seen.
     """
     author = commit.agent or person_of(commit.author.user, login_of(commit))
-    made = (edit.object for edit in commit.edits if isinstance(edit, Put))
-    return {
-        _outermost(cib, one.resource): f"{_command(commit, one)} by {author}"
-        for one in made
-        if isinstance(one, Location) and one.resource is not None and is_move(one.id)
-    }
+    commands = {}
+    for one in (edit.object for edit in commit.edits if isinstance(edit, Put)):
+        if isinstance(one, Location) and one.resource is not None and is_move(one.id):
+            commands[_outermost(cib, one.resource)] = f"{_command(commit, one)} by {author}"
+        elif is_restart_stop(one):
+            commands[_outermost(cib, one.id)] = f"restart by {author}"
+    return commands
 
 
 def _command(commit: Commit, location: Location) -> str:

@@ -16,6 +16,7 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import With, relations_of
 from hashelld.cib.resources import effective_agent, is_device, is_promotable, parents_of, promoted_max_of
+from hashelld.cib.restarts import is_restart_stop
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Bundle, Clone, Primitive, value_of
@@ -116,7 +117,8 @@ def nature_of(cib: Cib, name: str) -> Nature:
         return Nature()
     chain = [primitive, *parents_of(cib, name)]
     has_roles = is_promotable(cib, name)
-    roles = {(value_of(resource.meta, "target-role") or "").lower() for resource in chain}
+    # A service that is being restarted is still wanted.
+    roles = {(value_of(one.meta, "target-role") or "").lower() for one in chain if not is_restart_stop(one)}
     return Nature(
         is_promotable=has_roles,
         is_single=promoted_max_of(cib, chain[-1].id) == 1
