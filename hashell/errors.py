@@ -30,6 +30,8 @@ class HashellError(Exception):
     """The name that scripts see."""
     label: ClassVar[str] = "error"
     """Stands before the message."""
+    missing_group: str = ""
+    """The group whose members may use the cluster, if the user was refused for not being one."""
 
     def __init__(
         self,

@@ -112,6 +112,8 @@ class DaemonSocket:
             found = os.stat(self.path)  # noqa: PTH116 - pathlib would cost every command 4 ms
         except FileNotFoundError:
             raise self.unreachable(_MISSING) from None
+        except PermissionError:
+            raise self._not_permitted() from None
         except OSError as error:
             raise Unreachable(f"{self.path}: {os.strerror(error.errno or errno.EIO)}") from None
         if not stat.S_ISSOCK(found.st_mode):
@@ -138,10 +140,16 @@ class DaemonSocket:
             try:
                 probe.connect(self.path)
             except PermissionError:
-                advice = "Become root, or join the group of the socket."
-                raise Unreachable(f"You have no permission for {self.path}. {advice}") from None
+                raise self._not_permitted() from None
             except OSError as error:
                 raise self.unreachable("does not answer" if error.errno == errno.EAGAIN else _NOBODY) from None
+
+    def _not_permitted(self) -> Unreachable:
+        group = _group_with_access(self.path)
+        joining = f", or join the group {group} and log in again" if group else ""
+        error = Unreachable(f"You have no permission for {self.path}. Become root{joining}.")
+        error.missing_group = group
+        return error
 
     def unreachable(self, problem: str) -> Unreachable:
         """The error for a missing daemon, with advice."""
@@ -186,6 +194,22 @@ class DaemonSocket:
         if isinstance(request, MakeCommit):
             return TimedOut(f"hashelld did not answer the commit {request.id} {what}.")
         return Unreachable(f"hashelld at {self.path} did not answer {what}.")
+
+
+def _group_with_access(path: str) -> str:
+    """The group of the socket, or of the folder that hides it. Empty if that is root's, or has no access either."""
+    import grp
+    from pathlib import Path
+
+    whole = Path(os.path.realpath(path))
+    found = next(one for one in (whole, *whole.parents) if os.path.exists(one)).stat()
+    needed = stat.S_IXGRP if stat.S_ISDIR(found.st_mode) else stat.S_IWGRP
+    if not found.st_gid or not found.st_mode & needed:
+        return ""
+    try:
+        return grp.getgrgid(found.st_gid).gr_name
+    except KeyError:
+        return str(found.st_gid)
 
 
 def _missing_in_demo(demo: str, path: str, problem: str) -> str:

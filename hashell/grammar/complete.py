@@ -57,7 +57,9 @@ def choice_at(text: str, scope: Scope, level: str | None = None) -> Choice:
             hints = [nodes.hint] if nodes.hint else []
             return narrowed([*nodes.candidates, *names_offered("node", partial, is_below=True), *hints], partial)
         return _in_command(target.command, before[target.used :], partial, scope)
-    except HashellError:
+    except HashellError as error:
+        if error.missing_group:  # Also after `sudo`, Tab runs as the user.
+            return Choice(partial=partial, hint=Hint("NAME", f"to see names, join the group {error.missing_group}"))
         return Choice(partial=partial)
 
 

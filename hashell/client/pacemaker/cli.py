@@ -103,7 +103,9 @@ def _not_connected() -> NoReturn:
 
 
 def _not_a_member() -> NoReturn:
-    raise Refused(f"You have no permission for Pacemaker: become root, or join the group {GROUP}.")
+    error = Refused(f"You have no permission for Pacemaker: become root, or join the group {GROUP}.")
+    error.missing_group = GROUP
+    raise error
 
 
 def _is_member() -> bool:
