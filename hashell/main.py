@@ -14,6 +14,7 @@ from hashell.api.cli.lines import run_lines
 from hashell.api.cli.options import TAB, parse
 from hashell.api.cli.sessions import back_end_of, follow_variables, open_session
 from hashell.grammar.helptext import usage_help
+from hashell.session.source import source_of
 from hashell.settings import AS_CRM, CHECK_NODE, HOST, SERVE, prefer
 from hashell.start import run_program
 from hashell.views.redaction.streams import say
@@ -54,6 +55,7 @@ def _run(argv: list[str]) -> int:
     session = open_session(arguments, back_end)
     session.options.is_crm = is_crm
     session.options.notes_source = not is_warned
+    session.options.given_source = source_of(session)
     try:
         if "complete" in arguments.values:
             return print_completions(session, arguments.values["complete"], wants_names=arguments.wants_names)

@@ -23,6 +23,8 @@ class Options(msgspec.Struct, kw_only=True):
     """Answers name the shadow or file. pcs and Pacemaker's tools leave this off."""
     notes_source: bool = True
     """Data and errors get a note for that. Not after the warning about CIB_shadow, nor in scripts for crmsh."""
+    given_source: str = ""
+    """The shadow or file of --shadow or --cib. Its data gets no note, which cron would mail."""
     is_script: bool = False
     """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
     is_crm: bool = False

@@ -26,7 +26,7 @@ def source_of(session: Session) -> str:
 
 
 def with_source(session: Session, command: Command, outcome: Outcome | None) -> Outcome | None:
-    """Name the shadow or file in the message of a change, and otherwise on standard error.
+    """Name the shadow or file in the message of a change, and otherwise on standard error unless the user has.
 
     Data on standard output stays as it is, because scripts read it.
     """
@@ -43,7 +43,8 @@ def with_source(session: Session, command: Command, outcome: Outcome | None) -> 
             return replace(outcome, text=f"In the {source}: {outcome.text}", warnings=warnings)
         if not outcome.text and not has_committed:
             return outcome
-    _note(session)
+    if source != session.options.given_source:
+        _note(session)
     return outcome
 
 

@@ -115,3 +115,15 @@ def test_the_prompt_names_a_shadow_and_is_ascii_in_the_locale_c(tmp_path):
         assert terminal.text().isascii()
     finally:
         terminal.close()
+
+
+@pytest.mark.parametrize("line", ["configure show", "resource status", "status noheaders", "-c test configure show"])
+def test_a_source_that_the_user_has_named_gets_no_note(line, run):
+    run("cib", "new", "test", "--force")
+    code, out, err = run(*line.split())
+    assert (code, "web" in out, err) == (0, True, "")
+
+
+def test_another_source_than_the_named_one_gets_a_note(run, tmp_path):
+    (tmp_path / "script").write_text("cib new test --force\nconfigure show\n")
+    assert "on the shadow test" in run("-f", str(tmp_path / "script"))[2]
