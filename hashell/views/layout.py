@@ -15,7 +15,9 @@ from hashelld.model.controls import clean
 
 WIDTHS_MAX: Final = 512
 COLUMN_MIN: Final = 12
-"""Columns are squeezed to this, and to half of it where a table does not fit otherwise."""
+"""Columns are squeezed to this, and to their longest word where a table does not fit otherwise."""
+_CONTINUED: Final = " " * 6
+"""Indents the columns that stand on a further line, deeper than the name of a group's member."""
 
 
 class Cell(msgspec.Struct, frozen=True):
@@ -86,10 +88,33 @@ def columns(theme: Theme, rows: Iterable[Sequence[Cell]], *, indent: str = "  ",
 def blocks(theme: Theme, rows: Iterable[Sequence[Cell]], *, indent: str = "  ", gap: int = 2) -> list[list[str]]:
     """Like `columns`, but with a list of lines for each row, so that the caller can insert lines between rows."""
     cleaned = [[Cell(one_line(cell.text), cell.style, cell.indent) for cell in row] for row in rows]
-    widths = _widths(cleaned)
+    return _blocks(theme, cleaned, indent, indent + _CONTINUED, gap)
+
+
+def _blocks(theme: Theme, rows: Sequence[Sequence[Cell]], indent: str, further: str, gap: int) -> list[list[str]]:
+    """A word is cut only if it is wider than the screen. Columns that have no room go to a further line of each row."""
+    widths = _widths(rows)
     gaps = _gaps(widths, gap)
-    _squeeze(widths, theme.width - width_of(indent) - sum(gaps[:-1]))
-    return [_row(theme, row, widths, gaps, indent) for row in cleaned]
+    room = theme.width - width_of(indent)
+    if not widths or sum(widths) + sum(gaps[:-1]) <= room:
+        return [_row(theme, row, widths, gaps, indent) for row in rows]
+    words = _widths([[_longest_word(cell) for cell in row] for row in rows])
+    count = len(widths)
+    fewest = 2 if widths[0] <= 1 else 1  # A mark stays with its name.
+    while count > fewest and sum(words[:count]) + sum(gaps[: count - 1]) > room:
+        count -= 1
+    del widths[count:]
+    for floors in ([max(word, COLUMN_MIN) for word in words], words, [COLUMN_MIN // 2] * count):
+        _squeeze(widths, floors, room - sum(gaps[: count - 1]))
+    rest = _blocks(theme, [row[count:] for row in rows], further, further, gap)
+    return [
+        [*_row(theme, row[:count], widths, gaps, indent), *filter(str.strip, more)]
+        for row, more in zip(rows, rest, strict=True)
+    ]
+
+
+def _longest_word(cell: Cell) -> Cell:
+    return Cell(max(cell.text.split(" "), key=width_of), indent=cell.indent)
 
 
 def table_width(rows: Iterable[Sequence[Cell]], *, indent: str = "  ", gap: int = 2) -> int:
@@ -110,17 +135,16 @@ def _gaps(widths: Sequence[int], gap: int) -> list[int]:
     return [1 if width == 1 and not at else gap for at, width in enumerate(widths)]
 
 
-def _squeeze(widths: list[int], room: int) -> None:
-    """Takes from the widest column until the sum fits: down to a width that words fit into, then further."""
-    for floor in (COLUMN_MIN, COLUMN_MIN // 2):
-        while (excess := sum(widths) - room) > 0:
-            ranked = sorted(range(len(widths)), key=widths.__getitem__, reverse=True)
-            widest = ranked[0]
-            if widths[widest] <= floor:
-                break
-            next_width = widths[ranked[1]] if len(ranked) > 1 else floor
-            step = max(min(excess, widths[widest] - next_width), 1)
-            widths[widest] = max(widths[widest] - step, floor)
+def _squeeze(widths: list[int], floors: Sequence[int], room: int) -> None:
+    """Takes from the widest column until the sum fits, or each column is at its floor."""
+    while (excess := sum(widths) - room) > 0:
+        ranked = sorted((at for at, width in enumerate(widths) if width > floors[at]), key=lambda at: -widths[at])
+        if not ranked:
+            return
+        widest = ranked[0]
+        next_width = widths[ranked[1]] if len(ranked) > 1 else 0
+        step = max(min(excess, widths[widest] - next_width), 1)
+        widths[widest] = max(widths[widest] - step, floors[widest])
 
 
 def _row(theme: Theme, row: Sequence[Cell], widths: Sequence[int], gaps: Sequence[int], indent: str) -> list[str]:

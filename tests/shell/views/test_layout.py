@@ -105,3 +105,19 @@ def test_colours_depend_on_the_environment(environment: dict[str, str], *, is_tt
 def test_ascii_streams_get_ascii_marks() -> None:
     stream = io.TextIOWrapper(io.BytesIO(), encoding="ascii")
     show(TROUBLE, stream)
+
+
+@pytest.mark.parametrize("width", [40, 60, 80, 100, 120])
+def test_a_table_cuts_no_name_that_fits_the_screen(width: int) -> None:
+    rows = [
+        ("customer-017-database-address", "Started", "node1", "customer-017-service", "ocf:heartbeat:IPaddr2", ""),
+        ("web", "Stopped", "", "", "systemd:nginx", "start failed on frankfurt-node-01 and was not tried again"),
+    ]
+    lines = columns(Theme(width=width), [[Cell(text) for text in row] for row in rows])
+    assert sorted(" ".join(lines).split()) == sorted(" ".join(rows[0] + rows[1]).split())
+    assert max(map(width_of, lines)) <= width
+
+
+def test_a_name_that_is_wider_than_the_screen_is_cut() -> None:
+    lines = columns(Theme(width=30), [[Cell("*"), Cell("x" * 40), Cell("Started")]], indent="")
+    assert lines == ["* " + "x" * 28, "  " + "x" * 12, "      Started"]
