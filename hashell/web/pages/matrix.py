@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
+
+from msgspec.structs import replace
 
 from hashell.outcomes import UNKNOWN, Instance, NodeLine, StatusReport
 from hashell.views.status import management_of
 from hashell.views.theme import Style
 from hashell.views.times import since
 from hashell.views.unknown import doubt_of
-from hashell.web.pages.markup import Html, Inside, tag
-from hashell.web.pages.parts import node_link, resource_link, state, style_of
+from hashell.web.pages.markup import Html, Inside, path, tag
+from hashell.web.pages.parts import node_link, resource_link, search_form, state, style_of
+from hashelld.model.wording import counted
 
 
+SEARCH_FROM: Final = 12
+"""Fewer resources fit the screen, and need no search."""
 NODE_STYLES: Final = {
     "online": Style.GOOD,
     "arbiter": Style.GOOD,
@@ -30,11 +35,25 @@ def node_state(node: NodeLine) -> Html:
     return tag("span", state(node.state, style), f" · {node.office}" if node.office else None, class_="node-state")
 
 
-def matrix(report: StatusReport) -> Html:
-    """The whole picture, for wide and for narrow screens."""
+def matrix(report: StatusReport, wanted: str = "") -> Html:
+    """The whole picture, for wide and for narrow screens; or the resources that a search finds."""
     if not report.instances:
         return tag("p", "No resources are configured.", class_="dim")
-    return tag("div", _table(report), _lists(report))
+    total = len({one.resource for one in report.instances})
+    if not wanted:
+        search = search_form(path(), "") if total >= SEARCH_FROM else None
+        return tag("div", search, _table(report), _lists(report, report.nodes))
+    names = {one.resource for one in report.instances if _matches(one, wanted)}
+    found = replace(report, instances=tuple(one for one in report.instances if one.resource in names))
+    count = tag("p", f"{len(names)} of {counted(total, 'resource')}. ", tag("a", "Show all", href=path()), class_="dim")
+    # The other nodes would seem to run nothing.
+    nodes = [node for node in report.nodes if any(node.node in one.nodes for one in found.instances)]
+    return tag("div", search_form(path(), wanted), count, _table(found), _lists(found, nodes))
+
+
+def _matches(one: Instance, wanted: str) -> bool:
+    texts = (one.resource, one.group, one.member_of, one.agent, one.role, *one.nodes, *one.may_run_on)
+    return any(wanted.casefold() in text.casefold() for text in texts)
 
 
 def _table(report: StatusReport) -> Html:
@@ -93,9 +112,9 @@ def _remarks(instances: tuple[Instance, ...]) -> Html | None:
     return tag("small", text, class_=style_of(first).value if is_idle else "warn") if text else None
 
 
-def _lists(report: StatusReport) -> Html:
+def _lists(report: StatusReport, nodes: Iterable[NodeLine]) -> Html:
     """The same by node."""
-    parts = [_of_node(report, node) for node in report.nodes]
+    parts = [_of_node(report, node) for node in nodes]
     for title, is_known in (("Unknown", False), ("Not running", True)):
         idle = [one for one in report.instances if not one.nodes and (one.role != UNKNOWN) is is_known]
         if idle:

@@ -28,15 +28,15 @@ LATEST: Final = 6
 """So many events are on the first page."""
 
 
-def overview(session: Session, viewer: Viewer, _query: Query) -> Page:
-    """The page."""
+def overview(session: Session, viewer: Viewer, query: Query) -> Page:
+    """The page. `q` narrows what runs where, but never the problems."""
     shown = report(session, is_thorough=True)
     pieces = {
         "view": view_of(shown.status),
         "problems": _problems(shown, viewer),
         "quorum": quorum_sentence(shown.status, viewer),
         "readiness": readiness_sentence(shown.readiness) if shown.readiness else joined(),
-        "matrix": section("What runs where", matrix(shown), _activity(shown)),
+        "matrix": section("What runs where", matrix(shown, query.get("q", "").strip()), _activity(shown)),
         "tickets": _tickets(shown),
         "latest": _latest(session, shown),
     }

@@ -73,3 +73,18 @@ def test_the_names_of_nodes_look_like_those_of_resources(laptop: Window) -> None
     node, resource = (table.get_by_role("link", name=name, exact=True).evaluate(LOOK) for name in ("node1", "web"))
     assert node == resource
     assert "underline" in node
+
+
+@pytest.mark.parametrize("width", [1280, 390])
+def test_the_overview_of_many_resources_is_short_and_can_be_searched(chromium: Browser, width: int) -> None:
+    with Site(limits=Limits()) as site, chromium.new_context(viewport={"width": width, "height": 800}) as context:
+        site.cluster.cib = read_cib(WEB + "".join(f"primitive shop-{at:03} ocf:test:Dummy\n" for at in range(200)))[0]
+        site.cluster.settle()
+        page = Window(context.new_page(), f"http://127.0.0.1:{site.port}/sign-in?key={site.key()}").open("/")
+        shops = page.locator("#piece-matrix").get_by_role("link", name="shop-")
+        assert page.evaluate("document.documentElement.scrollHeight") < 2400
+        assert shops.count() == 200
+        page.get_by_role("searchbox").fill("shop-19")
+        page.keyboard.press("Enter")
+        page.get_by_text("10 of 203 resources").wait_for()
+        assert shops.count() == 10

@@ -196,3 +196,14 @@ def test_a_bundle_is_shown_with_the_reason_why_it_does_not_run(address: str) -> 
     shell = Shell()
     shell.run("configure bundle box podman image=web")
     assert "hashelld cannot run a bundle" in read(shell, address).text
+
+
+@pytest.mark.parametrize(
+    ("wanted", "shown"), [("QUE", "queue"), ("apps", "cache queue"), ("node1", "web"), ("test:web", "web"), ("xy", "")]
+)
+def test_the_overview_is_searched_by_name_group_node_and_agent(wanted, shown):
+    text = read(Shell(), f"/?q={wanted}").text
+    table = text.partition("What runs where")[2].split()
+    assert [name for name in ("web", "cache", "queue") if name in table] == shown.split()
+    assert "3 resources running" in text
+    assert "Runs nothing" not in text
