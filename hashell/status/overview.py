@@ -371,7 +371,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
     primitive = cib.find(name)
     is_configured = isinstance(primitive, Primitive | Bundle)
     stopped = stopped_by(cib, name) if is_configured else None
-    note = _note(name, stopped) if is_configured else _REMOVED
+    note = _note(name, stopped, states) if is_configured else _REMOVED
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
     activity = ACTIVITIES.get(busy, "")
@@ -411,10 +411,12 @@ def _container(cib: Cib, parents: tuple[Group | Clone | Bundle, ...]) -> str:
             return "bundle"
 
 
-def _note(name: str, stopped: str | None) -> str:
+def _note(name: str, stopped: str | None, states: list[InstanceState]) -> str:
     """Why it is not running, if the configuration says so. `stopped` is what has target-role=Stopped."""
     if stopped is None:
         return ""
+    if all(state.node is None for state in states):
+        return "stopped on request" if stopped == name else f"stopped with {stopped}"
     return "to be stopped" if stopped == name else f"{stopped} is to be stopped"
 
 

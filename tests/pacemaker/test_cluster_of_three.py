@@ -149,7 +149,7 @@ def test_mon_shows_what_others_change_and_acts(cluster: PacemakerCluster, tmp_pa
         screen.send("x")
         screen.await_text("resource stop web --dry-run", "target-role is Stopped", "Stop web?  y/n")
         screen.send("y")
-        screen.await_text("to be stopped", " Stopped ")
+        screen.await_text("stopped on request", " Stopped ")
         screen.send(":resource start web --wait\r")
         screen.await_text("─ resource start web --wait ─", " Started ", "start web on")
         screen.send("q")

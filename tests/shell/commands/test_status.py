@@ -48,7 +48,7 @@ def test_status_shows_why_a_resource_is_stopped_and_leftover_constraints() -> No
     shell.run("resource ban web node1")
     found = report(shell, "status bynode full")
     assert found.words == ("bynode", "full")
-    assert {i.resource: i.note for i in found.instances}["cache"] == "apps is to be stopped"
+    assert {i.resource: i.note for i in found.instances}["cache"] == "stopped with apps"
     assert [(left.resource, left.node, left.is_ban) for left in found.leftovers] == [("web", "node1", True)]
 
 
@@ -180,3 +180,11 @@ def test_free_ports_are_free() -> None:
     for port in ports:
         with socket.socket() as probe:
             probe.bind((ADDRESS, port))
+
+
+@pytest.mark.parametrize(("before", "note"), [("status", "stopped on request"), ("maintenance on", "to be stopped")])
+def test_only_a_running_resource_is_still_to_be_stopped(before: str, note: str) -> None:
+    shell = Shell()
+    shell.run(before)
+    shell.run("configure set web.meta.target-role Stopped")
+    assert [one.note for one in report(shell, "status").instances if one.resource == "web"] == [note]
