@@ -30,13 +30,17 @@ NAMED_MAX = 6
 Notes: TypeAlias = tuple[str, ...]
 
 
-def change_draft(session: Session, edits: tuple[Edit, ...], text: str, *, origin: Origin | None = None) -> Message:
-    """Apply edits to the draft."""
+def change_draft(
+    session: Session, edits: tuple[Edit, ...], text: str, *, origin: Origin | None = None, drafted: str = ""
+) -> Message:
+    """Apply edits to the draft. `drafted` replaces the text if no commit follows; by default that gets a remark."""
     if not edits:
         return Message(text=UNCHANGED, data={"changed": False})
     after = edited(session.draft.cib, edits)
     held, notes = with_left_behind(session, session.draft.cib, after)
     session.edit((*edits, *(Put(one) for one in (held.resources if notes else ()) if one != after.find(one.id))))
+    if session.level == CONFIGURE:
+        return noted(Message(text=drafted or in_draft(text), data={"changed": True}), notes)
     return noted(_changed(session, text, origin), notes)
 
 
@@ -48,7 +52,7 @@ def set_at_once(session: Session, edits: tuple[Edit, ...], text: str) -> Message
     return Message(text=done.text, data=done.data, warnings=(*warnings, *done.warnings))
 
 
-def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | None = None) -> Message:
+def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | None = None, drafted: str = "") -> Message:
     """Replace the draft by a document. Everything that a commit would object to is reported at once."""
     before = session.draft.cib
     if cib == before:
@@ -63,12 +67,21 @@ def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | Non
     if session.level != CONFIGURE:
         return _changed(session, text, origin)
     where = {} if origin is None else {"origin": origin}
-    return Message(text=text, data={"changed": True}, warnings=_checked(session, before, cib).foretold(**where))
+    return Message(
+        text=drafted or in_draft(text),
+        data={"changed": True},
+        warnings=_checked(session, before, cib).foretold(**where),
+    )
+
+
+def in_draft(text: str) -> str:
+    """The answer to a change that is not committed yet. Of several lines, scripts read the last, so it stays."""
+    if "\n" in text:
+        return f"In the draft:\n{text}"
+    return f"{text[:-1]} (in the draft)." if text.endswith(".") else f"{text} (in the draft)"
 
 
 def _changed(session: Session, text: str, origin: Origin | None) -> Message:
-    if session.level == CONFIGURE:
-        return Message(text=text, data={"changed": True})
     checked = _checked(session, session.draft.original, session.draft.cib)
     where = {} if origin is None else {"origin": origin}
     return Message(text=text, data={"changed": True}, warnings=checked.settle(is_forced=session.options.force, **where))

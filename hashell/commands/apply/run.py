@@ -10,7 +10,7 @@ from hashell.commands.apply.answer import answer
 from hashell.commands.apply.pruning import check_selection
 from hashell.commands.apply.sources import Sources, read_sources
 from hashell.commands.apply.wanted import ApplyRequest, Wanted, wanted_by
-from hashell.configuration.changes import replace_draft
+from hashell.configuration.changes import in_draft, replace_draft
 from hashell.configuration.checks import check_preview
 from hashell.configuration.gate.sentences import NAMED_MAX, would
 from hashell.configuration.objects import carry_out
@@ -67,7 +67,8 @@ def apply_to_draft(session: Session, paths: Sequence[str], request: ApplyRequest
     if wanted.after != draft.cib:
         said = replace_draft(session, wanted.after, "", origin=sources.origin)
         wanted = replace(wanted, warnings=(*wanted.warnings, *said.warnings))
-    return answer(session, wanted, sources.origin.name, draft.base, None)
+    done = answer(session, wanted, sources.origin.name, draft.base, None)
+    return replace(done, text=in_draft(done.text)) if done.data["changed"] else done
 
 
 def _once(session: Session, sources: Sources, request: ApplyRequest) -> Message:

@@ -54,7 +54,7 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
     done = _done(session, keyword, statements, edits, is_again=bool(again))
     more_edits = following(session.draft.cib, edits)
-    said = change_draft(session, (*edits, *more_edits), done, origin=origin)
+    said = change_draft(session, (*edits, *more_edits), done, origin=origin, drafted=done)
     return replace(
         said,
         warnings=(*told((*found, *more), origin), *spelled, *left_out, *map(_followed, more_edits), *said.warnings),

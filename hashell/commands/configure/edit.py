@@ -71,7 +71,9 @@ def take_text(session: Session, visible: Cib, text: str) -> Outcome:
     after = {key_of(o): o for o in apply(others, edits).objects}
     kept = [after.pop(key_of(o)) for o in cib.objects if key_of(o) in after]
     held, notes = with_left_behind(session, cib, Cib((*kept, *after.values())))
-    said = replace_draft(session, held, "The draft contains your edits.", origin=origin)
+    said = replace_draft(
+        session, held, "Your edits are applied.", origin=origin, drafted="The draft contains your edits."
+    )
     return replace(said, notes=notes, warnings=(*warnings, *said.warnings))
 
 
