@@ -162,7 +162,8 @@ def _options(name: str) -> Iterator[HelpPart]:
 def _searched(words: list[str], scope: Scope, width: int) -> Parts:
     query = " ".join(words)
     found: dict[str, str] = {}
-    for entry in search(query, _command("script show").positionals[0].kind.candidates(scope, ())):
+    recipes = _command("script show").positionals[0].kind.candidates(scope, ())
+    for entry in search(query, recipes, scope.agents.offered()):
         found.setdefault(entry.line, entry.summary)
     if not found:
         known = (*(one.name for one in TOPICS), *_LEVELS, *(name for level in LEVELS for name in summaries(level)))

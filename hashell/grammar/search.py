@@ -1,4 +1,4 @@
-"""The search of `help`: in topics, commands, recipes and options. It imports all commands."""
+"""The search of `help`: in topics, commands, recipes, options and agents. It imports all commands."""
 
 from __future__ import annotations
 
@@ -45,10 +45,10 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     """Puts topics and daily commands first, and options last: their long names have many words."""
 
 
-def search(query: str, recipes: Iterable[Candidate]) -> list[Entry]:
+def search(query: str, recipes: Iterable[Candidate], agents: Iterable[tuple[str, str]]) -> list[Entry]:
     """The entries that have all words of the query, the best first."""
     words = [*{_term(word) for word in _words(query) if word not in _FILLERS}]
-    scored = [(_score(entry, words), entry) for entry in _entries(recipes)]
+    scored = [(_score(entry, words), entry) for entry in (*_entries(recipes), *_agents_named(query, agents))]
     return [entry for score, entry in sorted(scored, key=lambda pair: -pair[0] - pair[1].bonus) if score]
 
 
@@ -89,6 +89,13 @@ def _entries(recipes: Iterable[Candidate]) -> Iterator[Entry]:
             text=rest,
             bonus=-12 if option.ignored or option.deprecated else -2,
         )
+
+
+def _agents_named(query: str, agents: Iterable[tuple[str, str]]) -> Iterator[Entry]:
+    """Only its whole name finds an agent: hundreds of titles would hide the commands."""
+    for name, title in agents:
+        if name.lower().rpartition(":")[2] == query.rpartition(":")[2]:
+            yield Entry(line=f"ra info {name}", names=name, summary=title or "Show this agent's parameters.")
 
 
 def _score(entry: Entry, words: Sequence[str]) -> int:

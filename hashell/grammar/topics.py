@@ -208,6 +208,19 @@ TOPICS: Final = (
         manual="hashell-guide",
     ),
     Topic(
+        name="renaming",
+        summary="Rename a resource, a node, or a node's machine.",
+        synonyms="rename-node hostname node-name",
+        text="If only the machine needs a new host name, first put the node's name under [node] in its hashelld.toml. "
+        "The node itself gets a new name by leaving the cluster and joining it again; the manual has all steps.",
+        steps=(
+            ("Rename a resource; this restarts it", "configure rename web www"),
+            ("For a node, save the configuration: its constraints will be deleted", "configure save cluster.crm"),
+            ("Stop and remove the node, and add it under its new name", "help cluster remove", "help cluster add"),
+        ),
+        manual="hashell-nodes",
+    ),
+    Topic(
         name="tab",
         summary="Complete commands with Tab in bash, zsh or fish.",
         synonyms="bash zsh fish autocomplete",

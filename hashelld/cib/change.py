@@ -166,7 +166,7 @@ def rename(cib: Cib, old: str, new: str) -> Edits:
     if found is None:
         raise EditRefused(missing(cib, old, "object"))
     if isinstance(found, Node):
-        raise EditRefused(f"'{old}' is a node: nodes have the names of their machines and cannot be renamed here")
+        raise EditRefused(f"'{old}' is a node, and cannot be renamed here. See: help renaming")
     if isinstance(found, Topology | Unmodelled):
         raise EditRefused(f"'{old}' cannot be renamed")
     if not is_id(new):

@@ -146,6 +146,8 @@ def configure_rename(session: Session, id_: ObjectRef, new: NewId) -> Outcome:
     """Rename an object and all references to it.
 
     A running resource is restarted under the new name.
+
+    For a node, see `help renaming`.
     """
     return change_draft(session, attempt(lambda: change.rename(session.draft.cib, id_, new)), f"{id_} is now {new}.")
 
