@@ -91,6 +91,7 @@ class Prompt:
         else:
             self._prompt = self._make(history)
         session.options.names_source = session.options.notes_source = True
+        session.options.given_source = ""  # A prompt may stay open long after the file was named.
         session.on_leave = self._leave_draft
 
     def run(self) -> int:

@@ -238,7 +238,7 @@ def dot_program(tmp_path: Path, body: str) -> None:
 def test_graphviz_writes_svg_files(tmp_path: Path):
     dot_program(tmp_path, 'echo "<svg $1>"; while read -r line; do echo "$line"; done; echo "</svg>"')
     done = hashell(tmp_path, "configure graph x.svg")
-    assert (done.returncode, done.stderr) == (0, "note: this works on the file x.crm, not on the cluster.\n")
+    assert (done.returncode, done.stderr) == (0, "")
     assert (tmp_path / "x.svg").read_text().startswith('<svg -Tsvg>\ndigraph "configuration" {')
 
 
