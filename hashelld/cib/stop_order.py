@@ -28,10 +28,12 @@ def stopped_after(cib: Cib, name: str) -> tuple[str, ...]:
 
 def _direct(cib: Cib) -> dict[str, dict[str, None]]:
     found: dict[str, dict[str, None]] = {}
+    opened: dict[Names, dict[str, None]] = {}  # Many orders may name the same large tag.
     for sooner, later in _pairs(cib):
-        waiting = dict.fromkeys(_primitives(cib, later, slice(-1, None)))
+        if later not in opened:
+            opened[later] = dict.fromkeys(_primitives(cib, later, slice(-1, None)))
         for name in _primitives(cib, sooner, slice(1)):
-            found.setdefault(name, {}).update(waiting)
+            found.setdefault(name, {}).update(opened[later])
     return found
 
 
