@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import sys
 
+from msgspec.structs import replace
+
 from hashell.api.cli.options import Arguments
 from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in_demo
 from hashell.client.variables import FILE as CIB_FILE
@@ -45,7 +47,8 @@ def open_session(arguments: Arguments, back_end: BackEnd) -> Session:
     keep_files_in_demo(os.environ, back_end)
     is_terminal = sys.stdout.isatty()
     given = dict.fromkeys(arguments.flags & {"json", "yes", "force", "wait", "dry_run", "shows_secrets"}, True)
-    options = Options(**{"shows_secrets": not is_terminal, "wait": os.environ.get("HASHELL_WAIT") == "on", **given})
+    defaults = Options(shows_secrets=not is_terminal, wait=os.environ.get("HASHELL_WAIT") == "on")
+    options = replace(defaults, **given)
     options.names_source = True
     options.asks_for_secrets = "shows_secrets" in given
     is_asked = sys.stdin.isatty() and is_terminal
