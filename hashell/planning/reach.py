@@ -20,7 +20,7 @@ import msgspec
 from hashell.errors import HashellError
 from hashell.planning.consequences import changed
 from hashell.planning.failures import Failure, failures_since
-from hashell.planning.work import Place, Work, begun, caused, failing_in, to_come, with_fail_counts
+from hashell.planning.work import Place, Work, begun, caused, failing_in, to_come, tried_in_vain
 from hashell.session.goals import Want
 from hashell.session.intent import Intent
 from hashell.session.running import Stage
@@ -42,7 +42,7 @@ class Reach(msgspec.Struct, frozen=True, kw_only=True):
     failing: Collection[Place] = ()
     """Where a failure is not the command's."""
     retried: Collection[Place] = ()
-    """Those of `failing` where the resource has failed already. The first attempt on a node is waited for."""
+    """Those of `failing` where an attempt has failed already. The first attempt on a node is waited for."""
     emptied: Collection[str] = ()
     """The nodes that everything has to leave, whatever has brought it there."""
 
@@ -81,7 +81,7 @@ def reach_of(session: Session, stages: Sequence[Stage] = ()) -> Reach:
         bystanders = () if is_whole else _bystanders(session, stages, named | awaited, emptied)
     except (Unplannable, HashellError):
         return Reach()
-    retried = failing & with_fail_counts(session.status().nodes)
+    retried = failing & tried_in_vain(session.status().nodes)
     return Reach(bystanders=bystanders, failing=failing, retried=retried, emptied=emptied)
 
 

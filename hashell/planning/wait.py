@@ -135,13 +135,12 @@ class _Wait:
         may_end = is_applied and not awaited and self._shows_change(status)
         if not (may_end and _is_idle(status)):
             self._idle_since = None
-        elif self._was_quiet_until(asked_at):
-            return status
-        else:
-            is_first = self._idle_since is None
-            self._idle_since = now if is_first else self._idle_since
-            if not (is_first and _may_hide_work(session)) and not _left(session, reach):
+        elif self._idle_since is None:
+            self._idle_since = now
+            if not (_may_hide_work(session) or _left(session, reach)):
                 return status
+        elif self._was_quiet_until(asked_at) or not _left(session, reach):
+            return status
         if not (may_end and _works_only_for_others(session, reach)):
             self._done_ms = None
         elif self._done_ms is None:

@@ -87,9 +87,10 @@ def _finished_on(view: ClusterView, node: NodeView, failing: Collection[Place]) 
     return replace(node, status=notebook.status())
 
 
-def with_fail_counts(nodes: Iterable[NodeView]) -> set[Place]:
-    """Where primitives have failed."""
-    return {(without_number(one.resource), node.node) for node in nodes for one in node.status.failures}
+def tried_in_vain(nodes: Iterable[NodeView]) -> set[Place]:
+    """Where another start is a retry. The first recovery after a crash is none."""
+    counts = ((node.node, one) for node in nodes for one in node.status.failures)
+    return {(without_number(one.resource), node) for node, one in counts if one.in_a_row or not one.interval_ms}
 
 
 def failing_in(view: ClusterView, planner: Planner) -> set[Place]:
@@ -97,10 +98,10 @@ def failing_in(view: ClusterView, planner: Planner) -> set[Place]:
 
     If other instances of a clone work, only the nodes count on which it keeps failing.
     """
-    failed = {name for name, _node in with_fail_counts(view.nodes)}
-    if not failed:
+    counts = [(node.node, one) for node in view.nodes for one in node.status.failures]
+    if not counts:
         return set()
-    counts = ((node.node, one) for node in view.nodes for one in node.status.failures)
+    failed: set[str] = {without_number(one.resource) for _node, one in counts}
     looping: set[Place] = {(without_number(one.resource), node) for node, one in counts if one.in_a_row}
     down = failed - {name for name, _node in _working(view) - looping}
     if down:  # One that is stopped for another reason has only an old fail count.

@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.failback.steps import NAMES, STEPS, Site
+from tests.e2e.failback.steps import LIMIT_S, NAMES, STEPS, Site
 from tests.labs.loopback import Ran
 from tests.labs.pacemaker import PacemakerCluster
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [
@@ -62,3 +63,19 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 @pytest.mark.parametrize("step", STEPS)
 def test_a_failback(site: Site, step: Callable[[Site], None]):
     step(site)
+
+
+def test_a_command_waits_for_a_slow_start_only_if_its_own_actions_have_to(site: Site):
+    """Pacemaker begins a new transition only when the actions of the last one have ended."""
+    delays = "params startdelay=45 stopdelay=0 mondelay=0 op start timeout=120s"
+    site.run(f"configure primitive tardy ocf:heartbeat:Delay {delays} --force").ok()
+
+    def is_starting() -> bool:
+        return any(label.startswith("tardy_start") for label in site.report()["status"]["in_flight"])
+
+    wait_until(is_starting, LIMIT_S, "the slow start has begun")
+    site.run("resource start web --wait").ok()
+    assert is_starting()
+    ran = site.run("resource restart web").ok()
+    assert f"The cluster did: restart web on {site.home}." in ran.out + ran.err
+    assert not is_starting()

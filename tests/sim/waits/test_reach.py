@@ -110,6 +110,7 @@ def test_an_old_fail_count_does_not_excuse_a_dependent() -> None:
 @pytest.mark.parametrize(
     "line", ["resource start app", "resource cleanup app", "resource cleanup", "resource restart app"]
 )
+@pytest.mark.release
 def test_a_failing_resource_counts_if_it_is_named(line: str) -> None:
     with pytest.raises(Failed, match="app"):
         say(with_failing_app(), f"{line} --wait")

@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+import os
 import re
+import signal
+from collections.abc import Iterator
+from contextlib import suppress
+from itertools import count
 from pathlib import Path
 
 import pytest
 
 from hashell.errors import Failed
 from hashell.grammar.registry import all_commands
+from hashell.interrupts import ending_by_signals, keeping_exit_code
 from hashell.outcomes import Message
+from hashell.run import run_line
+from hashelld.model.ids import NodeId
+from tests.sim.checks.witness import SimClient
 from tests.sim.obstacles.site import Site
 from tests.sim.waits.commands import COMMANDS, LEFT_OUT, QUIET, SLOW_START, TROUBLES, Command, site_beside
 
@@ -26,11 +35,12 @@ EACH_COMMAND = pytest.mark.parametrize(
 )
 
 
-def state_of(site: Site) -> dict[str, object]:
+def state_of(site: Site) -> dict[str, list[str]]:
     """What runs on the machines, and the constraints."""
     places = {name: site.nodes(name) for name in ("store", "disk", "web", "proxy", "lone", "db")}
-    constraints = [one.id for one in site.world.known_cib.constraints]
-    return {**places, "new": len(site.nodes("new")), "promoted": site.promoted(), "constraints": constraints}
+    places["new"] = ["anywhere" for _node in site.nodes("new")]  # The load of the nodes decides.
+    constraints = [one.id for one in site.session().applied().cib.constraints]
+    return {**places, "promoted": site.promoted(), "constraints": constraints}
 
 
 def result_of(site: Site, line: str) -> tuple[object, int]:
@@ -52,6 +62,50 @@ def test_a_command_ends_as_on_a_quiet_cluster(command: Command, trouble: str, re
     result, took_ms = result_of(site_beside(trouble, *command.before), line)
     assert result == expected
     assert (took_ms > quiet_ms + SPARE_MS) == (command.is_for_whole_cluster and trouble == SLOW_START)
+
+
+class HangingUp(SimClient):
+    """Sends SIGHUP to this process in one of the waits. Beside a slow start, each of them pauses at least once."""
+
+    def __init__(self, site: Site, number: int) -> None:
+        super().__init__(site.world, NodeId("n1"))
+        self._waits_left = number
+
+    def events(self, timeout_ms: int) -> Iterator[None]:
+        self._waits_left -= 1
+        if self._waits_left == 0:
+            os.kill(os.getpid(), signal.SIGHUP)
+        yield from super().events(timeout_ms)
+
+
+def is_hung_up(site: Site, lines: str, number: int) -> bool:
+    """Run lines with a hang-up in the wait of this number, and let the cluster act. False if there is no such wait."""
+    session, client, is_interrupted = site.session(), HangingUp(site, number), False
+    session.talk_to(client)
+    try:
+        with ending_by_signals(), keeping_exit_code(), suppress(Failed):
+            for line in lines.split("; "):
+                run_line(session, line)
+    except KeyboardInterrupt:
+        is_interrupted = True
+    site.world.run(5_000)
+    return is_interrupted
+
+
+@EACH_COMMAND
+def test_a_hang_up_leaves_nothing_stopped_or_pinned(command: Command, recipes: Path) -> None:
+    """What runs both before and after the whole command has to run, and only their constraints may exist."""
+    before, states = state_of(site_beside(SLOW_START, *command.before)), []
+    for number in count(1):
+        site = site_beside(SLOW_START, *command.before)
+        if not is_hung_up(site, command.line.format(folder=recipes), number):
+            break
+        states.append(state_of(site))
+    after = state_of(site)
+    assert states, "the command has not waited"
+    for state in states:
+        assert set(state.pop("constraints")) <= {*before["constraints"], *after["constraints"]}
+        assert not [name for name, nodes in state.items() if len(nodes) < min(len(before[name]), len(after[name]))]
 
 
 def test_each_command_that_can_wait_is_in_the_walk() -> None:
