@@ -48,9 +48,11 @@ def _without_repeats(found: Description) -> tuple[Description, tuple[Said, ...]]
         return found, ()
     words = last.text.rpartition(LAST_WORDS)[2].strip()
     said = tuple(run for one in found.sections if isinstance(one.answer, Why) for run in one.answer.said)
-    if not any(words in line for run in said for line in run.lines):
-        said += (Said(NodeId(last.node), ResourceId(last.resource), last.operation, 1, last.at_ms, (last.text,)),)
     sections = tuple(replace(one, answer=_without_output(one.answer)) for one in found.sections)
+    if not any(words in line for run in said for line in run.lines):
+        if any((run.node, run.operation) == (last.node, last.operation) for run in said):
+            return replace(found, sections=sections), said  # The journal of a unit does not repeat the reason.
+        said += (Said(NodeId(last.node), ResourceId(last.resource), last.operation, 1, last.at_ms, (last.text,)),)
     return rewritten(replace(found, sections=sections), lambda _name, text: text.replace(f" ({words})", "")), said
 
 

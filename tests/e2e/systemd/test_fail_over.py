@@ -47,6 +47,7 @@ def test_a_unit_that_dies_at_its_start_moves(lab: HashelldLab):
     wait_until(lambda: line in lab.shell("node2", "resource", "why", "app").out, LIMIT_S, "the journal is read", LOOK_S)
     for command in ("describe app", "history resource app", "history failures"):
         assert line in lab.shell("node2", *command.split()).out, command
+    assert lab.shell("node2", "describe", "app").out.count("  start of app on node1, ") == 1
     lab.shell("node1", "report", "/root/report.tar").ok()
     lab.run("node1", "grep", "-q", line, "/root/report.tar").ok()
 
