@@ -45,14 +45,20 @@ class FailedRun(msgspec.Struct, frozen=True):
 
 
 class _Entry(msgspec.Struct, frozen=True):
-    at_us: int = msgspec.field(name="__REALTIME_TIMESTAMP")
+    read_us: int = msgspec.field(name="__REALTIME_TIMESTAMP")
     message: str | list[int] = msgspec.field(name="MESSAGE")
     """Bytes if it is not printable."""
+    sent_us: int = msgspec.field(name="_SOURCE_REALTIME_TIMESTAMP", default=0)
     message_id: str = msgspec.field(name="MESSAGE_ID", default="")
     priority: int = msgspec.field(name="PRIORITY", default=_WARNING)
     pid: int = msgspec.field(name="_PID", default=0)
     written_in: str = msgspec.field(name="_SYSTEMD_INVOCATION_ID", default="")
     written_about: str = msgspec.field(name="INVOCATION_ID", default="")
+
+    @property
+    def at_us(self) -> int:
+        """A busy journald reads the output of a program before systemd's line that it has started the program."""
+        return self.sent_us if self.pid == 1 and self.sent_us else self.read_us
 
     @property
     def invocation_id(self) -> str:
@@ -89,7 +95,8 @@ def invocation(run: FailedRun) -> Invocation:
 
 def lines_of(run: FailedRun, stdout: str) -> tuple[str, ...]:
     """The last messages of the run, oldest first, each once, and with passwords masked."""
-    text = "\n".join(entry.text for entry in _of_run(run, list(_entries(stdout))) if not entry.is_routine)
+    entries = sorted(_entries(stdout), key=lambda entry: entry.at_us)
+    text = "\n".join(entry.text for entry in _of_run(run, entries) if not entry.is_routine)
     lines = list(filter(tail, masked_text(text).splitlines()))
     if len(set(lines)) > TOLD_LINES_MAX:
         # The frames of a stack trace are indented, and would push out its message.

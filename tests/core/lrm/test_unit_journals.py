@@ -15,8 +15,8 @@ ACTIVE = "ActiveState=active\n"
 KILLED = "ActiveState=failed\nResult=signal\nExitStatus=9\n"
 
 
-def entry(message: object) -> str:
-    return json.dumps({"__REALTIME_TIMESTAMP": "1", "MESSAGE": message}) + "\n"
+def entry(message: object, **fields: str) -> str:
+    return json.dumps({"__REALTIME_TIMESTAMP": "1", "MESSAGE": message, **fields}) + "\n"
 
 
 def words(rig: Rig) -> list[str]:
@@ -47,6 +47,17 @@ def test_the_lines_are_cleaned_and_logged_but_stay_out_of_the_status() -> None:
     assert words(rig) == [note.fields["text"] for note in rig.said] == ["no disk"]
     assert rig.done[1].reason == "killed by signal 9"
     assert "no disk" not in repr(rig.lrm.status())
+
+
+def test_a_line_without_an_id_belongs_to_the_run_that_had_begun_although_journald_stores_it_first() -> None:
+    journal = ""
+    for at, run in ((10, "earlier"), (20, "this")):
+        times = {"_SOURCE_REALTIME_TIMESTAMP": str(at), "__REALTIME_TIMESTAMP": str(at + 2)}
+        journal += entry(run, __REALTIME_TIMESTAMP=str(at + 1))
+        journal += entry("Started", _PID="1", PRIORITY="6", INVOCATION_ID=run, **times)
+    rig = fail_start(Rig())
+    rig.end("vip-journal", stdout=journal)
+    assert words(rig) == ["this"]
 
 
 def test_a_late_answer_is_not_taken_for_the_cause_of_the_next_failure() -> None:
