@@ -26,7 +26,8 @@ from hashell.session.intent import Intent
 from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
-from hashelld.cib.edit import touched
+from hashelld.cib.edit import Put, touched
+from hashelld.cib.moves import ban
 from hashelld.cib.resources import with_members
 from hashelld.model.ids import without_number
 from hashelld.model.unplannable import Unplannable
@@ -108,15 +109,13 @@ def _cleaned(stage: Stage) -> list[str]:
 
 
 def _bystanders(session: Session, stages: Sequence[Stage], named: frozenset[str], emptied: Collection[str]) -> set[str]:
-    busy = {place for stage in stages for place in _busy(session, stage)}
-    troubled = {name for name, _node in busy | _failing(session, stages[0])}
+    busy = {name for stage in stages for name, _node in _busy(session, stage)}
+    troubled = busy | {name for name, _node in _failing(session, stages[0])}
     disturbed = _disturbed(session, stages)
     if not (troubled or disturbed):
         return set()
     links = session.applied().cib.derived(Links)
-    # An earlier command may have asked for the same. Then this one adopts the work that is left.
-    adopted = (named & troubled) | {name for name, node in busy if node in emptied}
-    affected = named.union(links.reached(adopted), *(_affected(session, stage) for stage in stages))
+    affected = named.union(*(_affected(session, stage, named, emptied) for stage in stages))
     unrelated = links.reached(troubled | disturbed) - links.reached(affected)
     return (troubled - affected) | unrelated
 
@@ -154,9 +153,14 @@ def _busy(session: Session, stage: Stage) -> set[Place]:
     return stage.busy
 
 
-def _affected(session: Session, stage: Stage) -> set[str]:
+def _affected(session: Session, stage: Stage, named: Collection[str], emptied: Collection[str]) -> set[str]:
+    """An earlier command may have asked for the same. So what depends on work that had begun for the goal counts."""
     if stage.affected is None:
         view = view_of(stage.status, stage.cib)
-        after = changed(view, Intent(edits=stage.edits, requests=stage.requests))
-        stage.affected = {one.resource for one in caused(view, after, session.planner)}
+        work = caused(view, changed(view, Intent(edits=stage.edits, requests=stage.requests)), session.planner)
+        adopted = {name for name, node in _busy(session, stage) if name in named or node in emptied}
+        configured = [one.id for one in stage.cib.resources if one.id in adopted]
+        if bans := tuple(Put(ban(name, node.node)) for name in configured for node in view.nodes):
+            work |= caused(changed(view, Intent(edits=bans)), view, session.planner)
+        stage.affected = adopted | {one.resource for one in work}
     return stage.affected

@@ -66,7 +66,7 @@ def settle_all(session: Session, version: Version | None = None, timeout_ms: int
 def settle_resources(
     session: Session, names: Sequence[str], version: Version | None = None, timeout_ms: int | None = None
 ) -> StatusIs:
-    """The same for these resources and what is linked with them, whatever the command has changed."""
+    """The same for these resources and what depends on them, whatever the command has changed."""
     return _Wait(session, lambda: (replace(_stage_now(session), awaited=tuple(names)),), version).run(timeout_ms)
 
 
