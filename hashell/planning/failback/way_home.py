@@ -17,6 +17,7 @@ from hashell.outcomes import Planned
 from hashell.planning.failback.away import BAN, PREFER, Away
 from hashell.planning.failback.homes import PROMOTION_SCORE, has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
+from hashell.planning.work import finished
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.verify.agents import MetadataOf
 from hashelld.cib.view import ClusterView
@@ -29,6 +30,7 @@ from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import listed
 from hashelld.policy.active import observed
 from hashelld.policy.graph import Transition
+from hashelld.policy.pending import pending_operations
 from hashelld.policy.state.situation import Situation
 
 
@@ -50,7 +52,7 @@ class Way(msgspec.Struct, frozen=True, kw_only=True):
 
 def way_home(view: ClusterView, wanted: Sequence[Away], metadata_of: MetadataOf) -> Way:
     """Plan the failback of all that can arrive, stay there, and leave no other service without a node."""
-    going, staying, is_firm = _sorted_out(view, wanted)
+    going, staying, is_firm = _sorted_out(finished(view), wanted)
     return _way(view, going, staying, metadata_of, is_firm=is_firm) if going else Way(staying=tuple(staying))
 
 
@@ -106,8 +108,10 @@ def lost_services(before: ClusterView, after: ClusterView) -> list[str]:
 
 def _way(view: ClusterView, going: list[Away], staying: list[Away], metadata_of: MetadataOf, *, is_firm: bool) -> Way:
     trial = _constraints(view, going, view.now_ms + SPARE_MS, is_firm=is_firm)
-    planned = foresee(with_constraints(view, trial), "")
-    until_ms = view.now_ms + _longest_ms(planned.transition, metadata_of) + SPARE_MS
+    planned = foresee(with_constraints(finished(view), trial), "")
+    pending = pending_operations(view.cib, view.nodes, view.now_ms, is_own=view.is_of_hashelld)
+    delay_ms = max((one.timeout_ms for one in pending), default=0)  # The moves may have to wait for any of them.
+    until_ms = view.now_ms + delay_ms + _longest_ms(planned.transition, metadata_of) + SPARE_MS
     return Way(
         going=tuple(going),
         staying=tuple(staying),

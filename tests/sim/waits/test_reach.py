@@ -149,6 +149,15 @@ def test_a_change_waits_behind_a_slow_start_that_it_needs() -> None:
     assert trial.places("web") == "n2"
 
 
+def test_a_failback_waits_behind_the_slow_start_of_a_dependent() -> None:
+    trial = Trial(f"{SLOW}{web('meta resource-stickiness=1000')}order later Mandatory: web slow")
+    say(trial, "resource move web n3")
+    trial.slow("slow", "start", 8_000)
+    trial.crash("slow", "n3")
+    say(trial, "failback")
+    assert (trial.places("web"), trial.places("slow")) == ("n2", "n3")
+
+
 def test_a_repeated_command_waits_for_the_dependents_of_the_first() -> None:
     trial = beside_slow_start(web("meta target-role=Stopped") + APP)
     trial.slow("*", "start", 2_000)
