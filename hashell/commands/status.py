@@ -73,8 +73,8 @@ ViewOrName = Annotated[
 def status(session: Session, *words: ViewOrName, watch: Flag = False) -> Outcome:
     """Show problems, nodes and resources.
 
-    Each problem has a label, such as DOWN or EXPOSED; see hashell-findings(7). `check`, `cluster health` and the web UI
-    show the same list. If many problems have the same label, only `status full` shows them all.
+    Each problem has a label, such as DOWN or EXPOSED; see hashell-findings(7). A fault is told once, with its
+    cause and the next step. `status full` also lists each of its consequences.
 
     A resource is Started if a node reports it as running, and Stopped if it is not running anywhere; in between, it is
     Starting or Stopping. Otherwise it is Unknown, for example while a lost node may still be running it. The status

@@ -251,6 +251,29 @@ NOTE: Final = CheckState.OK
 _GRAVE: Final = frozenset({"DOUBLE", "FENCING", "LOST", "FAILED", "NO FENCE", "UNSAFE", "SECRET"})
 
 
+class Summary(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A finding as it is told when it stands for its whole fault."""
+
+    text: str
+    words: tuple[str, ...] = ()
+    """Why, in the words of the service or the device."""
+    advice: str = ""
+    command: str = ""
+    services: tuple[str, ...] = ()
+    """The outermost resources that it is about."""
+    subject: str = ""
+    """The service or node, unless the text names it."""
+    since: str = ""
+    outlook: str = ""
+    """What the cluster does about it, as a sentence."""
+
+    @property
+    def headline(self) -> str:
+        """`shop, since 13:05 (4 min): nginx does not start on any node`."""
+        head = ", ".join(filter(None, (self.subject, self.since)))
+        return f"{head}: {self.text}" if head else self.text
+
+
 class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
     """One thing that is wrong. `hashell.status.findings` makes them, and describes all kinds and labels."""
 
@@ -269,6 +292,17 @@ class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
     """The command that helps, or tells more."""
     advice: str = ""
     """What to do, in words."""
+    fault: str = ""
+    """Findings that have the same value here tell the same fault."""
+    causes: tuple[str, ...] = ()
+    """The faults from which it follows."""
+    summary: Summary | None = None
+
+    @property
+    def brief(self) -> Summary:
+        """Its summary, or else its own words. A warning that has a command leaves its advice to `cluster health`."""
+        is_needless = self.advice in self.text or (self.command and self.state is not CRITICAL)
+        return self.summary or Summary(self.text, (), "" if is_needless else self.advice, self.command)
 
     @property
     def severity(self) -> str:

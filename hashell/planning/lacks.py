@@ -54,7 +54,7 @@ class Missing(msgspec.Struct, frozen=True):
     @property
     def advice(self) -> str:
         """What to do."""
-        return self._remedy + f", then run resource cleanup {self.resources[0]} {self.node}" * self.has_failed
+        return self.remedy + f", then run resource cleanup {self.resources[0]} {self.node}" * self.has_failed
 
     @property
     def is_uncallable(self) -> bool:
@@ -77,7 +77,8 @@ class Missing(msgspec.Struct, frozen=True):
         )
 
     @property
-    def _remedy(self) -> str:
+    def remedy(self) -> str:
+        """How the node gets what it lacks."""
         node, kind, name = self.node, self.lack.kind, self.lack.name
         if kind == SECRET:
             path = f"{SECRETS_DIR}/{name}"

@@ -16,6 +16,8 @@ from hashell.session.session import Session
 from hashell.session.source import source_of
 from hashell.status.blocks import blocks_in
 from hashell.status.derived import Derived
+from hashell.status.failure_output import FailureOutput
+from hashell.status.findings.facts import Facts, Output
 from hashell.status.findings.find import find, find_without_resources
 from hashell.status.kept import Kept, own_cache
 from hashell.status.unknown import unknown_nodes
@@ -72,6 +74,7 @@ def report(
         secret_flaw=flaw,
         has_time=lambda: time.monotonic() < end_s,
         kept=_kept_for(session),
+        said=FailureOutput(session.client, status, cib).of,
     )
     shown = replace(shown, words=words, source=source_of(session))
     if "ops" in words or "timing" in words:
@@ -90,10 +93,9 @@ def report_of(
     secret_flaw: Callable[[str], str] | None = None,
     has_time: Callable[[], bool] = lambda: True,
     kept: Kept | None = None,
+    said: Output | None = None,
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
-    from hashell.status.findings.facts import Facts
-
     view, past = view_of(status, cib), past or past_in(status)
     key = kept.key_of(view, status, past) if kept else ""
     derived = kept.find(key, view, status.node) if kept else None
@@ -118,7 +120,7 @@ def report_of(
         is_in_maintenance=properties(cib).is_in_maintenance,
         tickets=ticket_lines(view),
     )
-    facts = Facts(shown, situation.view if situation else view, derived, situation, past, secret_flaw, has_time)
+    facts = Facts(shown, situation.view if situation else view, derived, situation, past, secret_flaw, has_time, said)
     if failure is not None:
         facts.failure = failure
         return replace(shown, findings=find_without_resources(facts))

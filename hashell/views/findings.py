@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from typing import Final
 
-from hashell.outcomes import CRITICAL, NOTE, Finding
+from msgspec.structs import replace
+
+from hashell.outcomes import NOTE, Finding, Summary
+from hashell.views.faults import Fault, faults_in
 from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.theme import Style, Theme
+from hashelld.model.wording import capitalized
 
 
 ALIKE_MAX: Final = 5
@@ -22,32 +26,72 @@ def style_of(finding: Finding) -> Style:
 
 
 def render_findings(findings: Sequence[Finding], theme: Theme, *, is_full: bool = False) -> list[str]:
-    """The findings in their order; unless `is_full`, of many with the same label only the first ones."""
+    """The faults, and of many with the same label only the first ones. With `is_full`, every finding."""
+    if is_full:
+        return list(_in_full(findings, theme))
     lines: list[str] = []
-    for label, grouped in groupby(findings, key=lambda one: one.label):
+    for _, grouped in groupby(faults_in(findings), key=lambda one: one.finding.label):
         alike = list(grouped)
-        shown = alike if is_full or len(alike) <= ALIKE_MAX else alike[: ALIKE_MAX - 1]
+        shown = alike if len(alike) <= ALIKE_MAX else alike[: ALIKE_MAX - 1]
         for one in shown:
-            lines += _lines(label, style_of(one), _with_advice(one), one.command, theme)
+            lines += fault_lines(one, theme)
         if len(shown) < len(alike):
-            lines += _lines(label, style_of(alike[-1]), f"and {len(alike) - len(shown)} more", "status full", theme)
+            more = Summary(f"and {len(alike) - len(shown)} more", command="status full")
+            lines += _lines(alike[-1].finding, more, theme)
     return lines
 
 
-def _with_advice(one: Finding) -> str:
-    """A warning that has a command leaves its advice to `cluster health`."""
-    if one.advice in one.text or (one.command and one.state is not CRITICAL):
-        return one.text
-    return f"{one.text.removesuffix('.')}; {one.advice}"
+def fault_lines(fault: Fault, theme: Theme) -> list[str]:
+    """What is wrong, why, the next step, and what else it affects."""
+    effects = paragraph(theme, one_line(fault.effects), indent=_INDENT) if fault.effects else []
+    return [*_lines(fault.finding, fault.summary, theme), *effects]
 
 
-def _lines(word: str, style: Style, text: str, command: str, theme: Theme) -> list[str]:
-    """The label, and the wrapped text beside it."""
-    label = f"{word:<8}"
+def fault_line(fault: Fault, theme: Theme) -> str:
+    """The same in one line, which may be too wide."""
+    return f"{theme.paint(f'{fault.finding.label:<8}', style_of(fault.finding))} {one_line(fault.gist)}"
+
+
+def _in_full(findings: Sequence[Finding], theme: Theme) -> Iterator[str]:
+    """The words of a service are not cut, and stand below the first finding of its fault."""
+    told: set[str] = set()
+    for one in findings:
+        yield from _lines(one, replace(one, summary=None).brief, theme)
+        for words in one.brief.words if one.resource and one.fault not in told else ():
+            if words not in one.text:
+                yield from paragraph(theme, one_line(words), indent=_INDENT)
+        told.add(one.fault)
+
+
+def _lines(finding: Finding, summary: Summary, theme: Theme) -> list[str]:
+    """The label, and the wrapped text beside it. The step comes before a long outlook, to stay in sight."""
+    label, text, advice = f"{finding.label:<8}", summary.headline, summary.advice
+    if advice and not summary.words:
+        text, advice = f"{text.removesuffix('.')}; {advice}", ""
     lines = paragraph(theme, one_line(text), indent=_INDENT, first=f"{label} ")
-    hint = f"{theme.mark('arrow')} {one_line(command)}" if command and command not in text else ""
+    for words in summary.words:
+        lines += _shortened(words, theme)
+    hint = f"{theme.mark('arrow')} {one_line(summary.command)}" if summary.command not in text + advice else ""
+    advice, outlook = capitalized(one_line(advice)), one_line(summary.outlook)
+    if outlook and width_of(f"{_INDENT}{outlook} {advice}  {hint}") <= theme.width:
+        advice, outlook = f"{outlook} {advice}", ""
+    if advice:
+        lines += paragraph(theme, advice, indent=_INDENT)
     if hint and width_of(lines[-1]) + 2 + width_of(hint) > theme.width:
         lines.append(_INDENT + theme.paint(hint, Style.DIM))
     elif hint:
         lines[-1] += "  " + theme.paint(hint, Style.DIM)
-    return [theme.paint(label, style) + lines[0][len(label) :], *lines[1:]]
+    if outlook:
+        lines += paragraph(theme, outlook, indent=_INDENT)
+    return [theme.paint(label, style_of(finding)) + lines[0][len(label) :], *lines[1:]]
+
+
+def _shortened(words: str, theme: Theme) -> list[str]:
+    """Two lines, so that the next step stays in sight. A long message has its cause at its beginning or its end."""
+    lines = paragraph(theme, one_line(words), indent=_INDENT)
+    if len(lines) <= 2:
+        return lines
+    gap, rest = _INDENT + ("…" if theme.has_unicode else "..."), " ".join(lines[1:]).split()
+    while len(rest) > 1 and width_of(" ".join((gap, *rest))) > theme.width:
+        del rest[0]
+    return [lines[0], " ".join((gap, *rest))]

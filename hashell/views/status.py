@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Final
 
-from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusReport, TicketLine
+from hashell.outcomes import CRITICAL, UNKNOWN, Instance, NodeLine, OperationLine, StatusReport, TicketLine
 from hashell.views.findings import render_findings
 from hashell.views.layout import Cell, blocks, columns, one_line, table_width, width_of
 from hashell.views.theme import Style, Theme
@@ -37,9 +37,7 @@ _NODE_STYLES: Final = {
 
 def render_status(report: StatusReport, theme: Theme) -> list[str]:
     """The screen's lines."""
-    lines = [] if "noheaders" in report.words else [*head_lines(report, theme)]
-    if report.findings:
-        lines += ["", *render_findings(report.findings, theme, is_full="full" in report.words)]
+    lines = _top(report, theme)
     if "bynode" in report.words:
         lines += ["", *_by_node(report, theme)]
     else:
@@ -56,6 +54,18 @@ def render_status(report: StatusReport, theme: Theme) -> list[str]:
     for title, rows in _details(report):
         lines += ["", theme.paint(title, Style.HEADING), *columns(theme, rows)]
     return lines if not lines or lines[0] else lines[1:]
+
+
+def _top(report: StatusReport, theme: Theme) -> list[str]:
+    """The head and the findings. The first lines are for a fault: it gets those of the gap and of the version."""
+    is_full = "full" in report.words
+    findings = render_findings(report.findings, theme, is_full=is_full)
+    if "noheaders" in report.words:
+        return findings
+    head = list(head_lines(report, theme))
+    if is_full or not any(one.state is CRITICAL or one.brief.words for one in report.findings):
+        return [*head, "", *findings] if findings else head
+    return [*head_lines(report, theme, has_version=len(head) == 1), *findings]
 
 
 def _details(report: StatusReport) -> Iterator[tuple[str, list[list[Cell]]]]:

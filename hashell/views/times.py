@@ -20,3 +20,14 @@ def local_time(at_ms: int | None, form: str = TO_THE_SECOND) -> str:
 def since(at_ms: int | None) -> str:
     """`since 2027-01-15 08:00:00`; empty if the time is not known."""
     return f"since {local_time(at_ms)}" if at_ms else ""
+
+
+def since_briefly(at_ms: int, now_ms: int) -> str:
+    """`since 13:05 (4 min)`, with the date only if it is not today's; empty if the time is not known."""
+    if not at_ms:
+        return ""
+    day = "" if local_time(at_ms, DAY) == local_time(now_ms, DAY) else f"{local_time(at_ms, DAY)} "
+    minutes = (now_ms - at_ms) // 60_000
+    units = ((24 * 60, "d"), (60, "h"), (1, "min"))
+    span = next((f" ({minutes // size} {unit})" for size, unit in units if minutes >= 2 * size), "")
+    return f"since {day}{local_time(at_ms, '%H:%M' if span else TIME_OF_DAY)}{span}"

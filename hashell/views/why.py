@@ -9,7 +9,7 @@ from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
 from hashell.views.times import local_time
 from hashelld.model.score import INFINITY, format_score
-from hashelld.model.wording import listed
+from hashelld.model.wording import capitalized, listed
 from hashelld.policy.explanation import Explanation, NodeScore, PartExplained
 from hashelld.wire.said import Said
 
@@ -60,7 +60,7 @@ def _rule_sentence(rule: RuleTested) -> str:
 
 def _ticket_sentence(one: TicketLine) -> str:
     """The state of a ticket, and what to do about it."""
-    return f"The ticket {one.ticket} {one.told}. {one.advice[:1].upper()}{one.advice[1:]}".strip()
+    return f"The ticket {one.ticket} {one.told}. {capitalized(one.advice)}".strip()
 
 
 def outputs(said: Iterable[Said]) -> Iterable[tuple[str, tuple[str, ...]]]:

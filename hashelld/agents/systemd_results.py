@@ -8,8 +8,10 @@ from __future__ import annotations
 from typing import Final
 
 
+EXITED: Final = "exited with"
+"""Begins the reasons that say no more than that the program has given up. Shells match the text."""
 _RESULTS: Final = {
-    "exit-code": "exited with an error",
+    "exit-code": f"{EXITED} an error",
     "signal": "killed by a signal",
     "core-dump": "killed by a signal, with a core dump",
     "oom-kill": "killed because it ran out of memory",
@@ -23,7 +25,7 @@ _RESULTS: Final = {
     "trigger-limit-hit": "reached systemd's trigger limit",
 }
 _WITH_NUMBER: Final = {
-    "exit-code": "exited with status {}",
+    "exit-code": f"{EXITED} status {{}}",
     "signal": "killed by signal {}",
     "core-dump": "killed by signal {}, with a core dump",
 }

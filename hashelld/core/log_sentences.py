@@ -6,6 +6,7 @@ from typing import Final
 
 from hashelld.core.effects import Level, Note
 from hashelld.core.log import LEFT, LOST_STORES, MAINTENANCE
+from hashelld.model.wording import capitalized
 
 
 SENTENCES: Final = {
@@ -97,6 +98,6 @@ def sentence_of(note: Note, meaning: str) -> str:
     if not text:
         details = ", ".join(f"{name}: {value}" for name, value in note.fields.items())
         meaning = meaning or note.event
-        return f"{meaning[:1].upper()}{meaning[1:]}{f' ({details})' if details else ''}."
+        return f"{capitalized(meaning)}{f' ({details})' if details else ''}."
     reason = note.fields.get("reason")
     return f"{text.removesuffix('.')}: {reason}." if reason and "{reason}" not in template else text

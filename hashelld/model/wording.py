@@ -44,3 +44,8 @@ def stated(subjects: Iterable[str], predicate: str) -> str:
     names = tuple(subjects)
     verb, space, rest = predicate.partition(" ")
     return f"{listed(names)} {by_count(len(names), verb, _PLURAL_VERBS[verb])}{space}{rest}"
+
+
+def capitalized(text: str) -> str:
+    """With a capital first letter. Unlike `str.capitalize`, it leaves names as they are."""
+    return text[:1].upper() + text[1:]

@@ -142,16 +142,22 @@ def cause_of(incident: Incident) -> str:
 
 def failure_on(incident: Incident, where: str) -> str:
     """How an operation failed, and the agent's own words; `where` may name several nodes."""
+    return failure_text(result_of(incident), NodeId(where))
+
+
+def result_of(incident: Incident) -> ActionResult:
+    """The failed operation that an incident records."""
     status = OpStatus(incident.status) if incident.status in _STATES else OpStatus.ERROR
-    result = ActionResult(
+    return ActionResult(
         resource=ResourceId(incident.resource),
         operation=incident.operation,
         status=status,
         rc=incident.rc,
         expected_rc=incident.expected_rc,
         reason=incident.reason,
+        interval_ms=incident.interval_ms,
+        ended_ms=incident.at_ms,
     )
-    return failure_text(result, NodeId(where))
 
 
 def outcome_of(incident: Incident) -> str:

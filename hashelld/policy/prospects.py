@@ -65,6 +65,8 @@ class Stranded(msgspec.Struct, frozen=True):
     """The configuration alone is the reason: it would be the same with all nodes online and no failure."""
     is_likely: bool = False
     """The reason may not hold once other resources or instances have moved, which only a plan shows."""
+    others: tuple[NodeId, ...] = ()
+    """The other nodes that the configuration would allow."""
 
 
 class _Bar(msgspec.Struct, frozen=True):
@@ -123,6 +125,13 @@ class Prospects:
         item = items[0]
         bar = self._of(item.parent if item.parent and item.parent.kind is Kind.GROUP else item).get(at)
         return bar is None or not bar.is_configured or bar.is_likely or any(at in one.active for one in items)
+
+    def awaited_nodes(self, name: str) -> tuple[NodeId, ...]:
+        """The nodes that take no resources now but may get a primitive, if its scores rule all the others out."""
+        items = self._instances.get(name)
+        if not items or len(self._of(items[0]).keys() | self._troubles.keys()) < len(self._nodes):
+            return ()
+        return tuple(node for node in map(self._situation.node_id, self._troubles) if self.may_get(node, name))
 
     @cached_property
     def _instances(self) -> dict[str, list[Item]]:
@@ -186,6 +195,10 @@ class Prospects:
         """Has a primitive used up a node on which the DC tries it again if it has no other?"""
         return any(is_retried(self._situation, item) for item in self._placed.get(name, ()))
 
+    def has_failure_limit(self, name: str) -> bool:
+        """Does a primitive leave a node after some failures?"""
+        return any(0 < item.threshold < INFINITY for item in self._instances.get(name, ()))
+
     def limits(self) -> Iterator[Limit]:
         """The nodes from which failures ban a resource."""
         found: dict[tuple[str, int], Limit] = {}
@@ -233,7 +246,8 @@ class Prospects:
             alike.setdefault(bars[at].reason, []).append(self._situation.node_id(at))
         reason = "; ".join(why.replace("{}", listed(nodes)) for why, nodes in alike.items())
         is_pinned, is_likely = all(bars[at].is_configured for at in others), any(bars[at].is_likely for at in others)
-        return Stranded(top.id, node, reason, role, is_pinned, is_likely)
+        allowed = tuple(self._situation.node_id(at) for at in others if not bars[at].is_configured)
+        return Stranded(top.id, node, reason, role, is_pinned, is_likely, allowed)
 
     def _is_in_bundle(self, at: int) -> bool:
         connection = self._situation.nodes[at].connection

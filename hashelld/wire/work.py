@@ -86,6 +86,9 @@ class Unplanned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         return f"{what}; resources stay as they are: nothing is started, stopped, recovered or fenced"
 
 
+FAIL_COUNTS_CHANGED: Final = "fail counts changed on"
+EARLIER_ACTION_FAILED: Final = "an action of an earlier plan failed"
+"""Two of `Replanning.reasons`; a node follows the first. Shells match the texts."""
 UNPLANNED: Final = "cluster: "
 """`Unplanned.text` also stands in `blocked` after this, because older daemons and shells know only that."""
 PLANNING_FAILED: Final = "planning has failed"

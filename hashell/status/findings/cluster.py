@@ -24,7 +24,7 @@ def quorum(facts: Facts) -> Iterator[Finding]:
     if hidden and status.dc is None:
         blind = f". There has been no DC {since(min(hidden))}: {status.node} only knows what it runs itself"
     if not votes.has_quorum:
-        stopped = ", so its services are stopped" * _has_stopped(facts)
+        stopped = ", so its services are stopped" * has_stopped(facts)
         text = f"{status.node or 'the cluster'} has no quorum ({votes.reason}){stopped}{blind}"
         yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum", advice=way_to_quorum(status))
     elif status.dc is None and not facts.is_file:
@@ -38,7 +38,7 @@ def quorum(facts: Facts) -> Iterator[Finding]:
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=status.node, advice="see the log of hashelld")
 
 
-def _has_stopped(facts: Facts) -> bool:
+def has_stopped(facts: Facts) -> bool:
     """Does no-quorum-policy stop the services of the answering node, and is that done?"""
     here, values = facts.status.node, properties(facts.cib)
     places = [(*one.nodes, *one.may_run_on) for one in facts.instances if not one.agent.startswith("stonith:")]

@@ -15,13 +15,17 @@ from hashell.status.derived import Derived
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.view import ClusterView
 from hashelld.io.plans.effort import bounded
-from hashelld.model.ids import without_number
+from hashelld.model.history import ActionResult
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.incident import FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
+from hashelld.wire.client import StatusIs
+from hashelld.wire.self_check import Lack
 
 
 if TYPE_CHECKING:
-    from hashelld.policy.prospects import Prospects
+    from hashelld.policy.prospects import Limit, Prospects
     from hashelld.policy.state.resting import Resting
     from hashelld.policy.state.situation import Situation
 
@@ -30,6 +34,31 @@ DAY_MS: Final = 86_400_000
 """What is over is shown for so long, unless somebody acknowledges it."""
 NAMED_MAX: Final = 4
 """A sentence names at most so many resources."""
+QUORUM: Final = "quorum"
+"""The fault of a node without quorum. The functions below name the others, for `Finding.fault`."""
+
+Output = Callable[[NodeId, ActionResult], tuple[str, ...]]
+"""Gives the lines that the agent or service wrote in a failed operation on a node."""
+
+
+def absence_of(node: str) -> str:
+    """The fault that a node is not in the cluster."""
+    return f"absent {node}"
+
+
+def rest_of(node: str) -> str:
+    """The fault that a node is in standby or maintenance."""
+    return f"resting {node}"
+
+
+def trouble_of(resource: str) -> str:
+    """The fault that a primitive fails. As a cause, it stands for any fault of that primitive."""
+    return f"resource {resource}"
+
+
+def lack_of(lack: Lack) -> str:
+    """The fault that nodes lack the same thing."""
+    return f"{lack.kind} {lack.name}"
 
 
 class Facts:
@@ -44,6 +73,7 @@ class Facts:
         past: Past,
         secret_flaw: Callable[[str], str] | None = None,
         has_time: Callable[[], bool] = lambda: True,
+        said: Output | None = None,
     ) -> None:
         """`situation` is what `located` makes of the view, if that was needed already."""
         self.derived = derived
@@ -64,6 +94,7 @@ class Facts:
         self.secret_flaw = secret_flaw
         """Tells why the file of a secret cannot be used on this machine; None if this machine does not count."""
         self._has_time = has_time
+        self.said: Output = said or (lambda _node, _result: ())
         self.failure: Unplannable | None = None
         """Why the shell could not plan, if it has tried."""
 
@@ -110,6 +141,38 @@ class Facts:
         for one in self.instances:
             found.setdefault(one.group or one.resource, []).append(one)
         return found
+
+    @cached_property
+    def primitives(self) -> dict[str, list[Instance]]:
+        """Each primitive, once for each role that it has."""
+        found: dict[str, list[Instance]] = {}
+        for one in self.instances:
+            found.setdefault(one.resource, []).append(one)
+        return found
+
+    def service_of(self, name: str) -> str:
+        """The outermost group or clone around a primitive, or else the name itself."""
+        return next((one.group for one in self.primitives.get(name, ()) if one.group), name)
+
+    @cached_property
+    def unrepaired(self) -> set[str]:
+        """The primitives that have failed. A further attempt removes that from the history, but ends no incident."""
+        lasting = (one for one in self.status.incidents if one.kind == FAILURE and not one.is_over)
+        heeded = (one for one in lasting if one.outcome != IGNORED and self.states.get(one.node) == "online")
+        return {one.resource for one in self.instances if one.failures} | {
+            without_number(one.resource) for one in heeded
+        }
+
+    @cached_property
+    def outages(self) -> dict[str, Incident]:
+        """The outages that last and that nobody asked for, by resource."""
+        lasting = (one for one in self.status.incidents if one.kind == OUTAGE and not one.is_over)
+        return {without_number(one.resource): one for one in lasting if not is_planned(one, self.status)}
+
+    @cached_property
+    def limits(self) -> tuple[Limit, ...]:
+        """The nodes from which failures ban a resource."""
+        return tuple(self.prospects.limits())
 
     @cached_property
     def blocked(self) -> dict[str, str]:
@@ -188,3 +251,14 @@ def once_for_a_state(source: Source) -> Source:
 def some(names: Iterable[str]) -> str:
     """`a, b and c`, or of many names the first ones: `a, b, c and 97 more`."""
     return shortened(dict.fromkeys(names), NAMED_MAX)
+
+
+def is_planned(outage: Incident, status: StatusIs) -> bool:
+    """Did a user or the configuration ask for it? An older daemon does not say; then: did nothing else go wrong?"""
+    if outage.is_planned or status.can_acknowledge:
+        return outage.is_planned
+    return not any(one.kind != OUTAGE and _overlap(one, outage) for one in status.incidents)
+
+
+def _overlap(one: Incident, other: Incident) -> bool:
+    return all(not first.is_over or second.at_ms <= first.ended_ms for first, second in ((one, other), (other, one)))

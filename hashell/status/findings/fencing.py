@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashell.outcomes import CRITICAL, WARNING, Finding
-from hashell.status.findings.facts import DAY_MS, Facts, once_for_a_state
+from hashell.status.findings.facts import DAY_MS, Facts, absence_of, once_for_a_state
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, fencing_devices, is_device
 from hashelld.model.device import NULL
@@ -17,7 +17,10 @@ from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
 def attempts(facts: Facts) -> Iterator[Finding]:
     """Fencing that is under way, and nodes whose last fencing failed."""
     for text in facts.status.fencing:
-        yield Finding(WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence")
+        causes = _unclean(facts, text)
+        yield Finding(
+            WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence", causes=causes
+        )
     for name, done in failed_fencings(facts.status).items():
         from hashelld.takeover.watchdog import way_out
 
@@ -40,7 +43,20 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             if is_old or (tries and all(one.acknowledged_by for one in tries)):
                 continue
             text += f". Once you know the cause, dismiss this with: acknowledge fencing {name}"
-        yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, command=f"node power {name} status")
+        yield Finding(
+            CRITICAL,
+            "fencing",
+            "FENCING",
+            text,
+            node=name,
+            command=f"node power {name} status",
+            causes=_unclean(facts, name),
+        )
+
+
+def _unclean(facts: Facts, node: str) -> tuple[str, ...]:
+    """The summary of an unclean node tells how its fencing goes."""
+    return (absence_of(node),) if facts.states.get(node) == "UNCLEAN" else ()
 
 
 def failed_fencings(status: StatusIs) -> dict[str, Fenced]:

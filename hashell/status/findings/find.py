@@ -1,7 +1,8 @@
 """Makes the list of findings.
 
 To add a finding, write a function from `Facts` to findings, put it in one of the two tables below, and describe its
-label and kind in `labels.py`. Whatever shows findings then shows it.
+label and kind in `labels.py`. Whatever shows findings then shows it. It stands alone, unless it names a `fault` or
+`causes`, or `causes.py` does that for it.
 
 Every `status` loads and asks the first table. So a function tests its cheap condition first, and only then imports
 what takes time to load. One that has no such condition gets the decorator `once_for_a_state`.
@@ -12,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from hashell.outcomes import Finding
+from hashell.outcomes import NOTE, Finding
 from hashell.status.findings import (
     alerts,
     away,
@@ -118,7 +119,22 @@ def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
         except Unplannable as failure:
             facts.failure = failure
     found = rebuilds.with_locked(facts, copies.without_settling(facts, found))
-    return in_order(_with_procedures(facts, (*self_checks.without_repeats(facts, found), *cluster.unexamined(facts))))
+    found = [*self_checks.without_repeats(facts, found), *cluster.unexamined(facts)]
+    return _with_causes(facts, in_order(_with_procedures(facts, found)))
+
+
+def _with_causes(facts: Facts, found: tuple[Finding, ...]) -> tuple[Finding, ...]:
+    """This may place the resources. Neither notes nor findings about the configuration have consequences."""
+    if facts.failure is not None or facts.status.unplanned is not None:
+        return found
+    if all(one.state is NOTE or one.kind in ("unsafe", "pinned") for one in found):
+        return found
+    from hashell.status.findings.causes import with_causes
+
+    try:
+        return with_causes(facts, found)
+    except Unplannable:
+        return found
 
 
 def find_without_resources(facts: Facts) -> tuple[Finding, ...]:

@@ -28,7 +28,7 @@ def absent(facts: Facts) -> Iterator[Finding]:
     for node in facts.nodes:
         takeover = takeovers.get(node.node)
         if node.state == "UNCLEAN":
-            yield _unclean(facts, node, takeover)
+            yield _unclean(facts, node)
         elif takeover is not None and node.node in facts.status.unpromised and takeover.waits_for == CONFIRMATION:
             from hashelld.takeover.watchdog import way_out
 
@@ -68,18 +68,28 @@ def _wait(takeover: Takeover, now_ms: int) -> str:
     return f"{text}: {ceil((takeover.due_ms - now_ms) / 1000)} s left, until {local_time(takeover.due_ms, TIME_OF_DAY)}"
 
 
-def _unclean(facts: Facts, node: NodeLine, takeover: Takeover | None) -> Finding:
+def _unclean(facts: Facts, node: NodeLine) -> Finding:
     name = node.node
     view = facts.view.node(name)
     state = "has to be fenced" if view is not None and view.online else _lost(node)
-    text = f"{name} {state}, and may still run its resources"
-    if takeover is not None and takeover.waits_for != CONFIRMATION:
-        text += f". {_wait(takeover, facts.status.wall_ms)}"
-    is_automatic = facts.status.fencing or (takeover is not None and takeover.due_ms)
-    would_help = facts.status.dc is not None or facts.status.quorum.two_node
-    if would_help and (name in failed_fencings(facts.status) or not is_automatic):
+    text = f"{name} {state}, and may still run its resources{takeover_wait(facts, name)}"
+    if may_confirm(facts, name):
         text += f". Once you have made sure that it is powered off: node fence {name} --confirm"
     return Finding(CRITICAL, "unclean", "UNCLEAN", text, node=name, advice="see: help node fence")
+
+
+def takeover_wait(facts: Facts, name: str) -> str:
+    """A sentence to append about an unclean node; empty if the takeover only waits for a user."""
+    takeovers = (one for one in facts.status.takeovers if one.node == name and one.waits_for != CONFIRMATION)
+    return next((f". {_wait(one, facts.status.wall_ms)}" for one in takeovers), "")
+
+
+def may_confirm(facts: Facts, name: str) -> bool:
+    """Would it help to confirm that an unclean node is off, while the cluster does not get on by itself?"""
+    status = facts.status
+    is_automatic = status.fencing or any(one.due_ms for one in status.takeovers if one.node == name)
+    would_help = status.dc is not None or status.quorum.two_node
+    return would_help and (name in failed_fencings(status) or not is_automatic)
 
 
 def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:

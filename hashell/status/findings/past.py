@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from hashell.outcomes import NOTE, Finding
-from hashell.status.findings.facts import Facts
+from hashell.status.findings.facts import Facts, absence_of, is_planned, trouble_of
 from hashell.status.findings.fencing import failed_fencings
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of
@@ -40,6 +40,7 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     over = [one for one in status.incidents if is_open_to_acknowledge(one) and one.kind != DOUBLE]
     unfenced = failed_fencings(status)
     over = [one for one in over if not (one.kind == FENCING and one.node in unfenced)]
+    over = _without_lasting(facts, over)
     counts = counts_of(over, status, facts.cib)
     del counts[_MOVE], counts[_BREAK]
     if not counts:
@@ -47,22 +48,39 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     text = f"in the last 24 hours the cluster had {summary_of(counts)}"
     text += f"; {by_count(counts.total(), 'it is', 'all are')} over"
     look = "history events --since 24h"
+    causes = _causes(facts, over)
     if status.can_acknowledge:
-        yield Finding(NOTE, "earlier", "EARLIER", f"{text} (details: {look})", command="acknowledge")
+        yield Finding(NOTE, "earlier", "EARLIER", f"{text} (details: {look})", command="acknowledge", causes=causes)
     else:
-        yield Finding(NOTE, "earlier", "EARLIER", text, command=look)
+        yield Finding(NOTE, "earlier", "EARLIER", text, command=look, causes=causes)
+
+
+def _without_lasting(facts: Facts, over: list[Incident]) -> list[Incident]:
+    """What has happened to the members of a service since it went down is a part of that, and so is not over."""
+    down: dict[str, int] = {}
+    for one in facts.status.incidents:
+        is_idle = not any(part.nodes for part in facts.primitives.get(one.resource, ()))
+        if not one.is_over and (one.kind == OUTAGE or (one.kind == FAILURE and is_idle)):
+            down.setdefault(service_of(one, facts.cib), one.at_ms)
+    return [one for one in over if one.ended_ms <= down.get(service_of(one, facts.cib), one.ended_ms)]
+
+
+def _causes(facts: Facts, over: list[Incident]) -> tuple[str, ...]:
+    """If all of it concerns one service or one node, a finding about that tells enough. Outages only follow."""
+    events = [one for one in over if one.kind != OUTAGE]
+    if not events:
+        lasting = (one for one in facts.status.incidents if one.kind in (FAILURE, LOST) and not one.is_over)
+        events = [
+            one for one in lasting if all(one.at_ms <= outage.ended_ms for outage in over if not outage.is_planned)
+        ]
+    if len({service_of(one, facts.cib) or one.node for one in events}) != 1:
+        return ()
+    return tuple(trouble_of(without_number(one.resource)) if one.resource else absence_of(one.node) for one in events)
 
 
 def is_open_to_acknowledge(one: Incident) -> bool:
     """Is it over, and has nobody taken note of it?"""
     return one.is_over and one.kind in WORDS and not one.acknowledged_by
-
-
-def is_planned(outage: Incident, status: StatusIs) -> bool:
-    """Did a user or the configuration ask for it? An older daemon does not say; then: did nothing else go wrong?"""
-    if outage.is_planned or status.can_acknowledge:
-        return outage.is_planned
-    return not any(one.kind != OUTAGE and _overlap(one, outage) for one in status.incidents)
 
 
 def counts_of(incidents: Iterable[Incident], status: StatusIs, cib: Cib) -> Counter[str]:
@@ -90,7 +108,3 @@ def service_of(incident: Incident, cib: Cib) -> str:
 def summary_of(counts: Counter[str]) -> str:
     """`2 failures, 1 outage and 1 planned move`."""
     return listed(counted(count, word) for word, count in counts.items())
-
-
-def _overlap(one: Incident, other: Incident) -> bool:
-    return all(not first.is_over or second.at_ms <= first.ended_ms for first, second in ((one, other), (other, one)))

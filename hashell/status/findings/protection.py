@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import WARNING, Finding
-from hashell.status.findings.facts import Facts, once_for_a_state, some
+from hashell.status.findings.facts import Facts, absence_of, once_for_a_state, rest_of, some, trouble_of
 from hashell.views.times import local_time
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
@@ -30,7 +30,7 @@ def used_up(facts: Facts) -> Iterator[Finding]:
     running = {one.resource: one for one in facts.instances if one.nodes and one.is_managed}
     failures = (one for one in facts.status.incidents if one.kind == FAILURE)
     last = {(str(without_number(one.resource)), one.node): one for one in failures}
-    for limit in facts.prospects.limits():
+    for limit in facts.limits:
         name, node = limit.resource, limit.node
         if name not in running:
             continue  # It is down, stuck, or meant to be stopped.
@@ -49,13 +49,14 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
     """Services that would run nowhere after the loss of their node. Those with the same reason are one finding."""
     if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):
         return
-    alike: dict[tuple[str, bool], list[str]] = {}
+    alike: dict[tuple[str, bool], list[Stranded]] = {}
     stranded = bounded(lambda: list(facts.prospects.stranded(_indispensable(facts))))
     for one in _confirmed(facts, stranded):
         if facts.states.get(one.node) not in ("UNCLEAN", "pending", "offline"):
             goal = "no other instance that could be promoted" if one.role else "no other node to go to"
-            alike.setdefault((f"{goal}: {one.reason}" if one.reason else "", one.is_pinned), []).append(one.service)
-    for (trouble, is_pinned), names in alike.items():
+            alike.setdefault((f"{goal}: {one.reason}" if one.reason else "", one.is_pinned), []).append(one)
+    for (trouble, is_pinned), ones in alike.items():
+        names = [one.service for one in ones]
         text, command = f"{some(names)} {by_count(len(names), 'has', 'have')} {trouble}", f"resource why {names[0]}"
         if not trouble:
             whose = by_count(len(names), "its", "their")
@@ -63,8 +64,34 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
             command = "cluster quorum"
         kind, advice = ("pinned", "if that is intended: check --ignore pinned") if is_pinned else ("unprotected", "")
         yield Finding(
-            WARNING, kind, "EXPOSED", text, names[0], resources=facts.within(names), command=command, advice=advice
+            WARNING,
+            kind,
+            "EXPOSED",
+            text,
+            names[0],
+            resources=facts.within(names),
+            command=command,
+            advice=advice,
+            causes=_causes(facts, ones[0]),
         )
+
+
+def _causes(facts: Facts, stranded: Stranded) -> tuple[str, ...]:
+    """The faults that have taken its other nodes, or the votes that they would need."""
+    if not stranded.reason:
+        return absent_voters(facts)
+    if not stranded.others:
+        return ()
+    from hashelld.cib.relations import with_needed
+
+    needed = with_needed(facts.cib, [stranded.service])
+    failed = (one.resource for one in facts.limits if one.resource in needed and one.node in stranded.others)
+    return (*map(trouble_of, failed), *map(absence_of, stranded.others), *map(rest_of, stranded.others))
+
+
+def absent_voters(facts: Facts) -> tuple[str, ...]:
+    """The faults for which one more loss may cost the quorum."""
+    return tuple(absence_of(node) for node in facts.states if node not in facts.status.quorum.remotes)
 
 
 def _confirmed(facts: Facts, stranded: list[Stranded]) -> list[Stranded]:

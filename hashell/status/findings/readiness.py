@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from hashell.outcomes import NOTE, WARNING, Finding
 from hashell.outcomes.readiness import Loss, LossKind, Survival
 from hashell.planning.lacks import Lacks
-from hashell.status.findings.facts import Facts, some
-from hashell.status.findings.protection import unprotected
+from hashell.status.findings.facts import Facts, lack_of, some
+from hashell.status.findings.protection import absent_voters, unprotected
 from hashelld.model.wording import listed
 
 
@@ -46,7 +46,18 @@ def losses(facts: Facts) -> Iterator[Finding]:
             resources=facts.within(services),
             command=f"cluster readiness {lost[0].name}",
             advice=advice,
+            causes=_causes(facts, lost, services),
         )
+
+
+def _causes(facts: Facts, lost: list[Loss], services: list[str]) -> tuple[str, ...]:
+    """Missing votes, or what other nodes lack for these services."""
+    causes = {loss.cause for loss in lost}
+    if causes != {""}:
+        return absent_voters(facts) if causes == {"quorum"} else ()
+    names = set(facts.within(services))
+    lacks = (lack for check in facts.status.online_checks.values() for lack in check.lacks)
+    return tuple(lack_of(lack) for lack in lacks if not names.isdisjoint(lack.resources))
 
 
 def _unfenceable(facts: Facts) -> set[str]:

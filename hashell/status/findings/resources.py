@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
 from hashell.status.findings.facts import Facts, some
-from hashell.status.findings.past import counts_of, is_planned, service_of
+from hashell.status.findings.past import counts_of, service_of
 from hashell.views.times import local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
@@ -18,7 +18,7 @@ from hashelld.cib.unsupported import unsupported
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.ids import without_number
-from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
+from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.score import INFINITY
@@ -117,7 +117,7 @@ def crash_loops(facts: Facts) -> Iterator[Finding]:
     loops = [(view.node, one) for view in facts.status.nodes for one in view.status.failures if one.in_a_row]
     if not loops:
         return
-    limits = {(one.resource, one.node) for one in facts.prospects.limits()}
+    limits = {(one.resource, one.node) for one in facts.limits}
     last = {(without_number(one.resource), one.node): one for one in facts.status.incidents if one.kind == FAILURE}
     for node, count in loops:
         name = without_number(count.resource)
@@ -128,7 +128,9 @@ def crash_loops(facts: Facts) -> Iterator[Finding]:
             if count.pause_ms:
                 text += f"; the next attempt is delayed by {format_duration(count.pause_ms)}"
             text += f". Last time, {cause_of(last[name, node]).removesuffix('.')}" if (name, node) in last else ""
-            text += f". Fix the cause and run resource cleanup {name}, or set migration-threshold to let it move"
+            text += f". Fix the cause and run resource cleanup {name}"
+            if not facts.prospects.has_failure_limit(name):
+                text += ", or set migration-threshold to let it move"
             yield Finding(WARNING, "looping", "LOOPING", text, name, node, command=f"resource why {name}")
 
 
@@ -151,27 +153,29 @@ def blocked_by_failure(facts: Facts) -> Iterator[Finding]:
         parts = [one for one in facts.instances if one.resource == name]
         if parts and block.has_failed:
             is_missed = any(_is_down(facts, one) or _is_in_doubt(facts, one) for one in parts)
-            text = f"{name} is blocked: {block.reason}. {_while_blocked(facts, name)}"
+            text = f"{name} is blocked: {block.reason}. {while_blocked(facts, name)}"
+            text += f". Fix the cause, then run resource cleanup {name}"
             yield _about(name, parts, CRITICAL, "stopped" if is_missed else "blocked", "BLOCKED", text)
 
 
-def _while_blocked(facts: Facts, name: str) -> str:
+def while_blocked(facts: Facts, name: str) -> str:
+    """What the cluster does about a primitive that a failure blocks."""
     nodes = facts.blocks[name].spared
     if not nodes:
-        return f"The cluster does not stop, restart or move it: fix the cause, then run resource cleanup {name}"
+        return "The cluster does not stop, restart or move it"
     if fenced := [node for node in nodes if node in facts.status.fencing]:
         return f"The cluster fences {listed(fenced)} for that"
     text = "The stop is tried again"
     if properties(facts.cib).has_fencing:
         text += "; a node is fenced only if that lets a service start elsewhere"
-    return f"{text}. Fix the cause, then run resource cleanup {name}"
+    return text
 
 
 def not_running(facts: Facts) -> Iterator[Finding]:
     """Services that should run, and do not or may not."""
     if not facts.has_state:
         return
-    outages = _outages(facts)
+    outages = facts.outages
     hidden: dict[tuple[str, ...], list[tuple[str, list[Instance]]]] = {}
     for name, parts in facts.services.items():
         missing = [one for one in parts if _is_down(facts, one) or _is_in_doubt(facts, one)]
@@ -232,12 +236,6 @@ def _is_in_doubt(facts: Facts, one: Instance) -> bool:
     return one.role == UNKNOWN and not (is_unwanted and _is_calm(facts, [one]))
 
 
-def _outages(facts: Facts) -> dict[str, Incident]:
-    """The outages that last and that nobody asked for, by resource."""
-    lasting = (one for one in facts.status.incidents if one.kind == OUTAGE and not one.is_over)
-    return {without_number(one.resource): one for one in lasting if not is_planned(one, facts.status)}
-
-
 def _awaits_score(facts: Facts, name: str) -> bool:
     from hashell.planning.promotions import is_score_awaited
 
@@ -247,7 +245,9 @@ def _awaits_score(facts: Facts, name: str) -> bool:
 def _is_calm(facts: Facts, parts: Sequence[Instance]) -> bool:
     """Has none of them failed, and are the nodes that may run them in the cluster?"""
     nodes = (facts.states.get(node) for one in parts for node in one.may_run_on)
-    return facts.status.dc is not None and _AWAY.isdisjoint(nodes) and not any(one.failures for one in parts)
+    is_idle = not any(one.nodes for one in parts)
+    has_failed = any(one.failures or (is_idle and one.resource in facts.unrepaired) for one in parts)
+    return facts.status.dc is not None and _AWAY.isdisjoint(nodes) and not has_failed
 
 
 def _is_working(facts: Facts) -> bool:
@@ -311,7 +311,7 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
     """Promotable clones that run, but have no promoted instance."""
     if not any(one.is_promotable for one in facts.instances):
         return
-    kept, outages = kept_unpromoted(facts.cib), _outages(facts)
+    kept, outages = kept_unpromoted(facts.cib), facts.outages
     for name, parts in facts.services.items():
         running = [one for one in parts if one.is_promotable and one.nodes]
         if name in kept or not running or any(one.role == "Promoted" for one in parts):
@@ -370,7 +370,7 @@ def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
         if result.interval_ms or result.operation != "monitor"  # A probe only tells that it did not run yet.
     ]
     said += [
-        (one.at_ms, one.reason.strip() or cause_of(one), f"On {local_time(one.at_ms)}, {cause_of(one)}")
+        (one.at_ms, one.reason.strip() or cause_of(one), f"At {local_time(one.at_ms)}, {cause_of(one)}")
         for one in facts.status.incidents
         if one.kind == FAILURE and without_number(one.resource) in names
     ]

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hashell.outcomes import CRITICAL, WARNING, Finding
-from hashell.status.findings.facts import Facts
+from hashell.outcomes import CRITICAL, WARNING, Finding, Summary
+from hashell.status.findings.facts import Facts, lack_of
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.wire.self_check import SECRET, SelfCheck
@@ -20,7 +20,17 @@ def lacks(facts: Facts) -> Iterator[Finding]:
     for one in Lacks(facts.status).that_matter(facts.cib, facts.prospects):
         kind, label = ("secret", "SECRET") if one.lack.kind == SECRET else ("missing", "MISSING")
         yield Finding(
-            WARNING, kind, label, one.text, one.resources[0], one.node, one.resources, "cluster readiness", one.advice
+            WARNING,
+            kind,
+            label,
+            one.text,
+            one.resources[0],
+            one.node,
+            one.resources,
+            "cluster readiness",
+            one.advice,
+            fault=lack_of(one.lack),
+            summary=Summary(one.text, advice=one.advice),
         )
 
 

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashell.outcomes import WARNING, Finding
-from hashell.status.findings.facts import Facts
+from hashell.status.findings.facts import Facts, lack_of
 from hashelld.cib.properties import properties
-from hashelld.model.history import OCF_ERR_INSTALLED
+from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
 from hashelld.model.ids import without_number
-from hashelld.model.unasked import BARRED, HELD, MARKS, UNPROBED, mark_text
+from hashelld.model.unasked import BARRED, HELD, MARKS, NO_PROCESS, NO_SYSTEMD, UNPROBED, mark_text
 
 
 _EFFECTS: Final = {
@@ -33,7 +33,28 @@ def unasked(facts: Facts) -> Iterator[Finding]:
                 advice += _ways_out(facts, name, view.node)
             elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
                 text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"
-            yield Finding(WARNING, "blocked", "BLOCKED", text, name, view.node, advice=advice)
+            yield Finding(
+                WARNING,
+                "blocked",
+                "BLOCKED",
+                text,
+                name,
+                view.node,
+                advice=advice,
+                fault=_fault(facts, view.node, mark),
+            )
+
+
+def _fault(facts: Facts, node: str, mark: ActionResult) -> str:
+    """What the node lacks, or what is wrong with the whole node, is one fault for all its resources."""
+    from hashell.planning.lacks import Lacks
+
+    if mark.cause in (NO_PROCESS, NO_SYSTEMD):
+        return f"{mark.cause} {node}"
+    missing = Lacks(facts.status).of(node, mark.resource)
+    if missing is not None and missing.is_uncallable:
+        return lack_of(missing.lack)
+    return f"unasked {without_number(mark.resource)} {mark.reason}"
 
 
 def _ways_out(facts: Facts, name: str, node: str) -> str:

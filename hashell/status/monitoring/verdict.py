@@ -11,11 +11,12 @@ from hashell.outcomes import NOTE, WARNING, Checked, CheckState, Figure, Finding
 from hashell.status.findings.labels import NOT_RUNNING
 from hashell.status.monitoring.figures import figures
 from hashell.status.monitoring.ranges import Range
+from hashell.views.faults import faults_in
 from hashelld.model.wording import listed
 
 
 _TOLD_MAX: Final = 3
-"""The first line tells at most this many findings."""
+"""The first line tells at most this many faults."""
 
 Thresholds = Mapping[str, Range]
 
@@ -42,7 +43,7 @@ def judge(
     exceeded = tuple(_exceeded(values, limits))
     found = (*exceeded, *found)
     state = max((one.state for one in found), default=CheckState.OK, key=lambda one: one.exit_code)
-    told = [one.text for one in sorted(found, key=lambda one: -one.state.exit_code)]
+    told = [one.line for one in faults_in(sorted(found, key=lambda one: -one.state.exit_code))]
     if len(told) > _TOLD_MAX:
         told[_TOLD_MAX:] = [f"{len(told) - _TOLD_MAX} more"]
     if state is not CheckState.CRITICAL:

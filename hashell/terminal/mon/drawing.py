@@ -11,7 +11,8 @@ from hashell.terminal.mon.footer import footer_of
 from hashell.terminal.mon.panes import Kind, Pane, lines_of
 from hashell.terminal.mon.state import Monitor
 from hashell.views.events import line_of
-from hashell.views.findings import render_findings
+from hashell.views.faults import faults_in
+from hashell.views.findings import fault_line, fault_lines, render_findings
 from hashell.views.fitting import cut, rule, shown_width
 from hashell.views.layout import one_line, pad, paragraph
 from hashell.views.status import head_lines
@@ -143,19 +144,19 @@ def _overview(monitor: Monitor, theme: Theme, room: int) -> list[str]:
 
 
 def _problems(report: StatusReport, theme: Theme, room: int) -> list[str]:
-    """The findings in full if they fit; else the worst, with one line each."""
+    """The faults as in the status if they fit; else one line for each, but the first one whole if there is room."""
     lines = render_findings(report.findings, theme)
     if len(lines) <= room:
         return lines
-    wide = theme.with_width(1 << 16)
-    shown = report.findings if len(report.findings) <= room else report.findings[: max(room - 1, 1)]
-    lines = [render_findings([one], wide)[0] for one in shown]
-    more = counted(len(report.findings) - len(shown), "more problem")
-    return (
-        [*lines, theme.paint(f"{'':9}and {more}; p shows all", Style.WARN)][:room]
-        if shown != report.findings
-        else lines
-    )
+    faults = faults_in(report.findings)
+    first, lines = fault_lines(faults[0], theme), [fault_line(one, theme) for one in faults]
+    if len(first) + len(lines) - 1 <= room:
+        return [*first, *lines[1:]]
+    if len(lines) <= room:
+        return lines
+    shown = lines[: max(room - 1, 1)]
+    more = counted(len(lines) - len(shown), "more problem")
+    return [*shown, theme.paint(f"{'':9}and {more}; p shows all", Style.WARN)][:room]
 
 
 def _list(monitor: Monitor, theme: Theme, room: int) -> list[str]:

@@ -16,6 +16,7 @@ from hashell.grammar.scope import AgentSource
 from hashell.outcomes import StatusReport
 from hashell.planning.failback.failovers import read_past
 from hashell.session.session import Session
+from hashell.status.failure_output import FailureOutput
 from hashell.status.overview import report_of
 from hashell.views.redaction.free_text import heard
 from hashell.views.redaction.typed import without_controls
@@ -104,7 +105,9 @@ class Watch(Follower):
             self._looked.set()
             if cib is not None and is_news:
                 told, past = heard(status, lambda: cib.cib), read_past(client, status, cib.cib)
-                self.report = without_controls(report_of(told, cib.cib, past=past, has_cluster=not self._is_file))
+                said = FailureOutput(client, told, cib.cib).of
+                report = report_of(told, cib.cib, past=past, has_cluster=not self._is_file, said=said)
+                self.report = without_controls(report)
             self._changed()
 
 

@@ -6,6 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import CRITICAL, NOTE, Finding, StatusReport
+from hashell.views.faults import Fault, faults_in
 from hashell.views.layout import one_line, width_of
 from hashelld.model.wording import counted
 
@@ -19,6 +20,7 @@ Piece = tuple[str, str]
 """A style class and its text."""
 _SAID_OTHERWISE: Final = frozenset({"STANDBY", "OFFLINE"})
 """The labels of findings that the count of nodes shows."""
+_BESIDE_CAUSE: Final = 24
 
 
 def toolbar(
@@ -37,9 +39,9 @@ def toolbar(
         pieces += [("class:warning", f"shadow {one_line(shadow)}, not the cluster"), ("", "back: cib use live")]
     elif report is None:
         text, room = one_line(trouble.partition(":")[0]) or "asking the cluster…", max(width - 2, 1)
-        pieces.append(("class:bad", text if width_of(text) <= room else text[: room - 1] + "…"))
+        pieces.append(("class:bad", _cut(text, room)))
     else:
-        pieces.extend(_cluster(report))
+        pieces.extend(_cluster(report, width - sum(len(text) + 3 for _, text in pieces)))
     return _fitting(pieces, width)
 
 
@@ -58,21 +60,24 @@ def _about_line(remark: Remark, width: int) -> Piece:
     room = max(width - 2, 1)
     texts = (remark.text_with_hint, remark.text)
     text = one_line(next((one for one in texts if width_of(one_line(one)) <= room), remark.text))
-    return style, text if width_of(text) <= room else text[: room - 1] + "…"
+    return style, _cut(text, room)
 
 
 def _draft(*, is_dirty: bool) -> list[Piece]:
     return [("class:warning", "draft not committed")] if is_dirty else []
 
 
-def _cluster(report: StatusReport) -> list[Piece]:
+def _cluster(report: StatusReport, width: int) -> list[Piece]:
     status = report.status
     if not status.node:
         return [("class:warning", "a file, not a cluster"), ("", counted(len(status.nodes), "node"))]
     quorum = status.quorum
-    found = [one for one in report.findings if one.state is not NOTE and one.label not in _SAID_OTHERWISE]
-    found = [one for one in found if not (one.label == "QUORUM" and one.state is CRITICAL)]
+    faults = [one for one in faults_in(report.findings) if one.finding.state is not NOTE]
+    cause = _cause(faults[0], width) if faults else []
+    found = [one.finding for one in faults[len(cause) :]]
+    found = [one for one in found if not _is_said_otherwise(one)]
     pieces: list[Piece] = [
+        *cause,
         ("class:good", "quorum") if quorum.has_quorum else ("class:bad", f"NO QUORUM: {quorum.reason}"),
         *([] if status.dc else [("class:bad", "no DC")]),
         *_labels([one for one in found if one.state is CRITICAL]),
@@ -84,6 +89,23 @@ def _cluster(report: StatusReport) -> list[Piece]:
     if status.in_flight or status.pending:
         pieces.append(("class:warning", f"{counted(len(status.in_flight) + status.pending, 'action')} under way"))
     return pieces
+
+
+def _is_said_otherwise(one: Finding) -> bool:
+    return one.label == "QUORUM" if one.state is CRITICAL else one.label in _SAID_OTHERWISE
+
+
+def _cause(fault: Fault, width: int) -> list[Piece]:
+    """The first fault of the status, if something is broken. It leaves room for the quorum and for other faults."""
+    finding = fault.finding
+    if _is_said_otherwise(finding) or not (finding.state is CRITICAL or fault.summary.subject):
+        return []
+    text = _cut(one_line(f"{finding.label} {fault.gist}"), max(width - _BESIDE_CAUSE, len(finding.label) + 2))
+    return [("class:bad" if finding.is_grave else "class:warning", text)]
+
+
+def _cut(text: str, room: int) -> str:
+    return text if width_of(text) <= room else text[: room - 1] + "…"
 
 
 def _labels(findings: list[Finding]) -> list[Piece]:

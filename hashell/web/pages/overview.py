@@ -11,6 +11,7 @@ from hashell.session.session import Session
 from hashell.status.events import events
 from hashell.status.monitoring.figures import figures
 from hashell.status.overview import report
+from hashell.views.faults import faults_in
 from hashell.views.status import ticket_cells, ticket_style
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
@@ -45,7 +46,8 @@ def overview(session: Session, viewer: Viewer, query: Query) -> Page:
 
 def _problems(report: StatusReport, viewer: Viewer) -> Html:
     found = [one for one in report.findings if one.state is not NOTE]
-    notes = problem_list((one for one in report.findings if one.state is NOTE and one.label != "RISK"), viewer)
+    leading = [one.finding for one in faults_in(report.findings)]
+    notes = problem_list((one for one in leading if one.state is NOTE and one.label != "RISK"), viewer)
     if not found:
         values = figures(report)
         online, total = values["nodes_online"]
@@ -53,7 +55,7 @@ def _problems(report: StatusReport, viewer: Viewer) -> Html:
         nodes, resources = counted(int(total or 0), "node"), counted(int(running), "resource")
         what = f"{online:g} of {nodes} online, {resources} running"
         return joined(tag("p", state("Nothing is wrong", Style.GOOD), f": {what}", class_="well"), notes)
-    title = counted(len(found), "problem")
+    title = counted(sum(one.state is not NOTE for one in leading), "problem")
     return joined(tag("h2", title, data_title=title), problem_list(found, viewer), notes)
 
 

@@ -58,7 +58,7 @@ from hashelld.policy.recoveries import Recoveries
 from hashelld.policy.unfinished import Restarts
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
-from hashelld.wire.work import PLAN, Takeover
+from hashelld.wire.work import EARLIER_ACTION_FAILED, PLAN, Takeover
 
 
 _SWITCH: Final = -2
@@ -360,7 +360,7 @@ class Controller:
             # A success does not abort the transition under way: `_has_news` brings a new plan when it ends or stalls.
             self._has_news = self._has_news or is_news
             if not is_ok:
-                self.nodes.replan("an action of an earlier plan failed")
+                self.nodes.replan(EARLIER_ACTION_FAILED)
             elif self._execution is None and is_news:
                 self.nodes.replan("an action ended outside a plan", is_routine=True)
             return

@@ -23,6 +23,7 @@ from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId
 from hashelld.model.unasked import MARKS
 from hashelld.wire.differences import Operation, StatusChange
+from hashelld.wire.work import FAIL_COUNTS_CHANGED
 
 
 _ACCESS: Final = frozenset({UNFENCED, DIGESTS_ALL, DIGESTS_SECURE})
@@ -81,7 +82,7 @@ class Reports:
             return
         surprises = Surprises(changed.before, changed.after, self._orders_for(node, changed))
         if surprises.has_failures():
-            replan(f"fail counts changed on {node}")
+            replan(f"{FAIL_COUNTS_CHANGED} {node}")
         if names := surprises.attributes():
             replan(f"the attribute {names[0]} changed on {node}")
         if surprises.has_lost_results():

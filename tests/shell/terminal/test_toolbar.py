@@ -45,7 +45,10 @@ def test_a_stopped_resource_does_not_run():
 def test_nodes_in_standby_are_not_counted_as_ready():
     shell = Shell()
     shell.run("node standby node1 node2 node3")
-    assert text(shown(shell)) == " quorum · 2 DOWN · 0/3 nodes · 3 in standby · DC node1 · 0 running"
+    assert (
+        text(shown(shell))
+        == " DOWN web is not running · quorum · DOWN · 0/3 nodes · 3 in standby · DC node1 · 0 running"
+    )
 
 
 def test_actions_under_way_are_counted_in_english():

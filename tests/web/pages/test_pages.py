@@ -32,11 +32,11 @@ def test_problems_come_first_with_what_to_do():
     shell.run("resource ban web node1")
     shell.run("node standby node3")
     found = read(shell)
-    assert "3 problems" in found.text
+    assert "2 problems" in found.text
     assert "web is banned from node1" in found.text
-    assert "web has no other node to go to" in found.text
+    assert "Unprotected: web" in found.text
     assert {"resource clear web", "node online node3"} <= set(found.commands)
-    assert found.text.index("3 problems") < found.text.index("What runs where")
+    assert found.text.index("2 problems") < found.text.index("What runs where")
 
 
 def test_a_lost_node_is_told():

@@ -12,6 +12,7 @@ from hashell.outcomes import NOTE, Checked, Finding, Listing, StatusReport, Tabl
 from hashell.status.findings.labels import KINDS, LABELS
 from hashell.status.overview import report_of
 from hashell.terminal.prompt.toolbar import prompt_state, toolbar
+from hashell.views.faults import faults_in
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashell.web.pages.routes import page
@@ -22,6 +23,7 @@ from tests.web.pages.scene import ADMIN
 
 
 EXIT_CODES = {"note": 0, "warning": 1, "critical": 2}
+DANGERS = {"DOUBLE", "STRAY", "ENABLED", "HELD", "BEHIND", "UNSAFE"}
 WIDE = 100_000
 ITEM = re.compile(r'data-severity="(\w+)".*?<span class="text">(.*?)</span>', re.DOTALL)
 IN_OTHER_WORDS = {
@@ -82,7 +84,15 @@ def test_all_agree_and_none_says_ok_where_a_service_is_down_doubled_or_unprotect
     assert set(told(status.findings)) <= set(told(checked.findings))
 
     everything = told(checked.findings)
-    assert in_health(scene) == on_page(scene, "/") == on_page(scene, "/health") == everything
+    assert in_health(scene) == on_page(scene, "/health") == everything
+    faults = faults_in(checked.findings)
+    assert on_page(scene, "/") == [(one.finding.severity, one.summary.headline) for one in faults]
+    assert sum(1 + len(one.folded) for one in faults) == len(everything)
+    assert DANGERS.isdisjoint(folded.label for one in faults for folded in one.folded)
+    if faults:
+        assert checked.summary.startswith(faults[0].line)
+        brief = render(scene.ask("status noheaders"), Theme(width=WIDE))
+        assert brief[0].startswith(f"{faults[0].finding.label:<8} {faults[0].summary.headline}")
     assert in_metrics(scene) == (exit_code, Counter((one.severity, one.label) for one in checked.findings))
 
     watched = report_of(scene.session.status(), scene.session.applied().cib)
@@ -90,7 +100,7 @@ def test_all_agree_and_none_says_ok_where_a_service_is_down_doubled_or_unprotect
         prompt_state(watched, trouble="")[0] == ("class:prompt", "class:prompt-trouble", "class:prompt-bad")[exit_code]
     )
     line = "".join(text for _style, text in toolbar(watched, trouble="", is_dirty=False, width=WIDE))
-    for one in status.findings:
+    for one in (fault.finding for fault in faults_in(status.findings)):
         assert one.state is NOTE or re.search(IN_OTHER_WORDS.get(one.label, one.label), line), line
 
 

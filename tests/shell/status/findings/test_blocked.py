@@ -34,7 +34,7 @@ def test_after_a_failed_stop_it_is_blocked_everywhere_until_a_cleanup(make: Call
     assert isinstance(checked, Checked)
     assert isinstance(metrics, Listing)
     assert checked.state is CRITICAL
-    assert checked.summary.startswith("alpha is blocked: stop failed on ")
+    assert checked.summary.startswith("alpha is blocked: it does not stop on ")
     assert labels(scene) == {"BLOCKED", "FAILED"}
     assert ("blocked" in row(scene), "unmanaged" in row(scene)) == (True, False)
     assert row(scene).split()[0] == Theme().mark("bad")

@@ -71,8 +71,10 @@ def test_a_device_that_only_pretends_to_fence_is_unsafe() -> None:
 def test_a_used_up_node_is_a_warning_until_the_cleanup() -> None:
     scene = situations.used_up()
     first = render_check(checked(scene))[0]
-    assert re.match(r"HASHELL WARNING - alpha may not run on n\d until resource cleanup alpha: 1 failure ", first)
-    assert "monitor failed on" in first
+    assert re.match(r"HASHELL WARNING - alpha: it has failed on n\d: .*not running", first)
+    assert re.match(
+        r"alpha may not run on n\d until resource cleanup alpha: 1 failure ", checked(scene).findings[0].text
+    )
     assert " failures=1 " in first
     assert checked(scene.cleanup()).state is CheckState.OK
 
@@ -254,7 +256,7 @@ def promoted_on_a_peer() -> tuple[Scene, str]:
 def test_a_promotion_that_waits_for_a_fencing_says_so() -> None:
     scene, promoted = promoted_on_a_peer()
     scene.breaks("*", "reboot").breaks("*", "off").switch_off(promoted, then_ms=4_000)
-    assert f"dbs has no promoted instance: {promoted} has to be fenced first" in screen(scene)
+    assert f"dbs has no promoted instance: {promoted} has to be fenced first" in screen(scene, "status full")
 
 
 def test_in_maintenance_no_target_role_is_blamed_for_a_missing_promotion() -> None:
@@ -269,6 +271,6 @@ def test_in_maintenance_no_target_role_is_blamed_for_a_missing_promotion() -> No
 def test_a_node_without_quorum_does_not_say_what_the_others_start() -> None:
     scene = Scene().breaks("*", "reboot").breaks("*", "off")
     scene.switch_off(scene.peer(), then_ms=8_000)  # Both other nodes try the device.
-    assert "its resources are not started elsewhere" in screen(scene)
+    assert "its resources are not started elsewhere" in screen(scene, "status full")
     scene.world.isolate(scene.viewer)
-    assert "not started elsewhere" not in screen(scene.wait(2_000))
+    assert "not started elsewhere" not in screen(scene.wait(2_000), "status full")

@@ -54,10 +54,8 @@ def test_a_lost_node_is_a_warning_while_every_service_runs() -> None:
     shell.client.lose("node2")
     found = checked(shell)
     assert found.state is CheckState.WARNING
-    assert found.summary == (
-        "node2 is offline; web and apps would not survive the loss of node1 or node3: "
-        "the remaining nodes have no quorum (1 of 3 votes); 2 of 3 nodes online, every service runs"
-    )
+    assert found.summary == "node2 is offline. Unprotected: web and apps; 2 of 3 nodes online, every service runs"
+    assert found.findings[1].text.endswith("node1 or node3: the remaining nodes have no quorum (1 of 3 votes)")
 
 
 def test_a_resource_that_cannot_run_is_critical_and_one_that_shall_not_is_fine() -> None:

@@ -1,0 +1,66 @@
+"""Asks nodes for the output of failed operations, for one status. That must stay quick while nodes are sick."""
+
+from __future__ import annotations
+
+import time
+from typing import Final
+
+from hashell.client.port import Client
+from hashell.errors import HashellError
+from hashell.views.redaction.free_text import heard
+from hashelld.cib.document import Cib
+from hashelld.model.history import ActionResult, OpStatus
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.wire.client import GetLog, LogIs, StatusIs, view_of
+from hashelld.wire.said import Said
+
+
+ANSWER_MS: Final = 700
+TOTAL_S: Final = 1.0
+QUESTIONS_MAX: Final = 15
+"""After so long, or so many questions, a status does with the reasons that it has."""
+
+
+class FailureOutput:
+    """It gets nothing from Pacemaker, a file or an older daemon, nor for a user who may not read the log."""
+
+    def __init__(self, client: Client, status: StatusIs, cib: Cib) -> None:
+        self._client = client
+        self._status = status
+        self._cib = cib
+        self._left_s = TOTAL_S
+        self._told: dict[tuple[NodeId, ResourceId], tuple[Said, ...]] = {}
+
+    def of(self, node: NodeId, result: ActionResult) -> tuple[str, ...]:
+        """The lines of the last failure of this operation on a node."""
+        key = (node, without_number(result.resource))
+        if key not in self._told and self._may_ask():
+            self._told[key] = self._ask(*key)
+        for one in self._told.get(key, ()):
+            if _is_about(one, result) and not self._is_of_success(one):
+                return one.lines
+        return ()
+
+    def _is_of_success(self, said: Said) -> bool:
+        results = (one for view in self._status.nodes if view.node == said.node for one in view.status.operations)
+        good = (one for one in results if one.status is OpStatus.COMPLETE and not one.is_failed)
+        return any(_is_about(said, one) and one.ended_ms <= said.ended_ms for one in good)
+
+    def _may_ask(self) -> bool:
+        if self._left_s <= 0 or len(self._told) >= QUESTIONS_MAX or self._status.is_restricted:
+            return False
+        return self._client.has_cluster and view_of(self._status, self._cib).is_of_hashelld
+
+    def _ask(self, node: NodeId, resource: ResourceId) -> tuple[Said, ...]:
+        began_s = time.monotonic()
+        try:
+            answer = self._client.ask(GetLog(limit=1, resource=resource, node=node), ANSWER_MS)
+        except HashellError:
+            return ()
+        finally:
+            self._left_s -= time.monotonic() - began_s
+        return heard(answer, lambda: self._cib).said if isinstance(answer, LogIs) else ()
+
+
+def _is_about(said: Said, result: ActionResult) -> bool:
+    return (said.resource, said.operation, said.interval_ms) == (result.resource, result.operation, result.interval_ms)

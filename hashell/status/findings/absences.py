@@ -1,0 +1,70 @@
+"""Sums up the absence of nodes: since when, what the takeover waits for, and why a fencing fails."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from hashell.outcomes import Finding, Summary
+from hashell.status.findings.cluster import has_stopped
+from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.fencing import failed_fencings
+from hashell.status.findings.nodes import may_confirm, takeover_wait
+from hashell.views.times import since_briefly
+from hashelld.model.ids import NodeId
+from hashelld.model.incident import FENCED, LOST
+from hashelld.model.wording import by_count
+
+
+def of_node(facts: Facts, finding: Finding) -> Summary:
+    """For the finding about a node that is not in the cluster."""
+    name, status = finding.node, facts.status
+    if finding.kind == "unclean":
+        return _of_unclean(facts, name)
+    lost = [one for one in status.incidents if one.kind == LOST and one.node == name and not one.is_over]
+    if finding.label != "LOST" or not finding.command or not lost or lost[-1].outcome != FENCED:
+        return finding.brief
+    since, advice = since_briefly(lost[-1].at_ms, status.wall_ms), "check its power and network, then"
+    return Summary("it stopped answering, and was fenced", (), advice, finding.command, subject=name, since=since)
+
+
+def _of_unclean(facts: Facts, name: str) -> Summary:
+    view = facts.view.node(NodeId(name))
+    there = (one for one in facts.instances if name in one.may_run_on and not one.agent.startswith("stonith:"))
+    services = tuple(dict.fromkeys(facts.service_of(one.resource) for one in there))
+    state = "has to be fenced" if view is not None and view.online else "is lost"
+    text = f"it {state}, and may still run {some(services) or 'resources'}"
+    errors = _fencing_errors(facts, [name])
+    advice = "see: help node fence"
+    if may_confirm(facts, name):
+        advice = f"for a takeover, make sure that it is powered off, then: node fence {name} --confirm"
+    summary = Summary(text, errors, advice, services=services, subject=name, since=_since(facts, [name]))
+    if errors:
+        return replace(summary, advice=f"{advice}. Or repair the device", command=f"node power {name} status")
+    return replace(summary, text=text + takeover_wait(facts, name))
+
+
+def of_quorum(facts: Facts, finding: Finding, absent: Sequence[Finding]) -> Summary:
+    """For a lost quorum, with the findings about the voters that are missing."""
+    unclean = [one.node for one in absent if one.kind == "unclean"]
+    since = _since(facts, [one.node for one in absent])
+    text = f"no quorum{', so its services are stopped' * has_stopped(facts)}"
+    states = [one.text for one in absent if one.kind != "unclean"]
+    if unclean:
+        states.insert(0, f"{some(unclean)} {by_count(len(unclean), 'is', 'are')} lost, and may still run resources")
+    errors = _fencing_errors(facts, unclean)
+    wait = takeover_wait(facts, unclean[0]) if unclean and not errors else ""
+    return replace(
+        finding.brief, text=". ".join((text, *states)) + wait, words=errors, subject=facts.status.node, since=since
+    )
+
+
+def _since(facts: Facts, names: Sequence[str]) -> str:
+    at_ms = max((one.unknown_since or 0 for one in facts.nodes if one.node in names), default=0)
+    return since_briefly(at_ms, facts.status.wall_ms)
+
+
+def _fencing_errors(facts: Facts, names: Iterable[str]) -> tuple[str, ...]:
+    failed = failed_fencings(facts.status)
+    return tuple(f"fencing failed: {failed[name].reason or failed[name].device}" for name in names if name in failed)

@@ -1,0 +1,204 @@
+"""Sums up the failures of a primitive: what does not work, since when, why, and what happens next."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from math import ceil
+from typing import Final, NamedTuple
+
+from hashell.outcomes import Finding, Summary
+from hashell.planning.failures import failures_of
+from hashell.planning.lacks import Lacks, Missing
+from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.resources import while_blocked
+from hashell.status.findings.telling_line import telling_line, without_stamps
+from hashell.views.times import local_time, since_briefly
+from hashelld.agents.systemd_results import EXITED
+from hashelld.cib.resources import effective_agent, fencing_devices
+from hashelld.model.history import LAST_WORDS, PROVEN_MS, ActionResult, OpStatus
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
+from hashelld.model.units import may_be_unit
+from hashelld.model.wording import capitalized, times
+from hashelld.policy.incident_text import result_of
+from hashelld.policy.state.failures import cause_text
+
+
+NODES_TOLD_MAX: Final = 3
+_VERBS: Final = {
+    "start": "does not start",
+    "stop": "does not stop",
+    "promote": "cannot be promoted",
+    "demote": "cannot be demoted",
+}
+_SUCCESSES: Final = ("start", "promote")
+
+
+class Failing(NamedTuple):
+    """A primitive with failures that still count."""
+
+    name: str
+    newest: dict[NodeId, ActionResult]
+    """The newest failure on each node, beginning with the newest of all. A stop that blocks counts as the newest."""
+    first_ms: int
+    lack: Missing | None
+    """What all these nodes lack for it."""
+
+    @property
+    def last(self) -> ActionResult:
+        """The newest failure."""
+        return next(iter(self.newest.values()))
+
+
+def failing_primitives(facts: Facts) -> dict[str, Failing]:
+    """By their names. Only the nodes in the cluster count."""
+    status = facts.status
+    online = {view.node for view in status.nodes if view.online}
+    counted = {(one.resource, node) for one in facts.instances for node, _ in one.fail_counts}
+    found = [(node, one, True) for node, one in failures_of(status)]
+    found += [(view.node, one, False) for view in status.nodes for one in view.status.past_failures]
+    incidents = (one for one in status.incidents if one.kind == FAILURE and one.outcome != IGNORED)
+    found += [(one.node, result_of(one), not one.is_over) for one in incidents]
+    newest: dict[str, dict[NodeId, ActionResult]] = {}
+    first: dict[str, int] = {}
+    for node, result, is_lasting in sorted(found, key=lambda row: (not _blocks(facts, row[1]), -row[1].ended_ms)):
+        name = without_number(result.resource)
+        if node in online and (is_lasting or (name, node) in counted):
+            newest.setdefault(name, {}).setdefault(node, result)
+            if is_lasting or name not in first:
+                first[name] = min(result.ended_ms, first.get(name, result.ended_ms))
+    lacks = Lacks(status)
+    return {name: Failing(name, last, first[name], _common_lack(lacks, name, last)) for name, last in newest.items()}
+
+
+def _blocks(facts: Facts, result: ActionResult) -> bool:
+    return result.operation == "stop" and without_number(result.resource) in facts.blocks
+
+
+def _common_lack(lacks: Lacks, name: str, nodes: Iterable[NodeId]) -> Missing | None:
+    each = [lacks.of(node, name) for node in sorted(nodes)]
+    return each[0] if len({one and one.lack.name for one in each}) == 1 else None
+
+
+def summary_of(facts: Facts, failing: Failing, finding: Finding, command: str) -> Summary:
+    """For any finding about these failures. `command` is what helps after the repair, if a cleanup does not."""
+    name, service = failing.name, facts.service_of(failing.name)
+    since = since_briefly(_began_ms(facts, failing, finding), facts.status.wall_ms)
+    text = f"{'it' if name == service else name} {_trouble(facts, failing)}"
+    outlook = capitalized(_outlook(facts, failing, finding))
+    step = "a cleanup does not help" if command else _repair(facts, failing)
+    command = command or f"resource cleanup {service}"
+    return Summary(text, words_of(facts, failing), step, command, (service,), service, since, outlook and f"{outlook}.")
+
+
+def _repair(facts: Facts, failing: Failing) -> str:
+    """What to do before the cleanup. Many fence agents blame the plug when they cannot log in."""
+    if failing.lack is not None:
+        return f"{failing.lack.remedy}; then"
+    if failing.name in fencing_devices(facts.cib):
+        return "check the device's address, user and password; then"
+    return "after the repair"
+
+
+def _began_ms(facts: Facts, failing: Failing, finding: Finding) -> int:
+    """The beginning of its outage. Moments in which it ran between two crashes do not end that."""
+    outages = [one for one in facts.status.incidents if one.kind == OUTAGE and one.resource == failing.name]
+    if not outages or (outages[-1].is_over and finding.kind != "looping"):
+        return failing.first_ms
+    began_ms = outages[-1].at_ms
+    for one in reversed(outages):
+        if not one.is_planned and began_ms - one.ended_ms < PROVEN_MS:
+            began_ms = one.at_ms
+    return began_ms
+
+
+def _trouble(facts: Facts, failing: Failing) -> str:
+    operation = failing.last.operation
+    nodes = sorted(node for node, one in failing.newest.items() if one.operation == operation)
+    workers = [node for node, state in facts.states.items() if not state.startswith("arbiter")]
+    is_running = any(one.nodes for one in facts.primitives.get(failing.name, ()))
+    if operation == "start" and len(workers) == len(nodes) > 1 and not is_running:
+        return "does not start on any node"
+    if operation in _VERBS and not (operation in _SUCCESSES and _runs_on(facts, failing.name, nodes)):
+        return f"{_VERBS[operation]} on {some(nodes)}"
+    counts = (one for view in facts.status.nodes for one in view.status.failures)
+    row = max((one.in_a_row for one in counts if without_number(one.resource) == failing.name), default=0)
+    what = "has failed" if operation == "monitor" else f"has failed to {operation.partition('_')[0]}"
+    return f"{what}{f' {times(row)} in a row' if row else ''} on {some(nodes)}"
+
+
+def _runs_on(facts: Facts, name: str, nodes: Sequence[str]) -> bool:
+    return any(node in nodes for one in facts.primitives.get(name, ()) if not one.failures for node in one.nodes)
+
+
+def words_of(facts: Facts, failing: Failing) -> tuple[str, ...]:
+    """Why it fails: one line, or one for each cause if the nodes differ by more than numbers such as process ids."""
+    if failing.lack is not None:
+        return (failing.lack.text,)
+    is_unit = may_be_unit(effective_agent(facts.cib, facts.cib.find(failing.name)))
+    alike: dict[str, tuple[str, list[str]]] = {}
+    failures = [pair for pair in failing.newest.items() if pair[1].operation == failing.last.operation]
+    runs = [(node, result, facts.said(node, result)) for node, result in failures[:NODES_TOLD_MAX]]
+    explained = {result.reason for _, result, output in runs if output}
+    for node, result, output in runs:
+        if not output and result.reason in explained:
+            continue  # That node is still reading its journal, or has not answered.
+        words = _words(result, output, is_unit=is_unit)
+        alike.setdefault(re.sub(r"\d+", "", words), (words, []))[1].append(node)
+    if len(alike) == 1:
+        return tuple(words for words, _ in alike.values())
+    return tuple(f"{', '.join(sorted(nodes))}: {words}" for words, nodes in alike.values())
+
+
+def _words(result: ActionResult, output: Sequence[str], *, is_unit: bool) -> str:
+    """What a unit says in its start is the cause. What it said before it died may have nothing to do with that."""
+    reason = result.reason.strip()
+    if result.status is OpStatus.TIMED_OUT:
+        last = telling_line(output) or reason.partition(LAST_WORDS)[2]
+        return f"its {result.operation} timed out{f'{LAST_WORDS}{last}' if last else ''}"
+    reason = without_stamps(reason)
+    line = telling_line(one for one in output if without_stamps(one) != reason)
+    if not line:
+        return reason or f'the agent only says "{cause_text(result)}"'
+    if reason in line:
+        return line
+    if is_unit and result.operation == "start":
+        return line if reason.startswith(EXITED) else f"{line} ({reason})"
+    return f"{reason.removesuffix('.')}{LAST_WORDS}{line}"
+
+
+def _outlook(facts: Facts, failing: Failing, finding: Finding) -> str:
+    """What the cluster does about it."""
+    name = failing.name
+    parts = facts.primitives.get(name, ())
+    if name in facts.blocks:
+        return while_blocked(facts, name)
+    if busy := next((one for one in parts if one.activity), None):
+        return f"now {busy.activity.lower()} on {some(busy.busy_on)}"
+    running = [node for one in parts for node in one.nodes]
+    if running and finding.kind != "stopped":
+        return f"it runs on {some(running)}{_limits(facts, name)}"
+    if any(one.may_run_on or one.is_to_stop or one.is_removed or not one.is_managed for one in parts):
+        return ""
+    if not facts.prospects.planned(name) and not facts.prospects.is_retried(name):
+        return f"no further attempt: {facts.blocked[name]}" if name in facts.blocked else ""
+    if left_ms := _pause_left_ms(facts, name):
+        return f"next attempt within {ceil(left_ms / 1000)} s"
+    return f"it waits: {facts.blocked[name]}" if name in facts.blocked else "the cluster keeps trying"
+
+
+def _limits(facts: Facts, name: str) -> str:
+    limits = [one for one in facts.limits if one.resource == name]
+    if not limits:
+        return ""
+    until = f" until {local_time(max(one.until_ms for one in limits))}" if all(one.until_ms for one in limits) else ""
+    return f", and may not run on {some(one.node for one in limits)}{until}"
+
+
+def _pause_left_ms(facts: Facts, name: str) -> int:
+    """The longest rest of a pause; 0 without one. The clock of its node may differ from that of the status."""
+    counts = (one for view in facts.status.nodes if view.online for one in view.status.failures)
+    paused = (one for one in counts if one.pause_ms and without_number(one.resource) == name)
+    rests = (min(max(one.last_ms + one.pause_ms - facts.status.wall_ms, 1), one.pause_ms) for one in paused)
+    return max(rests, default=0)

@@ -1,0 +1,211 @@
+"""One fault is one finding in the status. Independent faults, and dangers to data, are never folded away."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from msgspec.structs import replace
+
+from hashell.outcomes import CRITICAL, WARNING, Finding
+from hashell.status.overview import report_of
+from hashell.terminal.prompt.toolbar import toolbar
+from hashell.views.faults import faults_in
+from hashell.views.findings import fault_line
+from hashell.views.render import render
+from hashell.views.theme import Theme
+from hashell.views.times import local_time, since_briefly
+from hashell.web.pages.routes import page
+from hashelld.agents.shims import LOG_PREFIX
+from hashelld.wire.self_check import SECRET
+from hashelld.wire.work import Replanning
+from tests.shell.status.findings.situations import DUMMY, Scene, fencing_fails, running_twice
+from tests.web.pages.scene import ADMIN
+
+
+TYPO = "unknown directive servr in /etc/shop.conf:1"
+gate = pytest.mark.gate
+
+
+def says(scene: Scene, resource: str, words: str, *nodes: str) -> Scene:
+    """Its start fails. Only the log has the cause; the exit reason does not."""
+    for name in nodes or scene.world.names:
+        scene.world.host(name).agents.words[resource, "start"] = f"{LOG_PREFIX}ERROR: {words}\nocf-exit-reason:no start"
+    return scene.breaks(resource, "start", *nodes)
+
+
+def top(scene: Scene, line: str = "status") -> list[str]:
+    lines = render(scene.ask(line), Theme(width=80, has_unicode=True))
+    return list(filter(None, lines[1 : lines.index("Nodes")]))
+
+
+def told(scene: Scene, line: str = "status") -> str:
+    return " ".join(" ".join(top(scene, line)).split())
+
+
+def labels(scene: Scene, line: str = "status") -> list[str]:
+    return [text[:8].strip() for text in top(scene, line) if text[:2].strip()]
+
+
+def test_a_service_that_does_not_start_is_told_once_and_alike_everywhere() -> None:
+    scene = says(Scene(), "service", TYPO).crash("service")
+    what, *_why, step = top(scene)
+    assert re.fullmatch(r"DOWN     stack, since [\d:]+: service does not start on any node", what)
+    assert re.fullmatch(r" +Next attempt within \d s. After the repair  → resource cleanup stack", step)
+    assert labels(scene) == ["DOWN"]
+    assert labels(scene, "status full")[:3] == ["DOWN", "FAILED", "FAILED"]
+    report = scene.ask("status")
+    shown = (
+        told(scene),
+        told(scene, "status full"),
+        scene.ask("check").summary,
+        fault_line(faults_in(report.findings)[0], Theme()),
+        toolbar(report, trouble="", is_dirty=False, width=120)[1][1],
+        page(scene.session, "/", {}, ADMIN).pieces["problems"],
+    )
+    assert [text.count(TYPO) for text in shown] == [1] * len(shown)
+
+
+@gate
+def test_a_service_that_has_never_started_stays_one_critical_fault_through_its_retries() -> None:
+    scene = says(Scene(1), "new", TYPO).slows("new", "start", 3_000).configure(f"primitive new {DUMMY}", 5_000)
+    for _ in range(25):
+        first = faults_in(scene.wait(1_300).ask("check").findings)[0]
+        assert (first.finding.state, first.finding.label, TYPO in first.line) == (CRITICAL, "DOWN", True)
+        assert not {"FAILED", "LOOPING", "UNSTABLE", "STARTING"} & set(labels(scene))
+
+
+@gate
+def test_the_moves_of_a_broken_group_are_not_counted_as_outages_that_are_over() -> None:
+    scene = Scene().configure("rsc_defaults resource-stickiness=100")
+    says(scene, "service", TYPO).crash("service", 20_000)
+    assert "EARLIER" not in labels(scene, "status full")
+    for host in scene.world.hosts.values():
+        host.agents.broken.clear()
+    assert "and 1 outage; all are over" in told(scene.run("resource cleanup stack"))
+
+
+@gate
+def test_an_earlier_failure_of_another_service_is_still_told() -> None:
+    assert labels(says(Scene().crash("alpha"), "service", TYPO).crash("service")) == ["DOWN", "EARLIER"]
+
+
+@gate
+@pytest.mark.parametrize(
+    "constraints",
+    [
+        "order o Mandatory: gamma beta alpha",
+        "tag apps alpha beta\ncolocation c inf: apps gamma",
+        "order o Mandatory: gamma ( alpha beta )\ncolocation c inf: gamma alpha",
+    ],
+)
+def test_what_needs_the_service_folds_under_it(constraints: str) -> None:
+    scene = says(Scene().configure(constraints), "gamma", TYPO).crash("gamma")
+    assert labels(scene).count("DOWN") == 1
+    assert re.match("DOWN gamma, .* Also down: alpha and beta", told(scene))
+    assert scene.ask("check --resource alpha").summary.startswith("alpha ")
+
+
+@gate
+@pytest.mark.parametrize("kind", ["Optional", "Mandatory"])
+def test_two_faults_stay_two(kind: str) -> None:
+    scene = Scene().configure(f"order o {kind}: beta alpha")
+    says(scene, "alpha", TYPO).crash("alpha")
+    says(scene, "beta", "Address already in use").crash("beta")
+    assert re.match(f"DOWN alpha, .*{TYPO}.* DOWN beta, .*Address already in use", told(scene))
+
+
+@gate
+def test_nodes_on_which_it_fails_for_different_causes_are_told_apart() -> None:
+    scene = says(says(Scene(), "alpha", TYPO), "alpha", "Permission denied", "n3").crash()
+    assert re.search(f"n1, n2: [^→]*{TYPO}", told(scene))
+    assert re.search("n3: [^→]*Permission denied", told(scene))
+
+
+@gate
+def test_a_node_without_output_is_not_taken_to_have_another_cause() -> None:
+    scene = says(Scene(), "alpha", TYPO)
+    scene.world.host("n3").agents.words["alpha", "start"] = "no start"
+    (words,) = scene.crash().ask("status").findings[0].summary.words
+    assert TYPO in words
+
+
+@gate
+def test_a_lost_node_takes_in_only_what_is_down_for_its_sake() -> None:
+    scene = Scene()
+    node = scene.peer()
+    scene.configure(f"location only alpha rule -inf: #uname ne {node}\nlocation no beta rule -inf: defined #uname")
+    says(scene.switch_off(node), "gamma", TYPO).crash("gamma")
+    assert labels(scene) == ["LOST", "DOWN", "DOWN"]
+    assert f"cluster start {node} Down: alpha. Unprotected: stack DOWN beta" in told(scene)
+    assert faults_in(scene.ask("status").findings)[0].finding.state is CRITICAL
+    assert scene.ask("check --ignore node").summary.startswith("alpha has not worked")
+
+
+@gate
+def test_a_node_that_cannot_be_fenced_is_one_fault_that_names_the_danger() -> None:
+    scene = fencing_fails()
+    assert labels(scene) == ["UNCLEAN"]
+    assert re.search("may still run .* fencing failed: .* powered off, then: node fence n. --confirm", told(scene))
+
+
+@gate
+def test_an_old_failure_is_not_blamed_for_what_a_ban_keeps_down() -> None:
+    scene = Scene().crash().run("resource ban alpha n1").run("node standby n2 n3")
+    assert re.match("DOWN alpha is not running: .*→ resource clear alpha", told(scene))
+
+
+@gate
+def test_a_secret_that_no_node_can_read_is_one_fault() -> None:
+    scene = Scene().configure(f"primitive job {DUMMY} params passwd=secret:pw op monitor interval=1s")
+    for host in scene.world.hosts.values():
+        host.agents.equipment.take(SECRET, "pw")
+    assert labels(scene.wait(70_000), "status full").count("SECRET") == 3
+    assert [label for label in labels(scene) if label != "EARLIER"] == ["BLOCKED"]
+    assert "Unknown: job" in told(scene)
+
+
+@gate
+def test_a_second_copy_leads_whatever_else_is_wrong() -> None:
+    scene = says(running_twice(), "beta", TYPO).crash("beta")
+    assert labels(scene)[:2] == ["DOUBLE", "DOWN"]
+
+
+@gate
+@pytest.mark.parametrize(("threshold", "is_advised"), [("0", True), ("5", False)])
+def test_a_failure_limit_is_advised_only_where_there_is_none(threshold: str, is_advised: bool) -> None:
+    scene = Scene().run(f"resource meta alpha set migration-threshold {threshold}").crash().crash()
+    assert labels(scene) == ["LOOPING"]
+    assert ("set migration-threshold" in told(scene, "status full")) is is_advised
+
+
+@gate
+def test_a_long_message_leaves_the_step_in_the_first_five_lines() -> None:
+    scene = says(Scene(), "alpha", "very " * 30 + "long").crash()
+    assert "resource cleanup alpha" in render(scene.ask("status"), Theme(width=80))[4]
+    assert "very … very" in told(scene)
+    assert "very long" in told(scene)
+    assert "very " * 30 in told(scene, "status full")
+
+
+@gate
+def test_plans_that_a_script_replaces_do_not_fold_under_a_failure() -> None:
+    session = says(Scene(), "alpha", TYPO).crash().session
+    for reason, is_shown in (("fail counts changed on n1", False), ("the attribute link changed on n1", True)):
+        status = replace(session.status(), replanning=Replanning(times=9, since_ms=1, reasons=(reason,)))
+        faults = faults_in(report_of(status, session.applied().cib).findings)
+        assert any(one.finding.label == "UNSTABLE" for one in faults) is is_shown
+
+
+def test_of_findings_that_cause_each_other_one_is_shown() -> None:
+    first = Finding(WARNING, "blocked", "BLOCKED", "a", fault="a", causes=("b",))
+    second = Finding(WARNING, "blocked", "BLOCKED", "b", fault="b", causes=("a",))
+    assert [(one.finding, one.folded) for one in faults_in([first, second])] == [(first, (second,))]
+
+
+@pytest.mark.parametrize(
+    ("ago_s", "form"), [(-5, "%H:%M:%S"), (30, "%H:%M:%S"), (250, "%H:%M (4 min)"), (90_000, "%Y-%m-%d %H:%M (25 h)")]
+)
+def test_only_the_date_of_another_day_is_told(ago_s: int, form: str) -> None:
+    now_ms = 1_800_000_600_000
+    assert since_briefly(now_ms - ago_s * 1000, now_ms) == local_time(now_ms - ago_s * 1000, f"since {form}")
