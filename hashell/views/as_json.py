@@ -49,8 +49,7 @@ def plain(value: object) -> Json:
         case Help() | Listing():
             return _listing(value)
         case Incidents():
-            note = {"note": value.note} if value.note else {}
-            return {"type": "incidents", "incidents": plain(value.incidents), **note}
+            return {"type": "incidents", "incidents": plain(value.incidents), "note": value.note}
         case msgspec.Struct():
             return _struct(value)
         case Enum():
