@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from hashell.outcomes import Description, Incidents, Message, Outcome, Planned, Section, Table, Why
+from hashell.outcomes import Description, Finding, Incidents, Message, Outcome, Planned, Section, Table, Why
 from hashell.views.findings import render_findings
 from hashell.views.fitting import folded
 from hashell.views.layout import one_line, width_of
@@ -49,11 +49,17 @@ def _without_repeats(found: Description) -> tuple[Description, tuple[Said, ...]]
     words = last.text.rpartition(LAST_WORDS)[2].strip()
     said = tuple(run for one in found.sections if isinstance(one.answer, Why) for run in one.answer.said)
     sections = tuple(replace(one, answer=_without_output(one.answer)) for one in found.sections)
+    found = replace(found, findings=tuple(_without_words(one, words) for one in found.findings))
     if not any(words in line for run in said for line in run.lines):
         if any((run.node, run.operation) == (last.node, last.operation) for run in said):
             return replace(found, sections=sections), said  # The journal of a unit does not repeat the reason.
         said += (Said(NodeId(last.node), ResourceId(last.resource), last.operation, 1, last.at_ms, (last.text,)),)
     return rewritten(replace(found, sections=sections), lambda _name, text: text.replace(f" ({words})", "")), said
+
+
+def _without_words(finding: Finding, words: str) -> Finding:
+    others = tuple(line for line in finding.brief.words if line != words)
+    return replace(finding, summary=replace(finding.brief, words=others))
 
 
 def _section(section: Section, theme: Theme) -> Iterator[str]:

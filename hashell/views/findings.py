@@ -66,7 +66,7 @@ def _in_full(findings: Sequence[Finding], theme: Theme) -> Iterator[str]:
 def _lines(finding: Finding, summary: Summary, theme: Theme) -> list[str]:
     """The label, and the wrapped text beside it. The step comes before a long outlook, to stay in sight."""
     label, text, advice = f"{finding.label:<8}", summary.headline, summary.advice
-    if advice and not summary.words:
+    if advice and not (summary.words or summary.outlook):
         text, advice = f"{text.removesuffix('.')}; {advice}", ""
     lines = paragraph(theme, one_line(text), indent=_INDENT, first=f"{label} ")
     for words in summary.words:

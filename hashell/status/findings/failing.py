@@ -32,7 +32,6 @@ _VERBS: Final = {
     "promote": "cannot be promoted",
     "demote": "cannot be demoted",
 }
-_SUCCESSES: Final = ("start", "promote")
 
 
 class Failing(NamedTuple):
@@ -120,7 +119,7 @@ def _trouble(facts: Facts, failing: Failing) -> str:
     is_running = any(one.nodes for one in facts.primitives.get(failing.name, ()))
     if operation == "start" and len(workers) == len(nodes) > 1 and not is_running:
         return "does not start on any node"
-    if operation in _VERBS and not (operation in _SUCCESSES and _runs_on(facts, failing.name, nodes)):
+    if operation in _VERBS and set(nodes).isdisjoint(_working_on(facts, failing)):
         return f"{_VERBS[operation]} on {some(nodes)}"
     counts = (one for view in facts.status.nodes for one in view.status.failures)
     row = max((one.in_a_row for one in counts if without_number(one.resource) == failing.name), default=0)
@@ -128,8 +127,10 @@ def _trouble(facts: Facts, failing: Failing) -> str:
     return f"{what}{f' {times(row)} in a row' if row else ''} on {some(nodes)}"
 
 
-def _runs_on(facts: Facts, name: str, nodes: Sequence[str]) -> bool:
-    return any(node in nodes for one in facts.primitives.get(name, ()) if not one.failures for node in one.nodes)
+def _working_on(facts: Facts, failing: Failing) -> list[str]:
+    """An instance that has failed counts as active until it is stopped, but does not work."""
+    parts = facts.primitives.get(failing.name, ())
+    return [node for one in parts for node in one.nodes if not (one.failures and node in failing.newest)]
 
 
 def words_of(facts: Facts, failing: Failing) -> tuple[str, ...]:
@@ -176,9 +177,9 @@ def _outlook(facts: Facts, failing: Failing, finding: Finding) -> str:
         return while_blocked(facts, name)
     if busy := next((one for one in parts if one.activity), None):
         return f"now {busy.activity.lower()} on {some(busy.busy_on)}"
-    running = [node for one in parts for node in one.nodes]
-    if running and finding.kind != "stopped":
-        return f"it runs on {some(running)}{_limits(facts, name)}"
+    if any(one.nodes for one in parts) and finding.kind != "stopped":
+        working = _working_on(facts, failing)
+        return f"it runs on {some(working)}{_limits(facts, name)}" if working else ""
     if any(one.may_run_on or one.is_to_stop or one.is_removed or not one.is_managed for one in parts):
         return ""
     if not facts.prospects.planned(name) and not facts.prospects.is_retried(name):

@@ -173,19 +173,21 @@ def alarms(shell: Shell) -> list[str]:
     outcome = shell.run("status")
     assert isinstance(outcome, StatusReport)
     lines = render(outcome, Theme(width=1_000))
-    return lines[2 : lines.index("Nodes") - 1]
+    return list(filter(None, lines[1 : lines.index("Nodes")]))
 
 
 def test_status_names_the_problem_its_beginning_and_the_remedy() -> None:
     begun = replace(CRASH, ended_ms=0, outcome="", operation="start", rc=1, reason="no such table")
     shell = shell_with(begun, replace(begun, id="8", node=NODE2), TWICE)
-    double, failed = (line.split(maxsplit=1) for line in alarms(shell))
+    *heads, why, step = alarms(shell)
+    double, failed = (line.split(maxsplit=1) for line in heads)
     assert double[0] == "DOUBLE"
     assert "cache was running on node1 and node2 at the same time for 4 min 20 s" in double[1]
     assert failed[0] == "FAILED"
-    assert failed[1].startswith("web: start failed on node1, node2 since ")
-    assert "error (no such table)" in failed[1]
-    assert failed[1].endswith("resource cleanup web")
+    assert failed[1].startswith("web, since ")
+    assert failed[1].endswith("to start on node1 and node2")
+    assert why.strip() == "no such table"
+    assert step.endswith("resource cleanup web")
 
 
 def test_status_counts_what_was_repaired_today() -> None:

@@ -131,6 +131,13 @@ def test_a_node_without_output_is_not_taken_to_have_another_cause() -> None:
 
 
 @gate
+def test_a_dead_service_that_is_not_recovered_is_not_said_to_run() -> None:
+    scene = Scene().run("resource unmanage alpha").crash()
+    assert "it has failed on" in told(scene)
+    assert "It runs on" not in told(scene)
+
+
+@gate
 def test_a_lost_node_takes_in_only_what_is_down_for_its_sake() -> None:
     scene = Scene()
     node = scene.peer()

@@ -150,7 +150,7 @@ def test_enter_describes_a_resource_with_the_last_words_of_its_agent():
     desk.select("queue")
     desk.press("enter")
     for expected in (
-        "FAILED queue:",
+        "queue has failed on node2",
         "Last output of the agent monitor of queue on node2",
         "the spool is [full]",
         "Why resource why queue queue runs on node2",
