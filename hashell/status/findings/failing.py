@@ -96,7 +96,7 @@ def _repair(facts: Facts, failing: Failing) -> str:
     if failing.lack is not None:
         return f"{failing.lack.remedy}; then"
     if failing.name in fencing_devices(facts.cib):
-        return "check the device's address, user and password; then"
+        return "check the device and its settings, such as the password; then"
     return "after the repair"
 
 
