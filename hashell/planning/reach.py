@@ -28,8 +28,10 @@ from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.edit import Put, touched
 from hashelld.cib.moves import ban
-from hashelld.cib.resources import with_members
+from hashelld.cib.resources import containers_of, with_members
+from hashelld.model.constraint import Constraint, Location
 from hashelld.model.ids import without_number
+from hashelld.model.resource import Resource
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.history.report import failure_text
 from hashelld.policy.state.links import Links
@@ -162,5 +164,24 @@ def _affected(session: Session, stage: Stage, named: Collection[str], emptied: C
         configured = [one.id for one in stage.cib.resources if one.id in adopted]
         if bans := tuple(Put(ban(name, node.node)) for name in configured for node in view.nodes):
             work |= caused(changed(view, Intent(edits=bans)), view, session.planner)
-        stage.affected = adopted | {one.resource for one in work}
+        stage.affected = adopted | ({one.resource for one in work} - _failing_apart(session, stage, named))
     return stage.affected
+
+
+def _failing_apart(session: Session, stage: Stage, named: Collection[str]) -> frozenset[str]:
+    """The members of failing services that nothing links with a change of some resources or constraints.
+
+    Any change alters the load of the nodes, and with it where a forecast puts their next attempt.
+    """
+    items = [one.object if isinstance(one, Put) else stage.cib.find(one.id) for one in stage.edits]
+    local = [one for one in items if isinstance(one, Resource | Constraint) and not _has_pattern(one)]
+    if len(local) < len(items) or not all(isinstance(one, Cleanup) for one in stage.requests):
+        return frozenset()
+    links = stage.cib.derived(Links)
+    linked = links.reached({*named, *(name for one in local for name in links.concerned_by(one))})
+    services = {(name, *containers_of(stage.cib, name))[-1] for name, _node in _failing(session, stage)}
+    return with_members(stage.cib, services - linked)
+
+
+def _has_pattern(item: Resource | Constraint) -> bool:
+    return isinstance(item, Location) and bool(item.pattern)

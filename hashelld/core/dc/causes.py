@@ -6,7 +6,8 @@ The DC works in spells, from one idle moment to the next. A stop is planned unle
 - Another resource has failed, or a node was lost, and the configuration was not changed after that.
 - An attribute of its node has changed by itself, as when the node's ping resource loses the gateway.
 
-On a node that is in standby or leaves, only the first of these counts. Nothing but the record of incidents uses this.
+On a node that is in standby or leaves, only the first of these counts. That also holds for the first stop of a resource
+that a command moves or restarts. Nothing but the record of incidents uses this.
 """
 
 from __future__ import annotations
@@ -86,7 +87,8 @@ class Causes(msgspec.Struct, omit_defaults=True):
         """A stop or a demotion was ordered. `is_vacated`: its node is in standby, or leaves."""
         name = without_number(action.resource or "")
         is_troubled = self.is_repairing or action.node in self.changed
-        is_planned = _outermost(cib, name) not in self.failed and (is_vacated or not is_troubled)
+        is_asked = _outermost(cib, name) in commands and name not in self.interrupted
+        is_planned = _outermost(cib, name) not in self.failed and (is_vacated or is_asked or not is_troubled)
         command = commands.get(_outermost(cib, name)) if is_planned and not is_vacated else None
         self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(
             command or action.reason, is_planned

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from hashell.errors import Failed
@@ -200,3 +202,30 @@ def test_a_failed_migration_is_not_told_as_done(line: str) -> None:
     assert said.effect == "The cluster did: move web from n2 to n3."
     assert said.data["actions"] == ["move web from n2 to n3"]
     assert said.warnings[0].startswith("web: migrate_to failed on n2")
+
+
+def with_two_failing_groups() -> Trial:
+    group = f"primitive app# Dummy {WATCHED}\nprimitive ip# IPaddr2 params ip=192.0.2.#\ngroup shop# ip# app#\n"
+    trial = Trial("".join(group.replace("#", number) for number in "12") + "primitive web Dummy")
+    for number in "12":
+        break_start(trial, f"app{number}")
+        for name, operation in (("app", "start"), ("ip", "start"), ("ip", "stop")):
+            trial.slow(name + number, operation, 300)
+        trial.crash(f"app{number}", trial.places(f"app{number}"), 700)
+    trial.world.run(4_000)
+    return trial
+
+
+@pytest.mark.parametrize("line", ["resource stop shop1", "configure property stop-all-resources=true"])
+def test_a_command_that_stops_the_address_of_a_failing_group_waits_for_that(line: str) -> None:
+    trial = with_two_failing_groups()
+    trial.slow("ip1", "stop", 4_000)
+    run_line(Session(SimClient(trial.world, NodeId("n1")), Options(yes=True, force=True, wait=True)), line)
+    assert not trial.places("ip1")
+
+
+def test_a_restart_does_not_answer_for_the_address_that_travels_with_the_retries_of_another_service() -> None:
+    """The stop changes the load of the nodes, and with it where a forecast puts that address."""
+    trial = with_two_failing_groups()
+    for _ in range(8):
+        assert not re.search("ip|app|shop", say(trial, "resource restart web").effect)
