@@ -156,10 +156,11 @@ def test_a_failed_start_tells_its_reason_also_after_the_stop(cluster: PacemakerC
     assert ran.code == 1
     assert "bad is not running" in ran.err
     assert reason in ran.err
-    assert f"FAILED   bad: start failed on {HERE}: error ({reason})" in cluster.shell(HERE, "status").out
+    assert f"FAILED   bad: start failed on {HERE}: error ({reason})" in cluster.shell(HERE, "status", "full").out
+    assert f"it does not start on {HERE}\n         {reason}\n" in cluster.shell(HERE, "status").out
     cluster.shell(HERE, "--wait", "configure", "delete", "bad", "--force").ok()
     cluster.shell(HERE, "--wait", "resource", "cleanup").ok()
-    assert "FAILED" not in cluster.shell(HERE, "status").out
+    assert "FAILED" not in cluster.shell(HERE, "status", "full").out
     assert cluster.monitor().find("failures/failure") is None
 
 

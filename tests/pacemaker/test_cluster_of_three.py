@@ -178,7 +178,7 @@ def test_the_status_and_check_tell_a_used_up_node_and_a_service_without_another(
     cluster.shell("node1", "--wait", "resource", "ban", "frail", spare).ok()
     checked = cluster.shell("node1", "check", "--resource", "frail")
     assert checked.code == 1, checked.out
-    for out in (checked.out, cluster.shell("node1", "status").ok().out):
+    for out in (checked.out, cluster.shell("node1", "status", "full").ok().out):
         assert f"frail may not run on {home} until resource cleanup frail" in out
         assert "frail has no other node to go to" in out
     cluster.shell("node1", "--wait", "resource", "clear", "frail").ok()

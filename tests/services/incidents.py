@@ -62,7 +62,8 @@ TYPO_TOLD = r'unknown directive "servr" in /etc/nginx/conf.d/shop.conf:1'
 BAD_SETTING = "echo 'maxmemroy 1gb' >>/etc/redis/redis.conf" + _kill("redis-server")
 WRONG_PASSWORD = (
     "configure primitive ipmi1 stonith:fence_ipmilan params ip=BMC username=USER password=wrong lanplus=1 cipher=3"
-    " pcmk_host_list=node1 op monitor interval=60s\n"
+    " pcmk_host_list=node1 op monitor interval=60s meta target-role=Stopped\n"
+    "configure location apart ipmi1 -inf: node1\nresource start ipmi1\n"
 )
 FULL_DISK = f"""\
 mount -t tmpfs -o size=60m data /srv/data

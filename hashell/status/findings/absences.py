@@ -67,4 +67,6 @@ def _since(facts: Facts, names: Sequence[str]) -> str:
 
 def _fencing_errors(facts: Facts, names: Iterable[str]) -> tuple[str, ...]:
     failed = failed_fencings(facts.status)
-    return tuple(f"fencing failed: {failed[name].reason or failed[name].device}" for name in names if name in failed)
+    return tuple(
+        f"fencing of {name} failed: {failed[name].reason or failed[name].device}" for name in names if name in failed
+    )

@@ -80,7 +80,7 @@ def test_a_unit_that_was_moved_in_maintenance_runs_on(lab: HashelldLab):
     before = running(lab)
     lab.shell("node1", "--wait", "maintenance", "off").ok()
     assert running(lab) == before
-    assert not {"DOUBLE", "STRAY", "FAILED"} & set(lab.shell("node1", "status").out.split())
+    assert not {"DOUBLE", "STRAY", "FAILED"} & set(lab.shell("node1", "status", "full").out.split())
 
 
 def test_the_service_of_the_recipe_returns_with_its_backend(lab: HashelldLab):
@@ -104,7 +104,7 @@ def test_a_unit_gets_the_time_that_systemd_gives_it(lab: HashelldLab):
     wait_until(lambda: not running(lab, "slow"), 2 * LIMIT_S, "the unit has stopped", 5)
     lab.await_idle()
     assert running(lab, "hashelld") == daemons
-    assert "slow:" not in lab.shell(node, "status").out
+    assert "slow:" not in lab.shell(node, "status", "full").out
 
 
 def test_a_unit_that_never_stops_does_not_hold_up_the_recovery_of_its_group(lab: HashelldLab):

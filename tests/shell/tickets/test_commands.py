@@ -48,7 +48,7 @@ def test_a_site_without_the_ticket_is_well_and_says_so():
     assert "app waits for the ticket T" in warnings(site, "resource meta app set priority 1 --wait")
     with pytest.raises(Failed, match="If no other site has it: cluster ticket grant T"):
         site.run("resource start app --wait")
-    assert "DOWN" not in site.run("maintenance on").text("status")
+    assert "DOWN" not in site.run("maintenance on").text("status full")
 
 
 def test_what_would_not_run_with_the_ticket_either_is_down():

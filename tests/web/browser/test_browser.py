@@ -240,7 +240,7 @@ def test_a_killed_node_is_seen_without_a_reload(window: Window, cluster: DemoClu
     page = window.open("/")
     page.evaluate("window.isSame = true")
     cluster.kill(cluster.nodes[2])
-    page.locator("#piece-problems", has_text="node3 has been lost").wait_for()
+    page.locator('#piece-problems [data-key="LOST node3"]').wait_for()
     page.locator(".matrix thead", has_text="offline").wait_for()
     assert page.evaluate("window.isSame")
 

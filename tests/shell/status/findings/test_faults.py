@@ -153,7 +153,9 @@ def test_a_lost_node_takes_in_only_what_is_down_for_its_sake() -> None:
 def test_a_node_that_cannot_be_fenced_is_one_fault_that_names_the_danger() -> None:
     scene = fencing_fails()
     assert labels(scene) == ["UNCLEAN"]
-    assert re.search("may still run .* fencing failed: .* powered off, then: node fence n. --confirm", told(scene))
+    assert re.search(
+        "may still run .* fencing of n. failed: .* powered off, then: node fence n. --confirm", told(scene)
+    )
 
 
 @gate

@@ -26,7 +26,7 @@ def test_each_command_tells_why_a_node_that_was_lost_in_maintenance_is_not_taken
     lost = scene.peer()
     resource, confirm = resource_of(scene.world, lost), f"node fence {lost} --confirm"
     scene.run("maintenance on", 2_000).world.isolate(lost)
-    assert WHY not in screen(scene.wait(3_000), "status")
+    assert WHY not in screen(scene.wait(3_000), "status full")
     ended = screen(scene, "maintenance off")
     assert "move " not in ended
     assert f"fence {lost};" not in ended
@@ -34,7 +34,7 @@ def test_each_command_tells_why_a_node_that_was_lost_in_maintenance_is_not_taken
     for told in (ended, *(screen(scene, line) for line in ("status", "cluster readiness", f"resource why {resource}"))):
         assert (told.count(WHY), told.count(confirm)) == (1, 1), told
     assert "Not ready" in screen(scene, "cluster readiness")
-    assert "node power" not in screen(scene, "status")
+    assert "node power" not in screen(scene, "status full")
     assert WHY in screen(scene, "cluster quorum")
     scene.world.host(lost).is_wanted = False
     scene.world.host(lost).power_cut()
@@ -65,7 +65,7 @@ def test_status_warns_of_an_older_daemon_while_a_resource_may_migrate(stonith: b
     old = scene.peer()
     scene.world.downgrade(old, without=WATCHDOG_PROMISE)
     scene.world.host(old).crash_daemon(100)
-    assert "upgrade hashelld" not in screen(scene.wait(3_000), "status")
+    assert "upgrade hashelld" not in screen(scene.wait(3_000), "status full")
     scene.configure(f"primitive vm {DUMMY} meta allow-migrate=true", 2_000)
     for line in ("status", "cluster readiness"):
         assert screen(scene, line).count(f"upgrade hashelld on {old}") == 1, line
