@@ -17,6 +17,7 @@ from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.unplannable import Unplannable
+from hashelld.model.wording import capitalized
 from hashelld.takeover.upgrades import may_need_features
 from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
@@ -97,7 +98,7 @@ class Gate:
         from hashell.configuration.gate.sentences import loss_question
         from hashell.planning.renames import restarts_by_renames
 
-        sentences = (f"{text[:1].upper()}{text[1:]}." for text in dangers(found))
+        sentences = (f"{capitalized(text)}." for text in dangers(found))
         restarts = (f"{text}." for text in restarts_by_renames(found, only_restarts=True))
         return loss_question(found, (*restarts, *sentences), intent.question)
 

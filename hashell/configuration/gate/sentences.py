@@ -21,7 +21,7 @@ from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Group
 from hashelld.model.secrecy.texts import masked_value
-from hashelld.model.wording import by_count, listed, shortened
+from hashelld.model.wording import by_count, capitalized, listed, shortened
 from hashelld.takeover.unpromised import held_takeover
 from hashelld.wire import client as wire
 
@@ -65,7 +65,7 @@ def effect(session: Session, intent: Intent, found: Forecast, planned: Planned) 
     """
     told = _effect(session, intent, found, planned)
     if properties(found.before.cib).is_in_maintenance and (held := held_takeover(found.cib, session.status())):
-        return f"{told} {held[:1].upper()}{held[1:]}".lstrip()
+        return f"{told} {capitalized(held)}".lstrip()
     return told
 
 

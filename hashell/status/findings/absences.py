@@ -38,10 +38,12 @@ def _of_unclean(facts: Facts, name: str) -> Summary:
     errors = _fencing_errors(facts, [name])
     advice = "see: help node fence"
     if may_confirm(facts, name):
-        advice = f"for a takeover, make sure that it is powered off, then: node fence {name} --confirm"
+        advice = f"make sure that it is powered off, then: node fence {name} --confirm"
     summary = Summary(text, errors, advice, services=services, subject=name, since=_since(facts, [name]))
     if errors:
-        return replace(summary, advice=f"{advice}. Or repair the device", command=f"node power {name} status")
+        outlook = "Until then, its resources do not start elsewhere." if may_confirm(facts, name) else ""
+        advice, command = f"{advice}. Or repair the device", f"node power {name} status"
+        return replace(summary, advice=advice, command=command, outlook=outlook)
     return replace(summary, text=text + takeover_wait(facts, name))
 
 
