@@ -23,8 +23,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure() -> None:
-    """Restore SIGINT: a background run ignores it, and the programs that tests interrupt would inherit that."""
+    """Restore the signals that a background run ignores: the programs that tests interrupt would inherit that."""
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) is signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, lambda *_: None)  # The run itself still outlasts its terminal.
     collect_less_often()  # With thousands of tests and syntax trees in memory, each search takes long.
     # How long an example takes says more about the machine's load than about the code.
     settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
