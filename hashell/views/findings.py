@@ -49,7 +49,7 @@ def fault_lines(fault: Fault, theme: Theme) -> list[str]:
 
 def fault_line(fault: Fault, theme: Theme) -> str:
     """The same in one line, which may be too wide."""
-    return f"{theme.paint(f'{fault.finding.label:<8}', style_of(fault.finding))} {one_line(fault.gist)}"
+    return _lines(fault.finding, Summary(fault.gist, command=fault.summary.command), theme.with_width(1 << 16))[0]
 
 
 def _in_full(findings: Sequence[Finding], theme: Theme) -> Iterator[str]:

@@ -9,12 +9,13 @@ from msgspec.structs import replace
 from hashell.outcomes import Finding, Summary
 from hashell.status.findings.cluster import has_stopped
 from hashell.status.findings.facts import Facts, some
-from hashell.status.findings.fencing import failed_fencings
+from hashell.status.findings.fencing import failed_fencings, is_watchdog_refused
 from hashell.status.findings.nodes import may_confirm, takeover_wait
 from hashell.views.times import since_briefly
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FENCED, LOST
 from hashelld.model.wording import by_count
+from hashelld.wire.client import Fenced
 
 
 def of_node(facts: Facts, finding: Finding) -> Summary:
@@ -42,6 +43,8 @@ def _of_unclean(facts: Facts, name: str) -> Summary:
     summary = Summary(text, errors, advice, services=services, subject=name, since=_since(facts, [name]))
     if errors:
         outlook = "Until then, its resources do not start elsewhere." if may_confirm(facts, name) else ""
+        if is_watchdog_refused(failed_fencings(facts.status)[name]):
+            return replace(summary, advice=f"{advice}. Or bring it back", outlook=outlook)
         advice, command = f"{advice}. Or repair the device", f"node power {name} status"
         return replace(summary, advice=advice, command=command, outlook=outlook)
     return replace(summary, text=text + takeover_wait(facts, name))
@@ -69,6 +72,10 @@ def _since(facts: Facts, names: Sequence[str]) -> str:
 
 def _fencing_errors(facts: Facts, names: Iterable[str]) -> tuple[str, ...]:
     failed = failed_fencings(facts.status)
-    return tuple(
-        f"fencing of {name} failed: {failed[name].reason or failed[name].device}" for name in names if name in failed
-    )
+    return tuple(_fencing_error(facts, failed[name]) for name in names if name in failed)
+
+
+def _fencing_error(facts: Facts, done: Fenced) -> str:
+    if is_watchdog_refused(done) and (why := facts.status.unpromised.get(done.target)):
+        return f"the watchdog does not count: {why}"
+    return f"fencing of {done.target} failed: {done.reason or done.device}"

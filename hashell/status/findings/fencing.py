@@ -22,16 +22,13 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence", causes=causes
         )
     for name, done in failed_fencings(facts.status).items():
-        from hashelld.takeover.watchdog import way_out
-
-        is_refused = done.reason.endswith(way_out(done.target))
+        is_refused = is_watchdog_refused(done)
         if is_refused and facts.states.get(name) != "UNCLEAN":
             continue  # The DC would not count on its watchdog. No device has failed, so nothing is left to repair.
         if is_refused and (why := facts.status.unpromised.get(done.target)):
             text = f"the watchdog of {name} does not count, so its resources are not started elsewhere: {why}"
-            yield Finding(
-                CRITICAL, "fencing", "FENCING", text, node=name, advice=f"bring {name} back, or confirm that it is off"
-            )
+            advice = f"bring {name} back, or confirm that it is off"
+            yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, advice=advice, causes=_unclean(facts, name))
             continue
         text = f"fencing of {name} failed: {done.reason or done.device}"
         if facts.states.get(name) == "UNCLEAN":
@@ -52,6 +49,13 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             command=f"node power {name} status",
             causes=_unclean(facts, name),
         )
+
+
+def is_watchdog_refused(done: Fenced) -> bool:
+    """Has no device failed, but the DC would not count on the watchdog?"""
+    from hashelld.takeover.watchdog import way_out
+
+    return done.reason.endswith(way_out(done.target))
 
 
 def _unclean(facts: Facts, node: str) -> tuple[str, ...]:

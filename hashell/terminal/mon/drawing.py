@@ -144,13 +144,13 @@ def _overview(monitor: Monitor, theme: Theme, room: int) -> list[str]:
 
 
 def _problems(report: StatusReport, theme: Theme, room: int) -> list[str]:
-    """The faults as in the status if they fit; else one line for each, but the first one whole if there is room."""
+    """The faults as in the status if they fit; else one line for each, but a first failure whole if there is room."""
     lines = render_findings(report.findings, theme)
     if len(lines) <= room:
         return lines
     faults = faults_in(report.findings)
     first, lines = fault_lines(faults[0], theme), [fault_line(one, theme) for one in faults]
-    if len(first) + len(lines) - 1 <= room:
+    if faults[0].summary.words and len(first) + len(lines) - 1 <= room:
         return [*first, *lines[1:]]
     if len(lines) <= room:
         return lines

@@ -25,7 +25,7 @@ def test_a_failed_fencing_names_the_confirmation_also_during_the_next_attempt() 
     scene = fencing_fails()
     scene.slows(scene.peer(), "reboot", 5_000)
     for _ in range(8):
-        assert f"powered off: node fence {scene.peer()} --confirm" in Reader(scene.wait(3_000)).type("status")
+        assert f"powered off, then: node fence {scene.peer()} --confirm" in Reader(scene.wait(3_000)).type("status")
 
 
 @pytest.mark.gate

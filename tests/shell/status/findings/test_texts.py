@@ -83,8 +83,8 @@ def test_a_used_up_node_is_a_warning_until_the_cleanup() -> None:
 def test_a_limit_that_expires_says_when() -> None:
     scene = Scene().run("resource meta alpha set migration-threshold 1")
     scene.run("resource meta alpha set failure-timeout 60s").crash()
-    (line,) = lines_of(scene, "LIMIT")
-    assert re.search(r"until [\d-]+ [\d:]+, or resource cleanup alpha", line)
+    assert re.search(r"may not run on n\d until [\d:]+\. .* resource cleanup alpha", screen(scene))
+    assert re.search(r"until [\d-]+ [\d:]+, or resource cleanup alpha", screen(scene, "status full"))
     assert not lines_of(scene.wait(70_000), "LIMIT")
 
 

@@ -34,7 +34,7 @@ def test_each_command_tells_why_a_node_that_was_lost_in_maintenance_is_not_taken
     for told in (ended, *(screen(scene, line) for line in ("status", "cluster readiness", f"resource why {resource}"))):
         assert (told.count(WHY), told.count(confirm)) == (1, 1), told
     assert "Not ready" in screen(scene, "cluster readiness")
-    assert "node power" not in screen(scene, "status full")
+    assert "node power" not in screen(scene, "status") + screen(scene, "status full")
     assert WHY in screen(scene, "cluster quorum")
     scene.world.host(lost).is_wanted = False
     scene.world.host(lost).power_cut()
