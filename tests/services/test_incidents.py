@@ -17,7 +17,7 @@ from tests.labs.waiting import wait_until
 from tests.services.incidents import INCIDENTS, INSTALL, Incident
 
 
-NEEDS = ("script", "curl", "nginx", "haproxy", "redis-server", "pg_createcluster", "ipmi_sim", "fence_ipmilan")
+NEEDS = ("curl", "nginx", "haproxy", "redis-server", "pg_createcluster", "ipmi_sim", "fence_ipmilan")
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, *NEEDS)]
 VIEWER = "node3"
 
