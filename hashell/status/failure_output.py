@@ -17,7 +17,7 @@ from hashelld.wire.said import Said
 
 ANSWER_MS: Final = 700
 TOTAL_S: Final = 1.0
-QUESTIONS_MAX: Final = 15
+TRIES_MAX: Final = 15
 """After so long, or so many questions, a status does with the reasons that it has."""
 
 
@@ -47,7 +47,7 @@ class FailureOutput:
         return any(_is_about(said, one) and one.ended_ms <= said.ended_ms for one in good)
 
     def _may_ask(self) -> bool:
-        if self._left_s <= 0 or len(self._told) >= QUESTIONS_MAX or self._status.is_restricted:
+        if self._left_s <= 0 or len(self._told) >= TRIES_MAX or self._status.is_restricted:
             return False
         return self._client.has_cluster and view_of(self._status, self._cib).is_of_hashelld
 

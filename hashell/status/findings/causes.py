@@ -22,7 +22,7 @@ from hashelld.cib.relations import with_dependents, with_needed
 from hashelld.wire.work import EARLIER_ACTION_FAILED, FAIL_COUNTS_CHANGED
 
 
-TRACED_MAX: Final = 100
+TRIED_MAX: Final = 100
 """Constraints are followed for so many findings. Each time takes as long as reading them all."""
 _OF_FAILURES: Final = frozenset({"failure", "looping", "limit"})
 _OF_ABSENCE: Final = frozenset({"node", "unclean"})
@@ -137,7 +137,7 @@ class _Causes:
         self._facts = facts
         self._culprits = culprits
         self._known = {one.fault for one in named if one.fault}
-        self._traces_left = TRACED_MAX
+        self._traces_left = TRIED_MAX
         self._faults: dict[str, list[str]] = {}
         """By `trouble_of` a primitive: all its faults."""
         self._halts: dict[str, list[Finding]] = {}
