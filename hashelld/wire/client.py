@@ -390,22 +390,17 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The latest fencing actions of this DC, or of this node if there is no DC. The newest comes last."""
     incidents: tuple[Incident, ...] = ()
     """The incidents that are not over or ended in the last day, the oldest first."""
+    lacked_by: dict[str, tuple[NodeId, ...]] = {}
+    """For each feature of the answering daemon: the peers that lack it. Read it through `wire.lacking`."""
+    # Releases up to 0.3.0 have only the next eight fields for this. None: the answering daemon lacks the feature.
     can_acknowledge: bool = False
-    """The answering daemon takes `Acknowledge`."""
     can_choose_fencing: bool = False
-    """The answering daemon obeys `FenceNode.operation`, or refuses the request."""
     can_take_large_commits: bool = False
-    """The answering daemon takes more than `OLDER_REQUEST_BYTES`. An older one would end the connection."""
     device_callers: tuple[NodeId, ...] = ()
-    """The full nodes that call fencing devices for each other. Older daemons do not."""
     can_forecast: bool = False
-    """The answering daemon and the DC take `GetForecast` from the user who asked."""
     older_agents: tuple[NodeId, ...] | None = None
-    """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
     without_retries: tuple[NodeId, ...] | None = None
-    """The nodes that ignore `monitor-retries`. None: the answering daemon is one of them."""
     without_address: tuple[NodeId, ...] | None = None
-    """The peers whose hashelld lacks the agents Address and Process; None if the answering daemon lacks them."""
     refusals: dict[str, str] = {}
     """For each feature of `OF_ALL_NODES` that the answering daemon has: why it is refused; empty if it is not."""
     pills: dict[NodeId, str] = {}

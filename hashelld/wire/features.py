@@ -43,6 +43,8 @@ RETRIES: Final = "monitor-retries"
 """It carries out the meta attribute of this name."""
 ENDS_HOLDS: Final = "ends-holds"
 """It obeys `Action.ends_hold`."""
+WATCHDOG_LEVEL: Final = "watchdog-level"
+"""As DC, it counts on the watchdog of a node whose devices have failed."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -64,6 +66,7 @@ FEATURES: Final = frozenset(
         LARGE_PACKETS,
         RETRIES,
         SELF_CHECK,
+        WATCHDOG_LEVEL,
         WATCHDOG_PROMISE,
         *OF_ALL_NODES,
     }

@@ -43,6 +43,7 @@ from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, FORECAS
 
 if TYPE_CHECKING:
     from hashelld.core.machines import Machines
+    from hashelld.core.state import NodeState
 
 
 def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, str], ...]:
@@ -58,11 +59,18 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
     return tuple(found)
 
 
-def _without(machines: Machines, feature: str) -> tuple[NodeId, ...]:
-    """A peer that is away counts as what it was: it will probably return with the same release."""
-    state, peers = machines.state, machines.state.membership
-    known = (one for one in peers.lacking(feature) if peers.content(one) is not None)
-    return tuple(one for one in known if not state.is_arbiter(one))
+def _lacked_by(state: NodeState) -> dict[str, tuple[NodeId, ...]]:
+    """For each feature of this daemon: the peers whose last heartbeat did not name it."""
+    own, peers = state.settings.features, state.membership
+    lacked_by: dict[str, tuple[NodeId, ...]] = dict.fromkeys(sorted(own), ())
+    for peer in sorted(peers.heard.union(state.members)):
+        content = peers.content(peer)
+        if content is None or state.is_arbiter(peer):
+            continue
+        for feature in own.difference(content.features):
+            if not content.has(feature):
+                lacked_by[feature] += (peer,)
+    return lacked_by
 
 
 def phase_of(machines: Machines, now: Millis) -> str:
@@ -109,6 +117,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
     fenced = summary.fenced or machines.fencer.history.told(state.wall_offset_ms)
     unsafe = (*_survived(machines, fenced), *unsafe_reasons(cib, two_node=electorate.two_node, settings=settings))
     quorum = quorum_status(electorate, _verdict(machines), has_quorum=has_quorum, unsafe=unsafe)
+    lacked_by = _lacked_by(state)
     return StatusIs(
         cluster=state.settings.cluster_name,
         node=state.node,
@@ -136,14 +145,15 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         fencing=summary.fencing or machines.fencer.in_progress(),
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),
+        lacked_by=lacked_by,
         can_acknowledge=True,
         can_choose_fencing=True,
         can_take_large_commits=True,
         device_callers=device_callers(state),
         can_forecast=can_forecast(machines),
         older_agents=older_peers(machines),
-        without_address=_without(machines, ADDRESS_AND_PROCESS),
-        without_retries=_without(machines, RETRIES),
+        without_address=lacked_by.get(ADDRESS_AND_PROCESS),
+        without_retries=lacked_by.get(RETRIES),
         refusals={name: _refusal(machines, name) for name in OF_ALL_NODES if name in state.settings.features},
         pills=machines.pills.known(),
         unpromised=summary.unpromised,
