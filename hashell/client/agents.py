@@ -16,18 +16,20 @@ import msgspec
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.client.agent_titles import title_in
 from hashell.client.demo_folder import FENCE_AGENTS
-from hashell.client.device_calls import COMPILED, EXTERNAL, GLUE_PATH, PATH, device_call
+from hashell.client.device_calls import SurroundingsByHand, hashelld_caller
 from hashell.client.output import output_of
 from hashell.client.port import AgentCall
+from hashell.errors import Refused
 from hashell.files import NotWritten, install_file, make_folder
 from hashell.settings import DEMO_FOLDER
 from hashelld.agents.classes import invocation
-from hashelld.agents.kinds import AgentRefused
+from hashelld.agents.fence import EXTERNAL, GLUE_PATH, timeout_of
+from hashelld.agents.kinds import SYSTEM_PATH, AgentRefused
 from hashelld.agents.ocf import as_variables
 from hashelld.config.reading import content_of
 from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.device import USELESS_PLUGINS
+from hashelld.model.device import USELESS_PLUGINS, told_to_device
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.metadata import METADATA_LENGTH_MAX, Metadata, MetadataRefused, Parameter, parse_metadata
 from hashelld.model.names import FILE
@@ -58,22 +60,13 @@ UNIT_FOLDERS: Final = (
 _SYSTEM_TYPES: Final = (".target", ".mount", ".automount", ".swap", ".path", ".device", ".slice")
 
 FENCE: Final = "fence_"
+COMPILED: Final = ".so"
+_DEVICE_CHECKS: Final = {"start": "monitor", "monitor": "monitor", "validate-all": "validate-all"}
+_CHECK_TIMEOUT_MS: Final = 60_000
 _NO_AGENTS: Final = frozenset({"fence_ack_manual", "fence_check", "fence_node", "fence_tool"})
 """Tools of cman that are named like fencing agents."""
 _CACHE_FORMAT: Final = "4"
 _OWN_FOLDER: Final = Path(shared.__file__).parents[1] / "agents" / "ocf"
-
-
-class SurroundingsByHand(msgspec.Struct, frozen=True):
-    """What the daemon's settings say about agents, for agents that are run by hand."""
-
-    ocf_root: str = "/usr/lib/ocf"
-    own_ocf_root: str = ""
-    shims_dir: str = ""
-    state_dir: str = ""
-    environment: dict[str, str] = {}
-
-
 _AROUND: Final = SurroundingsByHand()
 
 
@@ -91,6 +84,8 @@ class Places(msgspec.Struct, frozen=True, kw_only=True):
     unit_folders: tuple[Path, ...] = UNIT_FOLDERS
     stonith: Path = Path("/usr/sbin/stonith")
     """The program that runs compiled plug-ins."""
+    config: str = CONFIG
+    """The hashelld.toml whose settings fencing agents get."""
     cache: Path | None = None
     """The folder for cached metadata; None: no cache on disk."""
 
@@ -103,10 +98,10 @@ class Places(msgspec.Struct, frozen=True, kw_only=True):
 def default_places(environment: Mapping[str, str] = os.environ, config: str = CONFIG) -> Places:
     """The usual places on this machine, with OCF_ROOT, XDG_CACHE_HOME and `ocf_root` of hashelld.toml applied."""
     if demo := environment.get(DEMO_FOLDER):
-        return Places(fence_agents=Path(demo, FENCE_AGENTS), cache=Path(demo, "shell", "metadata"))
+        return Places(fence_agents=Path(demo, FENCE_AGENTS), config="", cache=Path(demo, "shell", "metadata"))
     cache = environment.get("XDG_CACHE_HOME") or Path("~/.cache").expanduser()
     ocf_root = environment.get("OCF_ROOT") or agent_folder("ocf_root", "/usr/lib/ocf", config)
-    return Places(ocf_root=Path(ocf_root), cache=Path(cache) / "hashell" / "metadata")
+    return Places(ocf_root=Path(ocf_root), config=config, cache=Path(cache) / "hashell" / "metadata")
 
 
 class InstalledAgents:
@@ -224,10 +219,12 @@ class InstalledAgents:
         path = self.file_of(agent)
         if path is None or not _is_program(path):
             return None
-        environment = {"PATH": PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
         if agent.standard == "stonith":
-            return device_call(path, agent, operation, parameters, environment)
-        environment |= {
+            return self._device_check(path, agent, operation, parameters)
+        environment = {
+            "PATH": SYSTEM_PATH,
+            "LC_ALL": "C",
+            "OCF_ROOT": str(self._places.ocf_root),
             "OCF_RA_VERSION_MAJOR": "1",
             "OCF_RA_VERSION_MINOR": "1",
             "OCF_RESOURCE_INSTANCE": resource,
@@ -239,6 +236,23 @@ class InstalledAgents:
         if agent.provider == OWN_PROVIDER:
             command, environment["HASHELL_PYTHON"] = ("/bin/sh", *command), sys.executable
         return AgentCall(command=command, environment=environment, parameters=as_variables(parameters))
+
+    def _device_check(
+        self, path: Path, agent: Agent, operation: str, parameters: Mapping[str, str]
+    ) -> AgentCall | None:
+        """Check a device or its parameters; None for every other operation, above all those that switch power."""
+        check = _DEVICE_CHECKS.get(operation)
+        if check is None or (check == "validate-all" and not agent.type.startswith(FENCE)):
+            return None
+        if any(set(value) & set("\n\r") for value in told_to_device(parameters).values()):
+            return None  # A program that a plug-in calls would read a second line as another option.
+        timeout_ms = timeout_of(parameters, check, _CHECK_TIMEOUT_MS)
+        try:
+            call = hashelld_caller(self._places.config).check(agent, parameters, check, "", timeout_ms)
+        except Refused:
+            return None
+        program = self._places.stonith if path.suffix == COMPILED else path
+        return msgspec.structs.replace(call, command=(str(program), *call.command[1:]))
 
     def _call_of_class(
         self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]
@@ -259,7 +273,9 @@ class InstalledAgents:
             return None
         path = self.file_of(agent)
         command = called.argv if path is None else (str(path), *called.argv[1:])
-        return AgentCall(command=command, environment={"PATH": PATH, "LC_ALL": "C"} | called.environment, action=action)
+        return AgentCall(
+            command=command, environment={"PATH": SYSTEM_PATH, "LC_ALL": "C"} | called.environment, action=action
+        )
 
     def _read_metadata(self, agent: Agent) -> Metadata | None:
         path = self.file_of(agent)
@@ -293,7 +309,7 @@ class InstalledAgents:
 
     def _written(self, agent: Agent, path: Path) -> str | None:
         """Run the agent's meta-data operation."""
-        environment = {"PATH": PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
+        environment = {"PATH": SYSTEM_PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
         if agent.provider == OWN_PROVIDER:
             command, environment["HASHELL_PYTHON"] = ["/bin/sh", str(path), "meta-data"], sys.executable
         elif agent.standard == "ocf":

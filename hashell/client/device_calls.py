@@ -1,78 +1,98 @@
-"""How the shell calls a fencing device: only to check it or its parameters, never to switch power."""
+"""How the shell calls a fencing device: with the daemon's invocation, so that a check fails where a fencing would."""
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Final
 
+import msgspec
+
 from hashell.client.port import AgentCall
-from hashelld.agents.fence import STONITH, input_of
-from hashelld.agents.kinds import AgentRefused, checked_environment
-from hashelld.model.device import SBD_PLUGIN, disks_parameter, disks_text, told_to_device
+from hashell.errors import Refused
+from hashelld.agents import fence
+from hashelld.agents.kinds import BASE_ENVIRONMENT, AgentRefused, Invocation, Surroundings
+from hashelld.agents.outlet import plug_of
+from hashelld.model.device import SBD_PLUGIN
+from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Agent
-from hashelld.model.secret import Parameters
 
 
-EXTERNAL: Final = "external/"
-COMPILED: Final = ".so"
-PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-GLUE_PATH: Final = f"/usr/share/cluster-glue:{PATH}"
 HARMLESS: Final = frozenset({"monitor", "status", "list", "list-status", "validate-all", "metadata"})
-"""The actions of a fencing agent that the shell may run: none of them switches power."""
+"""The actions of a fencing agent that a check may run: none of them switches power."""
+_FOR_DEVICE: Final = frozenset({"monitor", "list", "validate-all"})
+"""Operations of the device itself, not of an outlet."""
 
 
-def device_call(
-    path: Path, agent: Agent, operation: str, parameters: Mapping[str, str], environment: dict[str, str]
-) -> AgentCall | None:
-    """Check a device or its parameters; None for every other operation, above all those that switch power."""
-    if operation == "validate-all":
-        verb = operation
-    elif operation in ("start", "monitor"):
-        verb = parameters.get("pcmk_monitor_action", "monitor")
-    else:
-        return None
-    passed = passed_to(agent, parameters)
-    if any(set(value) & set("\n\r") for value in passed.values()):
-        return None  # The agent, or a program that a plug-in calls, would read a second line as another option.
+class SurroundingsByHand(msgspec.Struct, frozen=True):
+    """What the daemon's settings say about agents, for agents that are run by hand."""
+
+    ocf_root: str = "/usr/lib/ocf"
+    own_ocf_root: str = ""
+    shims_dir: str = ""
+    state_dir: str = ""
+    environment: dict[str, str] = {}
+
+
+class DeviceCaller(msgspec.Struct, frozen=True):
+    """This machine as the node that calls devices."""
+
+    node: NodeId
+    around: Surroundings
+
+    def call(
+        self, agent: Agent, parameters: Mapping[str, str], operation: str, target: str, timeout_ms: Millis
+    ) -> AgentCall:
+        """How to run a device's operation for a node. Raises `Refused` if it cannot be run."""
+        if agent.type == SBD_PLUGIN:
+            # Its check of stonith-timeout changes that property.
+            parameters = {**parameters, "timeout_bypass": "yes"}
+        meant = None if operation in _FOR_DEVICE else NodeId(target)
+        plug = plug_of(parameters, target)
+        try:
+            return call_of(fence.fencing(agent, parameters, operation, meant, plug, self.node, self.around, timeout_ms))
+        except AgentRefused as refusal:
+            raise Refused(f"{agent} is not called: {refusal}.") from None
+
+    def check(
+        self, agent: Agent, parameters: Mapping[str, str], operation: str, target: str, timeout_ms: Millis
+    ) -> AgentCall:
+        """Like `call`, but also raises `Refused` if the parameters could make the device switch a node."""
+        verb = fence.verb_of(parameters, operation)
+        if verb not in HARMLESS:
+            raise Refused(f"pcmk_{operation}_action={verb} might switch a node")
+        call = self.call(agent, parameters, operation, target, timeout_ms)
+        if call.text and not call.text.startswith(f"action={verb}\n"):
+            raise Refused("pcmk_host_argument replaces the action, which might switch a node")
+        return call
+
+
+def hashelld_caller(config: str) -> DeviceCaller:
+    """Calls as the daemon with this hashelld.toml does; with the defaults if the file cannot be used."""
+    from hashelld.config.file import load, to_settings
+    from hashelld.config.problems import ConfigError
+
     try:
-        return _call(path, agent, verb, passed, environment)
-    except AgentRefused:
-        return None
+        settings = to_settings(load(config))
+    except ConfigError:
+        return DeviceCaller(NodeId(os.uname().nodename), SurroundingsByHand())
+    return DeviceCaller(settings.node, settings)
 
 
-def passed_to(agent: Agent, parameters: Mapping[str, str]) -> dict[str, str]:
-    """The parameters for a device's agent. A pill device without disks gets those of sbd's file, as from hashelld.
-
-    external/sbd is told to leave out its check of stonith-timeout, which needs crm_attribute and changes the property.
-    """
-    passed, name = told_to_device(parameters), disks_parameter(agent.type, parameters)
-    if name and not passed.get(name):
-        from hashelld.config.sbd_file import default_disks
-
-        passed |= {name: disks_text(name, disks)} if (disks := default_disks()) else {}
-    return passed | ({"timeout_bypass": "yes"} if agent.type == SBD_PLUGIN else {})
+def pacemaker_caller(node: NodeId) -> DeviceCaller:
+    """Calls as Pacemaker does, under which agents also ignore the timeouts that are configured for them."""
+    return DeviceCaller(node, SurroundingsByHand(environment=fence.WITHOUT_TIMEOUTS))
 
 
-def _call(path: Path, agent: Agent, verb: str, passed: dict[str, str], environment: dict[str, str]) -> AgentCall | None:
-    if path.suffix == COMPILED:
-        return (
-            None
-            if verb == "validate-all"
-            else plugin_call((STONITH, "-t", agent.type, "-E", "-S"), passed, environment)
-        )
-    if agent.type.startswith(EXTERNAL):
-        word = {"monitor": "status", "status": "status"}.get(verb)
-        if word is None:
-            return None
-        return plugin_call((str(path), word), passed, environment)
-    if verb not in HARMLESS:
-        return None
-    text, referring = input_of(agent.type, verb, passed, {})
-    return AgentCall(command=(str(path),), environment=environment, text=text, parameters=referring)
+def call_of(called: Invocation) -> AgentCall:
+    """An invocation with what the daemon adds when it starts the agent."""
+    from hashelld.config.sbd_file import told_disks
 
-
-def plugin_call(command: tuple[str, ...], passed: dict[str, str], environment: dict[str, str]) -> AgentCall:
-    """The call of a plug-in of cluster-glue, which gets its parameters as variables. Raises `AgentRefused`."""
-    variables = checked_environment({**environment, **passed, "PATH": GLUE_PATH})
-    return AgentCall(command=command, environment=variables, parameters=Parameters(variables=frozenset(passed)))
+    environment, text = told_disks(called.disks_parameter, called.environment, called.stdin)
+    return AgentCall(
+        command=called.argv,
+        environment=BASE_ENVIRONMENT | environment,
+        text=text,
+        parameters=called.parameters,
+        timeout_s=called.timeout_ms / 1000,
+    )

@@ -14,6 +14,7 @@ from typing import Final
 from hashell.client.demo_client import DemoClient
 from hashell.client.demo_control import order
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
+from hashell.client.device_calls import DeviceCaller, hashelld_caller, pacemaker_caller
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
 from hashell.cluster.service import PLAIN, UNIT, Service, service_script
@@ -23,6 +24,7 @@ from hashell.files import read_file
 from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.config.instances import is_instance
+from hashelld.model.ids import NodeId
 from hashelld.model.text import TOML
 
 
@@ -92,6 +94,15 @@ class Machines:
             return _toml_in(self.folder(None))
         except Refused:
             return ""
+
+    def device_caller(self) -> DeviceCaller:
+        """How the cluster calls fencing devices on this node."""
+        if self._session.client.software != "hashelld":
+            return pacemaker_caller(NodeId(self.own_node()))
+        try:
+            return hashelld_caller(str(self.folder(None) / config_files.CONFIG_NAME))
+        except Refused:
+            return hashelld_caller("")
 
     def folder(self, given: str | None, *, changes: bool = False) -> Path:
         """The folder of this node's hashelld.toml and key, unless the user has named one. `changes`: to write there."""

@@ -36,6 +36,7 @@ from hashelld.model.device import (
     disks_parameter,
     told_to_device,
 )
+from hashelld.model.duration import parse_duration
 from hashelld.model.history import OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OCF_OK
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.names import DEVICE_PARAMETER
@@ -66,6 +67,11 @@ _STATUS_OF_DEVICE: Final = frozenset({"fence_legacy"})
 STATUS_ON: Final = 0
 STATUS_OFF: Final = 2
 
+WITHOUT_TIMEOUTS: Final = {"PCMK_service": "pacemaker-fenced"}
+"""With this variable, the library of fence-agents drops all `_OWN_TIMEOUTS`, unless `disable_timeout` is false."""
+_OWN_TIMEOUTS: Final = ("login_timeout", "shell_timeout", "power_timeout")
+_MAP_PATH: Final = "corosync_cmap_path"
+
 
 def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation:
     """Check that the device works: this is what start and monitor of a fencing resource do. Stop runs nothing.
@@ -77,37 +83,35 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
         plug = action.meta.get(PLUG, node)
         return fencing(action.agent, action.parameters, "on", node, plug, node, around, action.timeout_ms)
     assert action.operation in ("start", "monitor"), action.label
-    verb = action.parameters.get("pcmk_monitor_action", "monitor")
-    return _call(action.agent, action.parameters, verb, None, "", node, around, action.timeout_ms)
-
-
-def fencing(
-    agent: Agent,
-    parameters: Mapping[str, str],
-    operation: str,
-    target: NodeId,
-    plug: str,
-    node: NodeId,
-    around: Surroundings,
-    timeout_ms: Millis,
-) -> Invocation:
-    """Tell the device to switch the target `off` or `on`, or to `reboot` it. `plug` is its name for the target."""
-    verb = _verb(parameters, operation)
-    return _call(agent, parameters, verb, target, plug, node, around, timeout_ms)
+    return fencing(action.agent, action.parameters, "monitor", None, "", node, around, action.timeout_ms)
 
 
 def listing(
     agent: Agent, parameters: Mapping[str, str], node: NodeId, around: Surroundings, timeout_ms: Millis
 ) -> Invocation:
     """Ask the device which nodes it can fence. `listed_in` reads the answer."""
-    return _call(agent, parameters, _verb(parameters, "list"), None, "", node, around, timeout_ms)
+    return fencing(agent, parameters, "list", None, "", node, around, timeout_ms)
 
 
 def describing(agent: Agent, node: NodeId, around: Surroundings, timeout_ms: Millis) -> Invocation:
     """Ask an agent for its metadata."""
-    called = _call(agent, {}, "metadata", None, "", node, around, timeout_ms)
+    called = fencing(agent, {}, "metadata", None, "", node, around, timeout_ms)
     # Some agents read only their standard input, and some only their arguments.
     return msgspec.structs.replace(called, argv=(*called.argv, "-o", "metadata"))
+
+
+def completed(abilities: Abilities, parameters: dict[str, str]) -> dict[str, str]:
+    """A device's parameters with the defaults that follow from its agent's metadata."""
+    if abilities.argument == "port":  # An old agent, which does not know the name `plug`.
+        parameters = {"pcmk_host_argument": "port", **parameters}
+    if _MAP_PATH in abilities.parameters:
+        parameters = {ASKS_CLUSTER: _MAP_PATH, **parameters}
+    return parameters
+
+
+def timeout_of(parameters: Mapping[str, str], operation: str, default_ms: Millis) -> Millis:
+    """The timeout of one attempt at an operation."""
+    return parse_duration(parameters.get(f"pcmk_{operation}_timeout", "")) or default_ms
 
 
 def can_do(abilities: Abilities, parameters: Mapping[str, str], operation: str) -> bool:
@@ -128,7 +132,7 @@ def tells_status(agent: Agent, abilities: Abilities, parameters: Mapping[str, st
 
 def does_switch_off(parameters: Mapping[str, str], operation: str) -> bool:
     """Does the target stay off after this operation has succeeded?"""
-    return _verb(parameters, operation) == "off"
+    return verb_of(parameters, operation) == "off"
 
 
 def has_not_waited(agent: Agent, output: str) -> bool:
@@ -139,7 +143,8 @@ def has_not_waited(agent: Agent, output: str) -> bool:
     return agent.type == SBD_AGENT and ("Already OFF" in output or "failed with return code" in output)
 
 
-def _verb(parameters: Mapping[str, str], operation: str) -> str:
+def verb_of(parameters: Mapping[str, str], operation: str) -> str:
+    """The action that the agent is asked for."""
     return parameters.get(f"pcmk_{operation}_action", operation)
 
 
@@ -155,32 +160,22 @@ def reason_of(stdout: str, stderr: str) -> str:
     return tail(cause_in(stdout, stderr))
 
 
-def _call(
+def fencing(
     agent: Agent,
     parameters: Mapping[str, str],
-    verb: str,
+    operation: str,
     target: NodeId | None,
     plug: str,
     node: NodeId,
     around: Surroundings,
     timeout_ms: Millis,
 ) -> Invocation:
-    options = told_to_device(parameters)
-    asking = parameters.get(ASKS_CLUSTER)
-    if asking and around.shims_dir:
-        options.setdefault(asking, f"{around.shims_dir}/{CLUSTER_MAP}")
+    """Every call of a device, by the daemon or the shell. `plug` is the device's name for the target, if any."""
+    verb, options = verb_of(parameters, operation), _options(agent, parameters, target, around)
     environment = base_environment(node, around) | shim_environment(around)
     glue = {"PATH": f"{around.shims_dir}:{GLUE_PATH}" if around.shims_dir else GLUE_PATH}
     lacking = disks_parameter(agent.type, parameters)
     lacking = "" if disks_in(options.get(lacking, "")) else lacking
-    if agent.type == SBD_AGENT:
-        # With `onoff`, it succeeds at once if an earlier pill is still there, whether msgwait has passed or not.
-        options |= {"method": "cycle"} if "method" in options else {}
-        # As under Pacemaker: otherwise it gives up after its `power_timeout`, which may be shorter than msgwait.
-        environment["PCMK_service"] = "pacemaker-fenced"
-    if agent.type == SBD_PLUGIN and target:
-        # Its check of stonith-timeout is for its start. Now it could only prevent the fencing.
-        options.setdefault("timeout_bypass", "yes")
     if agent.type.startswith(EXTERNAL):
         name = file_name(agent.type.removeprefix(EXTERNAL), "fencing plug-in")
         word = _EXTERNAL_VERBS.get(verb, verb)
@@ -198,14 +193,18 @@ def _call(
                 f"{agent} does not fence: use stonith:fence_* or stonith:external/*", rc=OCF_ERR_INSTALLED
             )
         return Invocation(
-            argv=(STONITH, "-t", agent.type, "-E", *words, *((plug_argument(plug or target),) if target else ())),
+            argv=(STONITH, "-t", agent.type, "-E", *words, *((_plug_argument(plug or target),) if target else ())),
             environment=checked_environment(environment | options | glue),
             parameters=Parameters(variables=frozenset(options)),
             timeout_ms=timeout_ms,
             disks_parameter=lacking,
         )
+    if _keeps_timeouts(agent, parameters):
+        options |= {name: "0" for name in _OWN_TIMEOUTS if not _is_set(name, parameters)}
+    else:
+        environment |= WITHOUT_TIMEOUTS
     meant = target_lines(agent.type, parameters, target, plug) if target else {}
-    stdin, referring = input_of(agent.type, verb, options, meant)
+    stdin, referring = _input_of(agent.type, verb, options, meant)
     return Invocation(
         argv=(f"{FENCE_DIR}/{file_name(agent.type, 'fencing agent')}",),
         environment=checked_environment(environment),
@@ -216,14 +215,45 @@ def _call(
     )
 
 
-def plug_argument(plug: str) -> str:
+def _options(
+    agent: Agent, parameters: Mapping[str, str], target: NodeId | None, around: Surroundings
+) -> dict[str, str]:
+    options = told_to_device(parameters)
+    asking = parameters.get(ASKS_CLUSTER)
+    if asking and around.shims_dir:
+        options.setdefault(asking, f"{around.shims_dir}/{CLUSTER_MAP}")
+    if agent.type == SBD_AGENT and "method" in options:
+        # With `onoff`, it succeeds at once if an earlier pill is still there, whether msgwait has passed or not.
+        options["method"] = "cycle"
+    if agent.type == SBD_PLUGIN and target:
+        # Its check of stonith-timeout is for its start. Now it could only prevent the fencing.
+        options.setdefault("timeout_bypass", "yes")
+    return options
+
+
+def _keeps_timeouts(agent: Agent, parameters: Mapping[str, str]) -> bool:
+    """Are some of the agent's own timeouts configured, so that only the others may be lifted?
+
+    Their defaults are a few seconds, and an API is slow just when one of its hosts has failed. A poison pill always
+    takes msgwait, so that a shorter timeout could only prevent the fencing.
+    """
+    if _is_set("disable_timeout", parameters) or disks_parameter(agent.type, parameters):
+        return False
+    return any(_is_set(name, parameters) for name in _OWN_TIMEOUTS)
+
+
+def _is_set(name: str, parameters: Mapping[str, str]) -> bool:
+    return name in parameters or name.replace("_", "-") in parameters
+
+
+def _plug_argument(plug: str) -> str:
     """The plug as an argument of the program `stonith`; raises AgentRefused if that would take it for an option."""
     if plug.startswith("-"):
         raise AgentRefused(f"the plug {plug!r} looks like an option: give it another name in pcmk_host_map")
     return plug
 
 
-def input_of(
+def _input_of(
     agent_type: str, verb: str, options: Mapping[str, str], target: Mapping[str, str]
 ) -> tuple[str, Parameters]:
     """The input of a fencing agent, and which of its lines are parameters.

@@ -10,7 +10,7 @@ import msgspec
 
 from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.config.reading import content_of
-from hashelld.model.device import SBD_DEVICE, disks_in
+from hashelld.model.device import SBD_DEVICE, disks_in, disks_text
 from hashelld.model.text import LINES, TextRefused, text_of
 
 
@@ -61,6 +61,27 @@ def default_disks() -> tuple[str, ...]:
     except (OSError, TextRefused):
         return ()
     return () if found is None else tuple(filter(str.isprintable, found.disks))
+
+
+def given_disks(environment: dict[str, str]) -> tuple[str, ...]:
+    """The disks for a device that names none: those of the agents' environment, or else of this machine's file."""
+    return disks_in(environment.get(SBD_DEVICE, "")) or default_disks()
+
+
+def told_disks(parameter: str | None, environment: dict[str, str], stdin: str) -> tuple[dict[str, str], str]:
+    """A fencing agent's environment and input, with SBD_DEVICE, and with the disks in the parameter that lacks them.
+
+    fence_sbd reads the variable only in newer releases, and the plug-in reads only the file of its own distribution.
+    """
+    disks = () if parameter is None else given_disks(environment)
+    if not disks:
+        return environment, stdin
+    environment = environment | {SBD_DEVICE: ";".join(disks)}
+    if not parameter:
+        return environment, stdin
+    if stdin:
+        return environment, f"{stdin}{parameter}={disks_text(parameter, disks)}\n"
+    return environment | {parameter: disks_text(parameter, disks)}, stdin
 
 
 def parse_sbd_file(data: bytes, path: str = "") -> SbdFile:

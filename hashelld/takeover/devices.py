@@ -19,13 +19,13 @@ from typing import Final, TypeGuard
 
 import msgspec
 
-from hashelld.agents.fence import can_do, does_fence, tells_status
+from hashelld.agents.fence import can_do, completed, does_fence, tells_status, timeout_of
 from hashelld.agents.outlet import host_map
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device
 from hashelld.model.abilities import Abilities
-from hashelld.model.device import ASKS_CLUSTER, FENCING_DEVICE, PROVIDES, disks_parameter, is_unfencing
+from hashelld.model.device import FENCING_DEVICE, PROVIDES, disks_parameter, is_unfencing
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.number import saturated
@@ -38,7 +38,6 @@ from hashelld.takeover.topology import chosen_levels
 TRIES_DEFAULT: Final = 2
 TRIES_MAX: Final = 100
 AT_ONCE_DEFAULT: Final = 1
-MAP_PATH: Final = "corosync_cmap_path"
 _ANY: Final = Caller()
 
 
@@ -86,7 +85,7 @@ class Device(msgspec.Struct, frozen=True, kw_only=True):
 
     def timeout_ms(self, operation: str) -> Millis:
         """The timeout of one attempt at an operation."""
-        return parse_duration(self.parameters.get(f"pcmk_{operation}_timeout", "")) or self.timeout_default_ms
+        return timeout_of(self.parameters, operation, self.timeout_default_ms)
 
     def tries(self, operation: str) -> int:
         """How often an operation is attempted."""
@@ -281,10 +280,7 @@ def _device(
     *,
     is_fabric: bool,
 ) -> Device:
-    if abilities.argument == "port":  # An old agent, which does not know the name `plug`.
-        parameters = {"pcmk_host_argument": "port", **parameters}
-    if MAP_PATH in abilities.parameters:
-        parameters = {ASKS_CLUSTER: MAP_PATH, **parameters}
+    parameters = completed(abilities, parameters)
     base = _delay(parameters.get("pcmk_delay_base", "0"), target)
     return Device(
         id=resource,

@@ -141,3 +141,31 @@ def test_an_init_script_that_finds_a_dead_process_is_stopped(tmp_path: Path):
         seen.append((ended.returncode, interpret(wanted, ended.returncode, ended.stdout, ended.stderr)[0]))
         (tmp_path / "nginx.pid").write_text("4194303\n")
     assert seen == [(3, 7), (1, 7)]
+
+
+LIMITS = """import sys
+sys.path.append("/usr/share/fence")
+from fencing import check_input, process_input
+names = ["no_password"]
+options = check_input(names, process_input(names))
+print(*(options[f"--{name}-timeout"] for name in ("login", "shell", "power")))
+"""
+
+
+@pytest.mark.needs("fence_dummy")
+@pytest.mark.parametrize(
+    ("name", "parameters", "limits"),
+    [
+        ("fence_pve", {}, "0 0 0"),
+        ("fence_pve", {"power_timeout": "40"}, "0 0 40"),
+        ("fence_pve", {"login-timeout": "9", "shell_timeout": "8"}, "9 8 0"),
+        ("fence_pve", {"disable_timeout": "false"}, "5 3 20"),
+        ("fence_pve", {"disable_timeout": "false", "power_timeout": "40"}, "5 3 40"),
+        ("fence_pve", {"disable_timeout": "true", "power_timeout": "40"}, "0 0 0"),
+        ("fence_sbd", {}, "0 0 0"),
+        ("fence_sbd", {"power_timeout": "5"}, "0 0 0"),
+    ],
+)
+def test_the_library_of_fence_agents_keeps_only_configured_timeouts(name, parameters, limits):
+    called = listing(agent(f"stonith:{name}"), parameters | {"pcmk_list_action": "monitor"}, NODE, Around(), 60_000)
+    assert execute(msgspec.structs.replace(called, argv=("/usr/bin/python3", "-c", LIMITS))).stdout.strip() == limits

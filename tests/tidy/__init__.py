@@ -8,6 +8,7 @@ In the daemon and the library that both programs share:
 - Ask about a resource: is it promotable, what contains it: `hashelld/cib/resources.py`
 - Ask what a resource needs or what needs it; open sets, tags and templates: `hashelld/cib/relations.py`
 - Ask which nodes can be fenced, and by what: `hashelld/takeover/coverage.py`
+- Call a fencing agent: `hashelld/agents/fence.py`; the shell through `hashell/client/device_calls.py`
 - A regular expression that a user wrote: `hashelld/model/regex/matching.py`
 - Check a name: `hashelld/model/names.py`
 - Refuse something in every commit, whatever way it came: `hashelld/cib/verify/admission.py`

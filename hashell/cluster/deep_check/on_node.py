@@ -15,9 +15,9 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.client.agent_folders import CONFIG
-from hashell.client.agents import FENCE, OWN_PROVIDER, InstalledAgents, Places, SurroundingsByHand
-from hashell.client.device_calls import passed_to
-from hashell.client.port import AgentCall, Ended
+from hashell.client.agents import FENCE, OWN_PROVIDER, InstalledAgents, Places
+from hashell.client.device_calls import SurroundingsByHand, call_of
+from hashell.client.port import Ended
 from hashell.client.programs import LocalPrograms
 from hashell.client.secret_files import KEPT_BY_PACEMAKER, PACEMAKERS_SECRETS, secret_flaw, secrets_dir
 from hashell.cluster.deep_check.local_files import LocalFiles, files_of_unit
@@ -29,9 +29,10 @@ from hashell.errors import Refused
 from hashell.files import read_bytes
 from hashelld.agents import fence, ocf
 from hashelld.agents.classes import last_words
-from hashelld.agents.kinds import BASE_ENVIRONMENT, AgentRefused, Invocation, Surroundings
+from hashelld.agents.kinds import AgentRefused, Invocation, Surroundings
 from hashelld.config.file import load, to_settings
 from hashelld.config.problems import ConfigError
+from hashelld.model.device import told_to_device
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_ERR_UNIMPLEMENTED
 from hashelld.model.ids import NodeId
@@ -137,12 +138,10 @@ class NodeCheck:
         if called is None:
             return TaskResult(validation=Validation.UNIMPLEMENTED)
         limit_s = max(1, called.timeout_ms / 1000)
-        call = AgentCall(
+        call = replace(
+            call_of(called),
             # `timeout` also ends the processes that the agent has started.
             command=("/usr/bin/timeout", "-k", str(KILL_AFTER_S), str(limit_s), *called.argv),
-            environment=BASE_ENVIRONMENT | called.environment,
-            text=called.stdin,
-            parameters=called.parameters,
             timeout_s=limit_s + 2 * KILL_AFTER_S,
         )
         return self._result(task, LocalPrograms(self._secrets_of(task)).run_agent(call))
@@ -160,7 +159,7 @@ class NodeCheck:
         if metadata is None:
             raise AgentRefused(f"{program} -o metadata fails")
         # Without the parameters for the fencer, nothing can replace the action.
-        passed = passed_to(agent, action.parameters)
+        passed = told_to_device(action.parameters)
         called = fence.fencing(agent, passed, VALIDATE, _NO_TARGET, _NO_TARGET, node, self._around, action.timeout_ms)
         return replace(called, argv=(program,)) if is_offered else None
 

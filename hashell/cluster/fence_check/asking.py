@@ -7,17 +7,17 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.client.device_calls import HARMLESS, passed_to
+from hashell.client.device_calls import DeviceCaller
 from hashell.client.port import Ended, Programs
 from hashell.client.secret_files import KEPT_BY_PACEMAKER, PACEMAKERS_SECRETS
 from hashell.configuration.agents import cause_of
-from hashell.configuration.outlets import call_of
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashell.outcomes.fencing import PowerState
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON
 from hashelld.agents.outlet import listed_in
-from hashelld.model.device import ASKS_CLUSTER, disks_in, disks_parameter
+from hashelld.config.sbd_file import given_disks
+from hashelld.model.device import disks_in, disks_parameter
 from hashelld.takeover.devices import Device
 from hashelld.takeover.hosts import Check
 
@@ -30,14 +30,12 @@ Said = tuple[PowerState, str]
 
 
 class Asker:
-    """One device, which is asked about one node after the other: many take only one login at a time.
+    """One device, which is asked about one node after the other: many take only one login at a time."""
 
-    `cluster_map` is hashelld's replacement for corosync-cmapctl; empty on Pacemaker.
-    """
-
-    def __init__(self, programs: Programs, cluster_map: str) -> None:
+    def __init__(self, programs: Programs, caller: DeviceCaller, *, is_pacemaker: bool) -> None:
         self._programs = programs
-        self._cluster_map = cluster_map
+        self._caller = caller
+        self._is_pacemaker = is_pacemaker
         self.lost_disks: dict[str, tuple[str, ...]] = {}
         """For each node, the SBD disks without which the device has answered."""
         self._of_device: dict[str, Ended] = {}
@@ -62,17 +60,22 @@ class Asker:
                 return PowerState.NOT_ITS_NODE, f"its list does not have {device.plug}"
             is_open = names is None
         said = self._state(device, node, is_open=is_open)
-        is_used_anyway = said[0] is PowerState.FAILED and not is_open and self._cluster_map and self._silence is None
+        is_used_anyway = said[0] is PowerState.FAILED and not (is_open or self._is_pacemaker) and self._silence is None
         return (self._by_most_disks(device, node) or said) if is_used_anyway else said
 
     def _by_most_disks(self, device: Device, node: str) -> Said | None:
         """The agents of SBD fail a question if one disk is lost, but a pill needs only most of them. So ask each."""
         name = disks_parameter(device.agent.type, device.parameters)
-        disks = disks_in(passed_to(device.agent, device.parameters).get(name, ""))
+        if not name:
+            return None
+        disks = disks_in(device.parameters.get(name, "")) or given_disks(self._caller.around.environment)
         if len(disks) < 3:
             return None
         singles = {disk: replace(device, parameters=device.parameters | {name: disk}, checks=()) for disk in disks}
-        states = {disk: Asker(self._programs, self._cluster_map).ask(one, node)[0] for disk, one in singles.items()}
+        states = {
+            disk: Asker(self._programs, self._caller, is_pacemaker=False).ask(one, node)[0]
+            for disk, one in singles.items()
+        }
         lost = [disk for disk, state in states.items() if state is PowerState.FAILED]
         answers = set(states.values()) - {PowerState.FAILED}
         if not lost or 2 * len(lost) >= len(disks) or len(answers) > 1:
@@ -102,25 +105,14 @@ class Asker:
             return self._of_device[action]
         if self._silence is not None:
             return self._silence
-        verb = device.parameters.get(f"pcmk_{action}_action", action)
-        if verb not in HARMLESS:
-            raise Refused(f"pcmk_{action}_action={verb} might switch a node")
-        call = call_of(device.agent, self._parameters(device), action, node)
-        if call.text and not call.text.startswith(f"action={verb}\n"):
-            raise Refused("pcmk_host_argument replaces the action, which might switch a node")
-        ended = self._programs.run_agent(replace(call, timeout_s=device.timeout_ms(action) / 1000))
+        parameters = _with_pacemakers_secrets(device.id, device.parameters) if self._is_pacemaker else device.parameters
+        call = self._caller.check(device.agent, parameters, action, node, device.timeout_ms(action))
+        ended = self._programs.run_agent(call)
         if ended.code is None:
             self._silence = ended
         elif action != "status":
             self._of_device[action] = ended
         return ended
-
-    def _parameters(self, device: Device) -> dict[str, str]:
-        """The parameters as the cluster's fencer completes them."""
-        if not self._cluster_map:
-            return _with_pacemakers_secrets(device.id, device.parameters)
-        asking = device.parameters.get(ASKS_CLUSTER)
-        return ({asking: self._cluster_map} if asking else {}) | device.parameters
 
 
 def _with_pacemakers_secrets(device: str, parameters: Mapping[str, str]) -> dict[str, str]:

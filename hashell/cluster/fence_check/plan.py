@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 from msgspec.structs import replace
 
+from hashelld.agents.fence import completed
 from hashelld.cib.document import Cib
 from hashelld.model.abilities import Abilities
 from hashelld.model.ids import NodeId
@@ -66,11 +67,10 @@ class FenceCheckPlan:
         """Pacemaker's status does not tell what agents can do."""
         abilities = self._abilities(device.agent)
         reach = reach_of(device.agent, abilities, device.parameters, target)
-        argument = {"pcmk_host_argument": "port"} if abilities.argument == "port" else {}
         return replace(
             device,
             abilities=abilities,
-            parameters=argument | device.parameters,
+            parameters=completed(abilities, device.parameters),
             checks=() if reach is None else reach.checks,
             is_fabric=device.is_fabric or abilities.is_fabric,
         )

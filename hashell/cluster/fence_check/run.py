@@ -9,7 +9,6 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster import config_files
 from hashell.cluster.fence_check import verdict
 from hashell.cluster.fence_check.asking import ACTIONS, Asker
 from hashell.cluster.fence_check.last import last_fenced
@@ -23,8 +22,6 @@ from hashell.errors import Refused, Usage
 from hashell.outcomes import CRITICAL, NOTE, WARNING, FencingHealth, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashell.session.session import Session
-from hashelld.agents.shims import CLUSTER_MAP
-from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.abilities import Abilities, abilities_of
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
@@ -130,13 +127,12 @@ class _Questioning:
 
     def __init__(self, session: Session, plan: FenceCheckPlan) -> None:
         machines = machines_of(session)
-        self._progress, self._programs = session.progress, session.probes
+        self._progress = session.progress
         self._own = session.status().node
         self._questions = plan.questions
         limit_ms = max(map(_limit_ms, self._questions.values()), default=0)
         self._runner, self._limit_s = machines.runner(), READ_S + limit_ms / 1000
-        state = config_files.tables_in(machines.toml()).get("node", {}).get("state", SYSTEM_STATE)
-        self._cluster_map = "" if plan.is_pacemaker else f"{state}/shims/{CLUSTER_MAP}"
+        self._asker = partial(Asker, session.probes, machines.device_caller(), is_pacemaker=plan.is_pacemaker)
         self._script = _ASK_DEVICES.given(cluster="pacemaker" if plan.is_pacemaker else "hashelld")
         self._is_over = threading.Event()
 
@@ -174,7 +170,7 @@ class _Questioning:
         return [partial(self._here, questions) for questions in _by_device(self._questions[node])]
 
     def _here(self, questions: Sequence[Question]) -> _Heard:
-        asker, answers = Asker(self._programs, self._cluster_map), []
+        asker, answers = self._asker(), []
         for node, device in questions:
             if not self._is_over.is_set():
                 state, reason = asker.ask(device, node)

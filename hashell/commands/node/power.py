@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
+from hashell.client.device_calls import DeviceCaller
+from hashell.cluster.machines import machines_of
 from hashell.configuration.outlets import devices_for, switch
 from hashell.errors import NoSuch, Refused
 from hashell.grammar.kinds import Kind, NodeRef, choice
@@ -55,7 +57,8 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     unknown = next((name for name in devices if name not in known), None)
     if unknown is not None:
         raise NoSuch(f"'{unknown}' is not a fencing device that is in use.")
-    chosen = devices or _chosen(session, cib, node, action)
+    caller = machines_of(session).device_caller()
+    chosen = devices or _chosen(session, caller, cib, node, action)
     named = " ".join(chosen)
     if action == "off":
         _refuse_unread_pills(session, cib, node, chosen)
@@ -66,7 +69,8 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
         )
     else:
         session.intend(f"ask {named} about {node} ({action})" if action in _ASKS else f"switch {node} on with {named}")
-    answers = [switch(session, cib, device, action, node) for device in chosen]
+    with session.progress.waiting(f"waiting for {named}"):
+        answers = [switch(session, caller, cib, device, action, node) for device in chosen]
     failed = [f"{answer.device}: {answer.reason}" for answer in answers if answer.reason]
     if failed:
         raise Refused("\n".join(failed))
@@ -80,9 +84,9 @@ def _refuse_unread_pills(session: Session, cib: Cib, node: str, chosen: tuple[st
         raise Refused(f"{pills[0]} cannot switch {node} off: {why}. Start sbd there, or name another device.")
 
 
-def _chosen(session: Session, cib: Cib, node: str, action: str) -> tuple[str, ...]:
+def _chosen(session: Session, caller: DeviceCaller, cib: Cib, node: str, action: str) -> tuple[str, ...]:
     """The devices for a node. If nothing tells which they are, all are asked, but none switches anything."""
-    found, unsure = devices_for(session, cib, node)
+    found, unsure = devices_for(session, caller, cib, node)
     if not found and not unsure:
         raise Refused(f"No fencing device is for {node}.")
     if not found and len(unsure) > 1 and action not in _ASKS:

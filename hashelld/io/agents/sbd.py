@@ -19,12 +19,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.config.reading import text_in
-from hashelld.config.sbd_file import default_disks
+from hashelld.config.sbd_file import default_disks, told_disks
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import SbdSeen
 from hashelld.io.calls import LastKnown
 from hashelld.io.journal import ProcessStat, read_stat
-from hashelld.model.device import SBD_DEVICE, disks_in, disks_text
 
 
 _INQUISITOR: Final = "sbd: inquisitor"
@@ -124,15 +123,6 @@ def _slot_name(disk: str, slot: int) -> str:
 
 
 def with_disks(effect: RunAgent) -> RunAgent:
-    """A fencing agent gets SBD_DEVICE. A pill device without disks gets them as its parameter, too.
-
-    fence_sbd reads the variable only in newer releases, and the plug-in reads only the file of its own distribution.
-    """
-    name = effect.disks_parameter
-    disks = () if name is None else disks_in(effect.environment.get(SBD_DEVICE, "")) or default_disks()
-    if not disks:
-        return effect
-    environment = effect.environment | {SBD_DEVICE: ";".join(disks)}
-    if name and effect.stdin:
-        return replace(effect, environment=environment, stdin=f"{effect.stdin}{name}={disks_text(name, disks)}\n")
-    return replace(effect, environment=environment | ({name: disks_text(name, disks)} if name else {}))
+    """A fencing agent is told the disks of sbd."""
+    environment, stdin = told_disks(effect.disks_parameter, effect.environment, effect.stdin)
+    return replace(effect, environment=environment, stdin=stdin)

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import msgspec
 
-from hashell.client.agents import Places, SurroundingsByHand
+from hashell.client.agents import Places
+from hashell.client.device_calls import SurroundingsByHand
 from hashell.cluster.deep_check.messages import NodeReport, NodeRequest
 from hashell.cluster.deep_check.on_node import NodeCheck
 from hashell.cluster.deep_check.plan import DeepCheckPlan
