@@ -70,6 +70,7 @@ PACKAGES = {
     "promtool": "prometheus",
     "prometheus": "prometheus",
     "openssl": "openssl",
+    "update-ca-certificates": "ca-certificates",
     "chromium": "chromium",
     "/usr/share/pacemaker/*": "pacemaker-common",
     "/usr/lib/stonith/*": "cluster-glue",
