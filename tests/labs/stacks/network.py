@@ -36,7 +36,8 @@ class DividedNetwork(Network):
     def _build(self) -> None:
         super()._build()
         for side in SIDES:
-            ip(self.switch, f"link add {side} up type bridge forward_delay 0 mcast_snooping 0")
+            # With ARP, it would answer for the addresses of br0, with a MAC address that goes when a host does.
+            ip(self.switch, f"link add {side} arp off up type bridge forward_delay 0 mcast_snooping 0")
             ip(self.switch, f"link add to-{side} type veth peer from-{side}")
             ip(self.switch, f"link set from-{side} master {side} up")
             ip(self.switch, f"link set to-{side} master br0 up")
