@@ -27,6 +27,7 @@ from hashelld.model.score import Score, parse_score
 
 
 FENCING: Final = "stonith-enabled"
+FENCING_ACTION: Final = "stonith-action"
 FENCING_TIMEOUT: Final = "stonith-timeout"
 RECHECK: Final = "cluster-recheck-interval"
 MAINTENANCE: Final = "maintenance-mode"
@@ -45,7 +46,7 @@ WRITTEN_BY_CLUSTER: Final = frozenset({INFRASTRUCTURE, CLUSTER_NAME, DC_VERSION,
 READ_WITHOUT_RULES: Final = frozenset(
     {
         *(FENCING, MAINTENANCE, NO_QUORUM_POLICY, WATCHDOG_TIMEOUT, ACLS, "transition-delay", "fence-reaction"),
-        *("stonith-action", FENCING_TIMEOUT, "stonith-max-attempts", "concurrent-fencing", "priority-fencing-delay"),
+        *(FENCING_ACTION, FENCING_TIMEOUT, "stonith-max-attempts", "concurrent-fencing", "priority-fencing-delay"),
     }
 )
 """The properties that daemons read through `properties`, where no rule is evaluated."""
@@ -220,7 +221,7 @@ def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
         no_quorum=NoQuorum.SUICIDE if policy == "fence" else NoQuorum(policy),
         no_quorum_policy=policy,
         has_fencing=_flag(values, FENCING),
-        fence_operation="reboot" if _word(values, "stonith-action") == "reboot" else "off",
+        fence_operation="reboot" if _word(values, FENCING_ACTION) == "reboot" else "off",
         fencing_timeout_ms=_span_ms(values, FENCING_TIMEOUT) or _span_ms(Values({}), FENCING_TIMEOUT),
         fencing_attempts=max(1, _count(values, "stonith-max-attempts")),
         is_fencing_concurrent=_flag(values, "concurrent-fencing"),

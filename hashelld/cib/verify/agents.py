@@ -42,8 +42,8 @@ MetadataOf = Callable[[Agent], Metadata | None]
 _WITH_PARAMETERS: Final = frozenset({"ocf", "stonith"})
 _FILLED_IN: Final = frozenset({"action", "option", "plug", "port", "nodename"})
 """Parameters of fencing agents that the cluster sets for every call."""
-_FENCE_ACTIONS: Final = frozenset({"action", "pcmk_reboot_action", "pcmk_off_action", "pcmk_on_action"})
-"""Parameters whose value is an action of the fencing agent."""
+_FENCE_ACTIONS: Final = {f"pcmk_{name}_action": name for name in ("reboot", "off", "on", "list", "status", "monitor")}
+"""Parameters whose value is an action of the fencing agent, with the operation that it replaces."""
 _ANYWHERE: Final = frozenset({"OCF_CHECK_LEVEL", "trace_ra", "trace_file", "trace_dir", "provides", "stonith-timeout"})
 _OF_OPERATIONS: Final = frozenset({"depth"})
 """Agents give this with the actions in their meta-data, from where guides have copied it."""
@@ -202,11 +202,23 @@ def _check_fence_actions(primitive: Primitive | Template, agent: Agent, metadata
     """The meta-data of some agents, such as the plugins of cluster-glue, lists no action that fences at all."""
     known = [action.name for action in metadata.actions]
     fencing = [name for name in ("off", "reboot") if name in known]
+    if not fencing:
+        return
+    unlisted = ("metadata", "meta-data", *(() if "reboot" in known else ("enable", "disable")))
     for pair in pairs_of(primitive.params):
-        if fencing and pair.name in _FENCE_ACTIONS and pair.value and pair.value.lower() not in known:
-            message = f"{primitive.id}: {pair.name}={pair.value}, but {agent.type} has no such action"
-            hint = f"it fences with {listed(fencing, 'or')}"
-            yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, pair.value, hint)
+        value, operation = (pair.value or "").lower(), _FENCE_ACTIONS.get(pair.name)
+        if not value or value in (*known, *unlisted) or (operation, value) == ("status", "none"):
+            continue
+        message = f"{primitive.id}: {pair.name}={pair.value}, but {agent.type} has no such action"
+        if operation is not None:
+            message += f", so each {operation} fails"
+            is_fencing = operation in ("off", "reboot")
+            hint = f"it fences with {listed(fencing, 'or')}" if is_fencing else f"it has {listed(known)}"
+        elif pair.name == "action":
+            hint = "remove it: the cluster chooses the action"
+        else:
+            continue
+        yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, pair.value or "", hint)
 
 
 def _check_missing(

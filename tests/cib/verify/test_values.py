@@ -47,7 +47,7 @@ def test_a_boolean_takes_the_values_that_its_description_lists_beside_true_and_f
     [
         ("port=80x", ["'x' is not a unit of time or size"]),
         *((f"port={value}", []) for value in ("80", "-1", "20s", "500ms", "2min", "1h", "4G", "64KiB")),
-        ("action=reboot", ["it fences with off"]),
+        ("action=reboot", ["remove it: the cluster chooses the action"]),
         ("pcmk_off_action=of", ["it fences with off"]),
         ("action=off", []),
         ("pcmk_reboot_action=off", []),
