@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from typing import NoReturn
 
-from hashell.client.port import AgentCall, Ended, Programs
+from hashell.client.port import AgentCall, Ended, Endpoint, Programs
 from hashelld.model.resource import Agent
 
 
@@ -43,6 +43,10 @@ class HeldPrograms:
     def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
         """Which of these host names have no address on this machine."""
         return self._programs.unresolved(names)
+
+    def endpoint_flaw(self, endpoint: Endpoint) -> str:
+        """Why no login can begin at a device; empty if one can."""
+        return self._programs.endpoint_flaw(endpoint)
 
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used here."""

@@ -54,7 +54,7 @@ def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: fl
             if isinstance(error, TooLong)
             else f"did not finish within {timeout_s:g} s"
         )
-        return Ended(code=None, err=f"{name} {why}")
+        return Ended(code=None, err=f"{name} {why}", is_late=not isinstance(error, TooLong))
     return Ended(code=code, out=printed[0], err=printed[1])
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from enum import Enum
 from typing import Protocol
 
 import msgspec
@@ -109,6 +110,8 @@ class Ended(msgspec.Struct, frozen=True, kw_only=True):
     code: int | None
     out: str = ""
     err: str = ""
+    is_late: bool = False
+    """It was killed because it took too long."""
 
 
 class AgentCall(msgspec.Struct, frozen=True, kw_only=True):
@@ -123,6 +126,26 @@ class AgentCall(msgspec.Struct, frozen=True, kw_only=True):
     timeout_s: float = 60.0
 
 
+class Transport(Enum):
+    """How a device is reached. TLS includes the check of its certificate."""
+
+    TCP = "tcp"
+    TLS = "tls"
+    SSH = "ssh"
+    IPMI = "ipmi"
+
+
+class Endpoint(msgspec.Struct, frozen=True):
+    """Where a fencing agent logs in."""
+
+    host: str
+    port: int
+    transport: Transport
+
+    def __str__(self) -> str:
+        return f"{self.host} port {self.port}"
+
+
 class Programs(Protocol):
     """Runs other programs as the user of the shell, and kills processes. Its methods never raise."""
 
@@ -131,6 +154,9 @@ class Programs(Protocol):
 
     def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
         """Which of these host names have no address on this machine."""
+
+    def endpoint_flaw(self, endpoint: Endpoint) -> str:
+        """Why no login can begin at a device; empty if one can."""
 
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used here; empty if it can, or if this user may not read it."""

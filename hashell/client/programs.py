@@ -10,7 +10,7 @@ from typing import Final
 
 from hashell.client.agents import InstalledAgents
 from hashell.client.output import output_of
-from hashell.client.port import AgentCall, Ended
+from hashell.client.port import AgentCall, Ended, Endpoint
 from hashell.client.processes import kill, processes_of
 from hashell.client.secret_files import keep_secret, read_secret, secret_flaw
 from hashelld.agents.classes import interpret
@@ -52,7 +52,7 @@ class LocalPrograms:
         ended = self.run(call.command, text=meant.stdin, environment=meant.environment, timeout_s=call.timeout_s)
         out, err = meant.without_secrets(ended.out, is_data=ended.code == 0), meant.without_secrets(ended.err)
         if call.action is None or ended.code is None:
-            return Ended(code=ended.code, out=out, err=err)
+            return Ended(code=ended.code, out=out, err=err, is_late=ended.is_late)
         code, reason = interpret(call.action, ended.code, out, err, os.path.exists)
         return Ended(code=code, out=out, err=reason)
 
@@ -68,6 +68,12 @@ class LocalPrograms:
             if monotonic() >= end:
                 break
         return tuple(found)
+
+    def endpoint_flaw(self, endpoint: Endpoint) -> str:
+        """Why no login can begin at a device; empty if one can."""
+        from hashell.client.endpoints import endpoint_flaw
+
+        return endpoint_flaw(endpoint)
 
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used on this machine; else empty."""

@@ -10,7 +10,7 @@ from hashell.client.port import Ended
 from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
 from hashell.session.session import Session
-from hashelld.agents.fence_errors import cause_in
+from hashelld.agents.fence_errors import cause_in, device_cause
 from hashelld.agents.ocf import REASON_PREFIX
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, template_of
@@ -106,9 +106,11 @@ def perform(
     if call is None:
         raise Refused(f"{agent} cannot be run by hand on this machine.")
     ended = (session.probes if operation in CHECKS else session.programs).run_agent(call)
-    return ended.code, cause_of(ended)
+    return ended.code, cause_of(agent, ended)
 
 
-def cause_of(ended: Ended) -> str:
-    """The line in which a program says what is wrong."""
+def cause_of(agent: Agent, ended: Ended) -> str:
+    """The line in which an agent says what is wrong."""
+    if agent.standard == "stonith":
+        return device_cause(agent.type, ended.out, ended.err)
     return cause_in(ended.out, ended.err).removeprefix(REASON_PREFIX)

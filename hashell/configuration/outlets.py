@@ -17,6 +17,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import fencing_devices
 from hashelld.model.abilities import abilities_of
+from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
 
 
@@ -54,15 +55,15 @@ def switch(session: Session, caller: DeviceCaller, cib: Cib, device: str, action
     if action == "status" and not found.agent.type.startswith("fence_"):
         raise Refused(f"{found.agent} cannot report the state of a node: use monitor to check the device itself.")
     ended = session.programs.run_agent(_call(session, caller, cib, found, action, node))
-    return Answered(device, *_read(action, ended))
+    return Answered(device, *_read(found.agent, action, ended))
 
 
-def _read(action: str, ended: Ended) -> tuple[str, str]:
+def _read(agent: Agent, action: str, ended: Ended) -> tuple[str, str]:
     if action == "status" and ended.code in _STATES:
         return _STATES[ended.code], ""
     if ended.code == 0:
         return ("working" if action == "monitor" else action), ""
-    return "", cause_of(ended) or f"the agent ended with {ended.code}"
+    return "", cause_of(agent, ended) or f"the agent ended with {ended.code}"
 
 
 def _configured(cib: Cib, name: str) -> Configured:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NoReturn
 
-from hashell.client.port import AgentCall, Client, Ended
+from hashell.client.port import AgentCall, Client, Ended, Endpoint
 from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
 from hashell.grammar.scope import AgentSource
@@ -36,6 +36,10 @@ class NoPrograms:
     def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
         """Which of these host names have no address on this machine."""
         return LocalPrograms().unresolved(names)
+
+    def endpoint_flaw(self, endpoint: Endpoint) -> str:
+        """Refused."""
+        self._refuse()
 
     def secret_flaw(self, name: str) -> str:
         """Not known here: the secrets of the nodes count."""

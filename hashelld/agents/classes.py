@@ -60,8 +60,9 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str, exists: Exists 
 
 def last_words(action: Action, stdout: str, stderr: str) -> str:
     """The part of an agent's output that may say why it has failed."""
-    is_device = action.agent is not None and action.agent.standard == "stonith"
-    return fence.reason_of(stdout, stderr) if is_device else ocf.last_words(stdout, stderr)
+    if action.agent is not None and action.agent.standard == "stonith":
+        return fence.reason_of(action.agent, stdout, stderr)
+    return ocf.last_words(stdout, stderr)
 
 
 def refusal_of(action: Action, rc: int | None, stdout: str, stderr: str, exists: Exists) -> tuple[int, str] | None:

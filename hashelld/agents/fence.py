@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.fence_errors import cause_in
+from hashelld.agents.fence_errors import device_cause
 from hashelld.agents.kinds import (
     SYSTEM_PATH,
     AgentRefused,
@@ -150,14 +150,15 @@ def verb_of(parameters: Mapping[str, str], operation: str) -> str:
 
 def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, str]:
     """0 means success; standard error is then ignored."""
+    assert action.agent is not None, action.label
     if rc == 0:
         return OCF_OK, ""
-    return OCF_ERR_GENERIC, reason_of(stdout, stderr) or f"{action.agent} returned {rc}"
+    return OCF_ERR_GENERIC, reason_of(action.agent, stdout, stderr) or f"{action.agent} returned {rc}"
 
 
-def reason_of(stdout: str, stderr: str) -> str:
+def reason_of(agent: Agent, stdout: str, stderr: str) -> str:
     """The line with the cause, fit to be shown."""
-    return tail(cause_in(stdout, stderr))
+    return tail(device_cause(agent.type, stdout, stderr))
 
 
 def fencing(

@@ -1,10 +1,16 @@
-"""Finds the cause of a failure in the output of a fencing agent, which also has usage, warnings and log lines."""
+"""Finds the cause of a failure in the output of a fencing agent, which also has usage, warnings and log lines.
+
+The library of fence-agents ends with one of a few messages, each for several causes. It tells more only with `verbose`,
+which is never added: that writes passwords and session keys to the system's log.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
 from typing import Final
+
+from hashelld.model.abilities import ASSUMED, is_for_one_machine
 
 
 _LOGGED: Final = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d+ (?:([A-Z]+): )?|([A-Z]+):root:")
@@ -16,6 +22,39 @@ _NO_CAUSE: Final = re.compile(
 )
 """Begins a passage that goes on as long as the lines are indented."""
 _VAGUE: Final = re.compile(r"(Operation|validate-all) failed\s*\Z|Parse error: Ignoring ")
+
+_NO_LOGIN: Final = "Unable to connect/login to fencing device"
+_NO_STATE: Final = "Failed: Unable to obtain correct plug status or plug is not available"
+_GENERAL: Final = frozenset({_NO_LOGIN, _NO_STATE, "Connection lost", "Connection timed out"})
+_NOT_IN_ANSWER: Final = re.compile(r"KeyError: ('[^-].*')")
+"""The agent has taken an error for the data that it asked for. A key with a hyphen is one of its own options."""
+
+
+def device_cause(agent_type: str, stdout: str, stderr: str) -> str:
+    """Like `cause_in`, but a message that would mislead is replaced with what it can mean."""
+    cause = cause_in(stdout, stderr)
+    if cause in _GENERAL:
+        details = [text for text, is_error in _lines(stderr) if is_error and text not in _GENERAL]
+        if details:
+            return f"{cause}: {details[-1]}"
+    if cause == _NO_STATE and _is_board(agent_type):
+        return "the board refuses the user or password, or does not answer"
+    if missing := _NOT_IN_ANSWER.fullmatch(cause):
+        guess = "refuse the user or password" if _is_board(agent_type) else "refuse the login, or not know the plug"
+        return f"the answer of the device lacks {missing[1]}: it may {guess}"
+    return cause
+
+
+def fails_at_login(agent_type: str, stdout: str, stderr: str) -> bool:
+    """Has the agent got no further than the login? It may not even have reached the device."""
+    cause = cause_in(stdout, stderr)
+    has_no_data = cause == _NO_STATE or _NOT_IN_ANSWER.fullmatch(cause) is not None
+    return cause == _NO_LOGIN or (has_no_data and _is_board(agent_type))
+
+
+def _is_board(agent_type: str) -> bool:
+    """A board has no plug that could be wrong."""
+    return is_for_one_machine(agent_type, ASSUMED, {})
 
 
 def cause_in(stdout: str, stderr: str) -> str:

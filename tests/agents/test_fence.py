@@ -155,6 +155,23 @@ def test_a_warning_is_not_the_reason_of_a_timeout(said, told):
     assert result_of_agent(began, 0, ended, lambda _: True).reason == f"timed out after 7s{told}"
 
 
+NO_STATE = "Failed: Unable to obtain correct plug status or plug is not available"
+
+
+@pytest.mark.parametrize(
+    ("name", "stderr", "reason"),
+    [
+        ("fence_ilo4", NO_STATE, "the board refuses the user or password, or does not answer"),
+        ("fence_pve", NO_STATE, NO_STATE),
+        ("fence_x", "Bad certificate\nConnection timed out", "Connection timed out: Bad certificate"),
+        ("fence_redfish", "KeyError: 'Id'", "the answer of the device lacks 'Id': it may refuse the user or password"),
+        ("fence_redfish", "KeyError: '--ip'", "KeyError: '--ip'"),
+    ],
+)
+def test_a_general_message_is_told_with_what_it_can_mean(name, stderr, reason):
+    assert interpret(action(f"stonith:{name}"), 1, "", stderr) == (1, reason)
+
+
 def test_results():
     assert interpret(action("stonith:fence_x"), 0, "", "DeprecationWarning") == (0, "")
     assert interpret(action("stonith:fence_x"), 2, "", "Status: OFF\n") == (1, "Status: OFF")

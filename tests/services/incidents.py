@@ -65,6 +65,7 @@ WRONG_PASSWORD = (
     " pcmk_host_list=node1 op monitor interval=60s meta target-role=Stopped\n"
     "configure location apart ipmi1 -inf: node1\nresource start ipmi1\n"
 )
+LOGIN_TOLD = "the board refuses the user or password"
 FULL_DISK = f"""\
 mount -t tmpfs -o size=60m data /srv/data
 pg_createcluster {VERSION} orders -d /srv/data/orders --locale=C --start-conf=manual -o ssl=off -- --no-sync
@@ -140,12 +141,12 @@ INCIDENTS = {
         typed="resource ban shop node3\nnode standby node1 node2",
     ),
     "wrong-fencing-password": Incident(
-        SHOP, "ipmi1.*(password|log ?in|session)", "resource cleanup ipmi1|health --fencing", typed=WRONG_PASSWORD
+        SHOP, f"ipmi1.*{LOGIN_TOLD}", "resource cleanup ipmi1|health --fencing", typed=WRONG_PASSWORD
     ),
     "power-cut": Incident(SHOP, "LOST +node1", "cluster start node1", lost=("node1",)),
     "power-cut-and-wrong-password": Incident(
         SHOP,
-        "node1.*fencing.*ipmi1",
+        f"node1.*fencing.*ipmi1: {LOGIN_TOLD}",
         "node fence node1 --confirm",
         typed=WRONG_PASSWORD + "configure fencing_topology node1: ipmi1",
         lost=("node1",),

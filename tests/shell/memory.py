@@ -9,7 +9,7 @@ from hashlib import sha256
 
 from msgspec.structs import replace
 
-from hashell.client.port import AgentCall, Ended, Shadows
+from hashell.client.port import AgentCall, Ended, Endpoint, Shadows
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session.options import Options
@@ -348,6 +348,9 @@ class TestPrograms:
 
     def unresolved(self, names: Sequence[str]) -> tuple[str, ...]:
         return ()
+
+    def endpoint_flaw(self, endpoint: Endpoint) -> str:
+        return self.flaws.get(endpoint.host, "")
 
     def secret_flaw(self, name: str) -> str:
         return self.flaws.get(name, "")

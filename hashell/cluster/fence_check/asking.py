@@ -3,20 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import cached_property
 from typing import Final
 
 from msgspec.structs import replace
 
 from hashell.client.device_calls import DeviceCaller
-from hashell.client.port import Ended, Programs
+from hashell.client.port import Ended, Endpoint, Programs, Transport
 from hashell.client.secret_files import KEPT_BY_PACEMAKER, PACEMAKERS_SECRETS
 from hashell.configuration.agents import cause_of
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashell.outcomes.fencing import PowerState
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON
+from hashelld.agents.fence_errors import fails_at_login
 from hashelld.agents.outlet import listed_in
 from hashelld.config.sbd_file import given_disks
+from hashelld.model.abilities import is_for_one_machine
 from hashelld.model.device import disks_in, disks_parameter
 from hashelld.takeover.devices import Device
 from hashelld.takeover.hosts import Check
@@ -32,9 +35,12 @@ Said = tuple[PowerState, str]
 class Asker:
     """One device, which is asked about one node after the other: many take only one login at a time."""
 
-    def __init__(self, programs: Programs, caller: DeviceCaller, *, is_pacemaker: bool) -> None:
+    def __init__(
+        self, programs: Programs, caller: DeviceCaller, endpoint: Endpoint | None, *, is_pacemaker: bool
+    ) -> None:
         self._programs = programs
         self._caller = caller
+        self._endpoint = endpoint
         self._is_pacemaker = is_pacemaker
         self.lost_disks: dict[str, tuple[str, ...]] = {}
         """For each node, the SBD disks without which the device has answered."""
@@ -55,7 +61,7 @@ class Asker:
             ended = self._call(device, "list", node)
             names = listed_in(ended.out) if ended.code == 0 else None
             if names is None and not is_open:
-                return PowerState.FAILED, f"it does not list its nodes: {_why(ended)}"
+                return PowerState.FAILED, f"it does not list its nodes: {self._why(device, ended)}"
             if names is not None and device.plug.lower() not in names:
                 return PowerState.NOT_ITS_NODE, f"its list does not have {device.plug}"
             is_open = names is None
@@ -73,7 +79,7 @@ class Asker:
             return None
         singles = {disk: replace(device, parameters=device.parameters | {name: disk}, checks=()) for disk in disks}
         states = {
-            disk: Asker(self._programs, self._caller, is_pacemaker=False).ask(one, node)[0]
+            disk: Asker(self._programs, self._caller, None, is_pacemaker=False).ask(one, node)[0]
             for disk, one in singles.items()
         }
         lost = [disk for disk, state in states.items() if state is PowerState.FAILED]
@@ -92,13 +98,48 @@ class Asker:
             return (
                 (PowerState.WORKING, "it cannot report the state of a node")
                 if is_working
-                else (PowerState.FAILED, _why(ended))
+                else (PowerState.FAILED, self._why(device, ended))
             )
         ended = self._call(device, "status", node)
         if ended.code is not None and ended.code in _STATES:
             return _STATES[ended.code], ""
-        is_for_others = is_open and self._call(device, "monitor", node).code == 0
-        return PowerState.NOT_ITS_NODE if is_for_others else PowerState.FAILED, _why(ended)
+        if is_open and self._call(device, "monitor", node).code == 0:
+            return PowerState.NOT_ITS_NODE, _said(device, ended)
+        if self._fails_only_for_plug(device, node, ended):
+            return (
+                PowerState.FAILED,
+                f"it answers, but reports no state for the plug {device.plug}: {_said(device, ended)}",
+            )
+        return PowerState.FAILED, self._why(device, ended)
+
+    def _fails_only_for_plug(self, device: Device, node: str, ended: Ended) -> bool:
+        """Does the monitor work? A login that has failed is not repeated: the device might lock the account."""
+        if self._endpoint is None or is_for_one_machine(device.agent.type, device.abilities, device.parameters):
+            return False
+        if fails_at_login(device.agent.type, ended.out, ended.err) or "pcmk_monitor_action" in device.parameters:
+            return False
+        return self._call(device, "monitor", node).code == 0
+
+    def _why(self, device: Device, ended: Ended) -> str:
+        """The cause of a failure. Agents have the same words for a wrong password, address and certificate."""
+        said = _said(device, ended)
+        if self._endpoint is None:
+            return said
+        is_ssh = self._endpoint.transport is Transport.SSH
+        if fails_at_login(device.agent.type, ended.out, ended.err):
+            suspects = "the user, its password or key, and the host key" if is_ssh else "the user and the password"
+            return self._flaw or f"{self._endpoint} answers, but the login fails: check {suspects}"
+        if self._flaw:
+            return f"{self._flaw} ({said})"
+        if ended.is_late:
+            guess = ": it is slow, or refuses the password or key" if is_ssh else ""
+            return f"{said}, although {self._endpoint} answers{guess}"
+        return said
+
+    @cached_property
+    def _flaw(self) -> str:
+        assert self._endpoint is not None
+        return self._programs.endpoint_flaw(self._endpoint)
 
     def _call(self, device: Device, action: str, node: str) -> Ended:
         if action in self._of_device:
@@ -115,13 +156,13 @@ class Asker:
         return ended
 
 
+def _said(device: Device, ended: Ended) -> str:
+    return cause_of(device.agent, ended).removesuffix(".") or f"the agent ended with {ended.code}"
+
+
 def _with_pacemakers_secrets(device: str, parameters: Mapping[str, str]) -> dict[str, str]:
     """`cibsecret` keeps a value in a file on each node."""
     return {
         name: read_file(f"{PACEMAKERS_SECRETS}/{device}/{name}").rstrip() if value == KEPT_BY_PACEMAKER else value
         for name, value in parameters.items()
     }
-
-
-def _why(ended: Ended) -> str:
-    return cause_of(ended).removesuffix(".") or f"the agent ended with {ended.code}"

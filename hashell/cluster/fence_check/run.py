@@ -11,6 +11,7 @@ import msgspec
 
 from hashell.cluster.fence_check import verdict
 from hashell.cluster.fence_check.asking import ACTIONS, Asker
+from hashell.cluster.fence_check.endpoint import endpoint_of
 from hashell.cluster.fence_check.last import last_fenced
 from hashell.cluster.fence_check.plan import FenceCheckPlan, Question
 from hashell.cluster.machines import machines_of
@@ -132,7 +133,13 @@ class _Questioning:
         self._questions = plan.questions
         limit_ms = max(map(_limit_ms, self._questions.values()), default=0)
         self._runner, self._limit_s = machines.runner(), READ_S + limit_ms / 1000
-        self._asker = partial(Asker, session.probes, machines.device_caller(), is_pacemaker=plan.is_pacemaker)
+        caller = machines.device_caller()
+        self._asker = partial(Asker, session.probes, caller, is_pacemaker=plan.is_pacemaker)
+        real = () if machines.demo else configured_devices(plan.cib)
+        self._endpoints = {
+            one.id: endpoint_of(session.agents.metadata(one.agent), one.parameters, caller.around.environment)
+            for one in real
+        }
         self._script = _ASK_DEVICES.given(cluster="pacemaker" if plan.is_pacemaker else "hashelld")
         self._is_over = threading.Event()
 
@@ -170,7 +177,7 @@ class _Questioning:
         return [partial(self._here, questions) for questions in _by_device(self._questions[node])]
 
     def _here(self, questions: Sequence[Question]) -> _Heard:
-        asker, answers = self._asker(), []
+        asker, answers = self._asker(self._endpoints.get(questions[0][1].id)), []
         for node, device in questions:
             if not self._is_over.is_set():
                 state, reason = asker.ask(device, node)

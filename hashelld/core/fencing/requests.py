@@ -262,4 +262,4 @@ def why_failed(device: Device, operation: str, event: AgentEnded) -> str:
         return event.error
     if event.rc is None:
         return f"timed out after {format_duration(device.timeout_ms(operation))}"
-    return reason_of(event.stdout, event.stderr) or f"said {event.rc}"
+    return reason_of(device.agent, event.stdout, event.stderr) or f"said {event.rc}"
