@@ -7,7 +7,7 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
 - A level succeeds only if all of its devices do. An `off` or `reboot` that times out has failed.
 - When all levels have failed on a DC, they are tried again from each member in turn (`delegates`).
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
-  attempt has failed.
+  attempt has failed. After a repeated `reboot` that has timed out, the state "off" counts as a success.
 - A poison pill has failed if its target said at any time during the call that it reads none.
 - A request is for one incarnation of the target, and its result names it. If `cancel` reports a later one, an agent
   that is acting against the target is killed: it would hit a node that may be running resources again.
@@ -22,7 +22,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TypeAlias
 
-from hashelld.agents.fence import STATUS_ON, does_switch_off, has_not_waited
+from hashelld.agents.fence import STATUS_OFF, STATUS_ON, does_switch_off, has_not_waited
 from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
 from hashelld.core.effects import Effect, KillAgent, Note, RunAgent, Urgency
@@ -388,6 +388,10 @@ class Fencer:
         if request.is_killed:
             return self._stop(now, request, BACK)
         failed = self._device_failed(request, why_failed(device, step.operation, event))
+        if event.rc is None and not event.error and request.may_hang_at_power_on:
+            request.stage = Stage.VERIFYING
+            self._queue.insert(0, request)
+            return [failed]
         return [failed, *self._try_again(now, request)]
 
     def _on_status(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:
@@ -396,6 +400,8 @@ class Fencer:
         Only "on" contradicts the report. Silence does not, or a device with a broken `status` could never fence.
         """
         request.stage = Stage.ACTING
+        if request.may_hang_at_power_on:  # There was no report, so only "off" counts.
+            return self._step_done(now, request) if event.rc == STATUS_OFF else self._try_again(now, request)
         if event.rc != STATUS_ON:
             return self._step_done(now, request)
         failed = self._device_failed(request, f"reported success, but {request.target} is still on")

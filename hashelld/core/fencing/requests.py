@@ -14,7 +14,7 @@ from typing import Final, TypeAlias
 
 import msgspec
 
-from hashelld.agents.fence import fencing, listing, reason_of
+from hashelld.agents.fence import does_switch_off, fencing, listing, reason_of
 from hashelld.agents.kinds import Invocation
 from hashelld.core import effects
 from hashelld.core.effects import Note
@@ -153,6 +153,17 @@ class Request:
     def is_pill(self) -> bool:
         """Is its next agent, or the one under way, to write a poison pill?"""
         return self.stage is Stage.ACTING and self.current.operation != "on" and self.device.is_pill
+
+    @property
+    def may_hang_at_power_on(self) -> bool:
+        """Is the state asked for after a timeout? In a reboot, agents wait forever for a broken machine to start.
+
+        Not in the first request, where a silent device would hold up the next level.
+        """
+        device = self.device
+        is_reboot = self.current.operation == "reboot" and not does_switch_off(device.parameters, "reboot")
+        is_state = device.tells_status and "pcmk_status_action" not in device.parameters and not device.is_pill
+        return self.is_repeat and is_reboot and is_state
 
     @property
     def key(self) -> Key:

@@ -39,6 +39,19 @@ def test_a_target_that_is_still_on_is_fenced_again(rig):
     assert [(d.ok, d.reason) for d in rig.done] == [(False, "d1: reported success, but node3 is still on")]
 
 
+@pytest.mark.parametrize("status", [2, 0, 1, None])
+def test_a_reboot_that_times_out_again_counts_only_if_the_target_is_off(rig, status):
+    configured = cib(device("d1", pcmk_reboot_retries="1"))
+    rig.request(configured, operation="reboot")
+    rig.end(None)
+    rig.take(rig.machine.request(rig.now, configured, TARGET, FIRST, "reboot", 0, is_repeat=True))
+    rig.end(None)
+    assert rig.actions == ["reboot", "reboot", "status"]
+    rig.end(status)
+    assert [d.ok for d in rig.done] == [False, status == 2]
+    assert rig.done[1].ok or rig.done[1].reason == rig.done[0].reason
+
+
 @pytest.mark.parametrize("rc", [1, None, 3])
 def test_a_success_counts_when_the_status_is_unknown(rig, rc):
     rig.request(cib(device("d1")))
