@@ -6,6 +6,10 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
+from hashelld.model.abilities import Abilities
+from hashelld.model.device import HEURISTICS, told_to_device
+from hashelld.model.pattern import pattern
+
 
 FOR_GUESTS: Final = ("fence_xvm", "fence_virt")
 """The agents of fence-virt. They do not use the library of the others, and so read their parameters differently."""
@@ -16,6 +20,14 @@ _DYNAMIC: Final = "dynamic"
 _MAP_ENTRY: Final = re.compile(r"(?:\\.|[^\s;\\])+")
 _ESCAPED: Final = re.compile(r"\\(.)")
 _NO_LIST: Final = ("N/A", "NOTICE")
+_ADDRESS: Final = ("ip", "ipaddr", "ilo_hostname")
+_INSTEAD_OF_PLUG: Final = {"fence_openstack": "uuid", "fence_mpath": "key", "fence_scsi": "key"}
+"""With this parameter, the agent ignores the plug that it is given."""
+_WITHOUT_PLUG: Final = ("fence_dummy", "fence_kdump", "fence_legacy", "fence_scsi", "fence_watchdog", *HEURISTICS)
+"""They go by `nodename` whatever the plug is, or switch nothing."""
+_USUAL_PORTS: Final = ("22", "23", "80", "161", "443", "623")
+_MANNER: Final = pattern(r"delay|timeout|wait|retry|passw|^login|^username|^identity|verbose|debug|quiet|^ssl|^method")
+"""Parameters that say how a device is called, and not what it switches."""
 
 
 def host_map(text: str) -> dict[str, str]:
@@ -56,6 +68,42 @@ def with_target(agent_type: str, options: Mapping[str, str], target: Mapping[str
     configured = {options[name]: name for name in names if options.get(name, _DYNAMIC) != _DYNAMIC}
     kept = configured.values() if target.keys().isdisjoint(names) else ()
     return {name: value for name, value in options.items() if name not in names or name in kept} | dict(target)
+
+
+def fixed_plug(agent_type: str, abilities: Abilities, parameters: Mapping[str, str], target: str) -> str:
+    """The configured plug that the agent switches when it is called for the target; empty if it goes by the target."""
+    given = {name: value.strip() for name, value in parameters.items() if value != _DYNAMIC}
+    if overriding := given.get(_INSTEAD_OF_PLUG.get(agent_type, "")):
+        return overriding
+    is_told = bool(target_lines(agent_type, parameters, target, target).keys() - {"nodename"})
+    if is_told or agent_type in _WITHOUT_PLUG or not agent_type.startswith("fence_"):
+        return ""
+    argument, names = parameters.get("pcmk_host_argument", "plug"), target_names(agent_type)
+    if argument not in (*names, "none", "nodename"):
+        return given.get(argument, "")
+    goes_by_name = "nodename" in abilities.parameters or argument == "nodename"
+    if goes_by_name and abilities.argument != "plug" and agent_type not in FOR_GUESTS:
+        return ""  # It has no plug, so its `port` is a TCP port.
+    return next((given[name] for name in names if given.get(name)), "")
+
+
+def address_of(parameters: Mapping[str, str]) -> str:
+    """The address of a device, in lower case; empty if it has none."""
+    return max(parameters.get(name, "") for name in _ADDRESS).strip().lower()
+
+
+def selectors(agent_type: str, parameters: Mapping[str, str]) -> dict[str, str]:
+    """The parameters that may decide which machine is switched, apart from address and plug."""
+    apart = {*_ADDRESS, *target_names(agent_type), "nodename"}
+    if parameters.get("ipport") in _USUAL_PORTS:
+        apart.add("ipport")
+    told = told_to_device(parameters)
+    return {name: value for name, value in told.items() if name not in apart and not _MANNER.search(name)}
+
+
+def what_is_switched(agent_type: str, parameters: Mapping[str, str], plug: str) -> str:
+    """A text that is equal for two devices only if they switch the same machine."""
+    return repr((agent_type, address_of(parameters), plug, sorted(selectors(agent_type, parameters).items())))
 
 
 def listed_in(stdout: str) -> frozenset[str] | None:

@@ -1,7 +1,7 @@
 """Which nodes can be fenced, and by what. The answer comes from the rules by which the fencer chooses its devices.
 
 A device without a host list is asked when it is needed. Whether it knows a node is not known before, and is no alarm.
-Pacemaker differs in one point: a node calls only the devices that may run on it. hashelld calls any from any node.
+Pacemaker differs in two points: a node calls only the devices that may run on it, and a fixed plug counts for any node.
 """
 
 from __future__ import annotations
@@ -18,13 +18,23 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
 from hashelld.cib.verify.verifier import remote_nodes_of
-from hashelld.model.abilities import Abilities, is_for_one_machine
+from hashelld.model.abilities import Abilities
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed, stated
-from hashelld.takeover.devices import Level, configured_devices, levels_for, path_devices, protecting, why_unread
+from hashelld.takeover.devices import (
+    Level,
+    configured_devices,
+    levels_for,
+    owners_of,
+    path_devices,
+    protecting,
+    unclear_devices,
+    why_unread,
+)
 from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
 from hashelld.takeover.outlets import SharedOutlet, shared_outlets
+from hashelld.takeover.owners import Described, Unclear
 from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import chosen_levels
 from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum, way_out
@@ -126,6 +136,17 @@ class Coverage:
             return ()  # Hidden parameters may tell the machines apart.
         return shared_outlets((node, one) for node in self.nodes for level in self.of(node).levels for one in level)
 
+    @cached_property
+    def unclear(self) -> tuple[Unclear, ...]:
+        """The devices that are not used because their node is not known."""
+        if self._status is not None and self._status.is_restricted:
+            return ()  # Hidden levels or constraints may name the node.
+        return unclear_devices(self._cib, self._caller())
+
+    def owners(self, target: NodeId) -> Mapping[ResourceId, NodeId | Unclear]:
+        """`owners_of`, also where Pacemaker would not heed them."""
+        return owners_of(self._cib, target, Caller(abilities_of=self._abilities))
+
     def unsafe(self) -> tuple[str, ...]:
         """For `QuorumStatus.unsafe`: the nodes whose devices would report success without fencing them."""
         return tuple(f"{cover.text}; {cover.advice}" for cover in self.unfenceable() if cover.is_unread)
@@ -177,7 +198,7 @@ class Coverage:
 
     def cutting(self, target: NodeId) -> tuple[ResourceId, ...]:
         """The devices that can cut a node off from the resources that name them as their `fencing-device`."""
-        devices = path_devices(self._cib, target, Caller(abilities_of=self._abilities))
+        devices = path_devices(self._cib, target, self._caller())
         return tuple(device.id for device in devices if device.id in protecting(self._cib))
 
     def may_call(self, node: NodeId, device: ResourceId) -> bool:
@@ -189,8 +210,8 @@ class Coverage:
             self._hosts = _allowed_nodes(self._cib, self._status)
         return node in self._hosts.get(device, (node,))
 
-    def _caller(self, node: NodeId) -> Caller:
-        return Caller(node, self._abilities, self.unread)
+    def _caller(self, node: str = "") -> Caller:
+        return Caller(NodeId(node), self._abilities, self.unread, heeds_owners=not self._is_pacemaker)
 
     def _abilities(self, agent: Agent) -> Abilities:
         return self._agents.get(agent.type) or assume(agent)
@@ -198,7 +219,7 @@ class Coverage:
     def _levels(self, target: NodeId, callers: list[NodeId]) -> tuple[Level, ...]:
         """Any of the callers may be the DC by then, so the one counts that can use the fewest devices."""
         if self._is_pacemaker:
-            levels = levels_for(self._cib, target)
+            levels = levels_for(self._cib, target, Caller(heeds_owners=False))
             return tuple(level for level in levels if not any(stopped_by(self._cib, one.id) for one in level))
         reaches = (
             reach_of(one.agent, self._abilities(one.agent), one.parameters, target)
@@ -245,6 +266,9 @@ class Coverage:
         mine = [one for one in devices if reach_of(one.agent, self._abilities(one.agent), one.parameters, target)]
         if self._is_pair and levels_for(cib, target, self._caller(caller)):
             return "its devices only cut off its storage, which is not enough with two_node", _ADD_POWER
+        if unclear := [one for one in self.unclear if target in one.nodes]:
+            names = (name for one in unclear for name in one.devices)
+            return f"it is not known whether {listed(names, 'or')} is its device", unclear[0].advice
         if chosen_levels(cib, target) is not None:
             why = "each of its fencing levels has a device that is missing, stopped, or for other nodes"
             return why, "correct fencing_topology, or the devices in it"
@@ -255,17 +279,21 @@ class Coverage:
         started = [one.id for one in mine if not one.is_stopped and not stopped_by(cib, one.id)]
         if not started:
             return stated((one.id for one in mine), "is stopped"), f"run resource start {mine[0].id}"
+        if owners_of(cib, target, self._caller()).keys() >= set(started):
+            return stated(started, "does not have its plug or address"), self._how_to_list(target)
         if any(not named_hosts(one.agent, one.parameters) for one in mine) and len(started) > 1:
             return f"it is not known which of {listed(started)} is its device", "set pcmk_host_list in each"
         return stated(started, "does not switch it off"), _ADD_POWER
 
     def _how_to_list(self, target: NodeId) -> str:
-        """A node must not be added to the device of another node's management board."""
+        """A node must not be added to the device of another node's plug or management board."""
         devices = configured_devices(self._cib)
-        wide = [d.id for d in devices if not is_for_one_machine(d.agent.type, self._abilities(d.agent), d.parameters)]
+        described = [Described(one.id, one.agent, one.parameters, self._abilities(one.agent)) for one in devices]
+        wide = [one.id for one in described if not one.is_board and not one.machine()]
         if len(wide) == len(devices):
             return f"add {target} to the pcmk_host_list of the device that can switch it off"
-        own = f"configure another device for {target}, with the address of its own board and pcmk_host_list={target}"
+        machine = "the address of its own board" if any(one.is_board for one in described) else "its own plug"
+        own = f"configure another device for {target}, with {machine} and pcmk_host_list={target}"
         return f"{own}, or add it to {listed(wide, 'or')}" if wide else own
 
 
@@ -293,6 +321,8 @@ def coverage_warnings(cib: Cib, status: StatusIs | None, described: Mapping[str,
     for shared in coverage.shared:
         message = f"{shared.text}; {RUNS_ON}" if properties(cib).has_fencing else shared.text
         yield Diagnostic(Severity.WARNING, "wrong-machine", message, hint=shared.advice, object=shared.devices[-1])
+    for unused in coverage.unclear:
+        yield Diagnostic(Severity.WARNING, "wrong-machine", unused.text, hint=unused.advice, object=unused.devices[-1])
     for one in coverage.strangers():
         yield Diagnostic(Severity.WARNING, "unknown-host", one.text, hint=one.advice, object=one.device, word=one.name)
     for cover in coverage.unfenceable() if devices else ():

@@ -7,6 +7,7 @@
 - Without levels, if it is not known which of several devices is the target's, none of them is used. The wrong one would
   switch off a healthy node, and the lost one would count as off (hashelld-safety(7), Use only devices that know the
   node).
+- A device that always switches the same machine is used for its owner only, also in a level (`owners`).
 - Without levels, a device that resources name as their own fences no node: it cuts the node off from these only.
 - A level needs a device that really fences. An agent that only tests a condition succeeds with the target running.
 - A device that writes a poison pill is not used for a node that does not read it. It would report success, too.
@@ -32,6 +33,7 @@ from hashelld.model.number import saturated
 from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
 from hashelld.model.score import parse_score
 from hashelld.takeover.hosts import Caller, Check, Reach, is_banned, reach_of
+from hashelld.takeover.owners import Described, Unclear, find_owners
 from hashelld.takeover.topology import chosen_levels
 
 
@@ -156,6 +158,7 @@ def path_devices(cib: Cib, target: NodeId, caller: Caller = _ANY) -> tuple[Devic
 
 def leaves_running(cib: Cib, target: NodeId, by: str, caller: Caller = _ANY) -> bool:
     """Is `by`, of a confirmation that the target is off, a list of devices of which none ends the target's daemon?"""
+    caller = msgspec.structs.replace(caller, heeds_owners=False)  # An older daemon may have called them.
     named = [device for _, device in _devices_for(cib, target, caller) if device.id in by.split(",")]
     return bool(named) and not any(device.ends_daemon for device in named)
 
@@ -207,7 +210,7 @@ def _confused(cib: Cib, devices: list[Device], caller: Caller) -> set[ResourceId
 
 def _devices_for(cib: Cib, target: NodeId, caller: Caller) -> list[tuple[int, Device]]:
     """Every device that can fence the target, as far as the configuration tells, with its priority."""
-    own = protecting(cib)
+    own, owners = protecting(cib), _owners(cib, caller)
     devices: list[tuple[int, Device]] = []
     for resource in configured_devices(cib):
         if resource.is_stopped:
@@ -215,12 +218,48 @@ def _devices_for(cib: Cib, target: NodeId, caller: Caller) -> list[tuple[int, De
         agent, params, meta = resource.agent, resource.parameters, resource.meta
         abilities = caller.abilities_of(agent)
         reach = reach_of(agent, abilities, params, target)
+        if reach is not None and resource.id in owners and _described(resource, caller).machine(target):
+            reach = _owned(reach, owners[resource.id], target)
         if reach is not None:
             priority = parse_score(meta.get("priority", params.get("priority", "0"))) or 0
             is_fabric = resource.id in own or abilities.is_fabric or is_unfencing(meta.get(PROVIDES))
             device = _device(cib, resource.id, agent, abilities, params, reach, target, is_fabric=is_fabric)
             devices.append((priority, device))
     return devices
+
+
+def _owned(reach: Reach, owner: NodeId | Unclear, target: NodeId) -> Reach | None:
+    is_own = not isinstance(owner, Unclear) and owner.lower() == target.lower()
+    return msgspec.structs.replace(reach, is_guess=False) if is_own else None
+
+
+def owners_of(cib: Cib, target: NodeId, caller: Caller) -> dict[ResourceId, NodeId | Unclear]:
+    """The node of each device that would switch its fixed plug or board if it were called for the target."""
+    owners = _owners(cib, caller)
+    fixed = (one for one in configured_devices(cib) if one.id in owners and _described(one, caller).machine(target))
+    return {one.id: owners[one.id] for one in fixed}
+
+
+def _described(device: Configured, caller: Caller) -> Described:
+    return Described(device.id, device.agent, device.parameters, caller.abilities_of(device.agent))
+
+
+def _owners(cib: Cib, caller: Caller) -> dict[ResourceId, NodeId | Unclear]:
+    """The node of each device that is not stopped and always switches the same machine."""
+    devices = [one for one in configured_devices(cib) if caller.heeds_owners and not one.is_stopped]
+    known, abilities = cib.derived(_known_owners), tuple(caller.abilities_of(one.agent) for one in devices)
+    if abilities not in known:
+        known[abilities] = find_owners(cib, (_described(one, caller) for one in devices))
+    return known[abilities]
+
+
+def _known_owners(_: Cib) -> dict[tuple[Abilities, ...], dict[ResourceId, NodeId | Unclear]]:
+    return {}
+
+
+def unclear_devices(cib: Cib, caller: Caller) -> tuple[Unclear, ...]:
+    """The devices that are not used because their node is not known."""
+    return tuple(dict.fromkeys(one for one in _owners(cib, caller).values() if isinstance(one, Unclear)))
 
 
 def configured_devices(cib: Cib) -> tuple[Configured, ...]:
@@ -326,6 +365,8 @@ def why_none(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: boo
             f"the fencing devices of {target} only cut off its storage: add one that powers it off, "
             "or confirm by hand that it is off"
         )
+    if unclear := next((one for one in unclear_devices(cib, caller) if target in one.nodes), None):
+        return f"{unclear.text}: {unclear.advice}; or confirm by hand that {target} is off"
     if chosen_levels(cib, target) is None:
         confused = sorted(_confused(cib, [device for _, device in _devices_for(cib, target, caller)], caller))
         if confused:

@@ -68,6 +68,8 @@ class Caller(msgspec.Struct, frozen=True):
     abilities_of: AbilitiesOf = assume
     unread: Callable[[NodeId], str] = lambda _: ""
     """Why a poison pill does not count for a node; empty if it does."""
+    heeds_owners: bool = True
+    """It uses a device with a fixed plug only for its owner (`owners`). Pacemaker does not."""
 
 
 def reach_of(agent: Agent, abilities: Abilities, parameters: Mapping[str, str], target: NodeId) -> Reach | None:

@@ -11,23 +11,14 @@ from typing import Final
 import msgspec
 
 from hashelld.agents.fence import does_fence
-from hashelld.agents.outlet import target_lines, target_names, with_target
-from hashelld.model.abilities import is_for_one_machine
-from hashelld.model.device import told_to_device
+from hashelld.agents.outlet import selectors, target_lines, target_names, what_is_switched, with_target
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.pattern import pattern
-from hashelld.model.wording import listed
 from hashelld.takeover.devices import Device
+from hashelld.takeover.owners import Described, how_to_assign, own_plugs, same_machine
 
 
-_ADDRESS: Final = ("ip", "ipaddr", "ilo_hostname")
-_USUAL_PORTS: Final = ("22", "23", "80", "161", "443", "623")
-_BEHIND_ADDRESS: Final = ("ipport", "target", "systems_uri", "ipmitool_path", "ipmitool")
+_BEHIND_ADDRESS: Final = ("ipport", "target", "systems_uri", "systems-uri", "ipmitool_path", "ipmitool")
 """With these, one address leads to several management boards."""
-_MANNER: Final = pattern(
-    r"delay|timeout|wait|retry|passw|^login|^username|^identity|verbose|debug|quiet|^ssl|^method|^nodename"
-)
-"""Parameters that say how a device is called, and not what it switches."""
 
 
 class SharedOutlet(msgspec.Struct, frozen=True, kw_only=True):
@@ -36,11 +27,14 @@ class SharedOutlet(msgspec.Struct, frozen=True, kw_only=True):
     devices: tuple[ResourceId, ...]
     nodes: tuple[NodeId, ...]
     advice: str
+    is_asked: bool
+    """A device is first asked whether it knows the node, and may deny that."""
 
     @property
     def text(self) -> str:
         """What is wrong."""
-        return f"{listed(self.devices)} would switch the same machine for {listed(self.nodes)}"
+        text = same_machine(self.devices, self.nodes)
+        return f"{text}, if the agent knows these names" if self.is_asked else text
 
 
 def shared_outlets(used: Iterable[tuple[NodeId, Device]]) -> tuple[SharedOutlet, ...]:
@@ -54,27 +48,33 @@ def shared_outlets(used: Iterable[tuple[NodeId, Device]]) -> tuple[SharedOutlet,
 
 def _shared(users: list[tuple[NodeId, Device]]) -> SharedOutlet:
     names, first = tuple(dict.fromkeys(device.id for _, device in users)), users[0][1]
-    advice = f"give each node its own address or plug: configure edit {' '.join(names)}"
-    if len(names) == 1 and is_for_one_machine(first.agent.type, first.abilities, first.parameters):
-        advice = f"give each node its own {first.agent.type} device, with only that node in pcmk_host_list"
-    return SharedOutlet(devices=names, nodes=tuple(dict.fromkeys(node for node, _ in users)), advice=advice)
+    described = _described(first)
+    advice = how_to_assign(described) if len(names) == 1 and described.machine() else own_plugs(names)
+    nodes = tuple(dict.fromkeys(node for node, _ in users))
+    return SharedOutlet(devices=names, nodes=nodes, advice=advice, is_asked=_may_deny(first) and not described.is_board)
+
+
+def _may_deny(device: Device) -> bool:
+    return bool(device.checks) and not device.is_guess
+
+
+def _described(device: Device) -> Described:
+    return Described(device.id, device.agent, device.parameters, device.abilities)
 
 
 def _outlets(device: Device, node: NodeId) -> Iterator[object]:
     """What the agent is told to switch; nothing if it may go by the node's name, or deny that it knows the node."""
-    kind, abilities = device.agent.type, device.abilities
-    if (device.checks and not device.is_guess) or "nodename" in abilities.parameters or not does_fence(device.agent):
+    kind, described = device.agent.type, _described(device)
+    fixed = described.machine(node)
+    may_differ = _may_deny(device) or "nodename" in device.abilities.parameters
+    if not does_fence(device.agent) or (may_differ and not fixed):
         return
-    told = with_target(
-        kind, told_to_device(device.parameters), target_lines(kind, device.parameters, node, device.plug)
-    )
-    address = max(told.pop(name, "") for name in _ADDRESS).strip().lower()
-    plugs = max(told.pop(name, "") for name in target_names(kind))
-    if told.get("ipport") in _USUAL_PORTS:
-        del told["ipport"]
-    if is_for_one_machine(kind, abilities, device.parameters):
-        if address:
-            yield address, *map(told.get, _BEHIND_ADDRESS)
-    elif kind.startswith("fence_") and abilities.argument and plugs:
-        rest = frozenset((name, value) for name, value in told.items() if not _MANNER.search(name))
-        yield from ((kind, address, rest, plug.strip()) for plug in plugs.split(told.get("plug_separator") or ","))
+    lines = target_lines(kind, device.parameters, node, device.plug)
+    told = with_target(kind, device.parameters, lines)
+    if described.is_board:
+        if fixed:
+            yield fixed, *map(selectors(kind, told).get, _BEHIND_ADDRESS)
+    elif kind.startswith("fence_") and device.abilities.argument:
+        plugs = fixed or max(told.get(name, "") for name in target_names(kind))
+        for plug in filter(None, plugs.split(told.get("plug_separator") or ",")):
+            yield what_is_switched(kind, told, plug.strip())

@@ -94,6 +94,19 @@ def test_devices_that_the_daemon_cannot_tell_apart_fence_no_node() -> None:
     assert found["node1"] == "it is not known which of a and b is its device"
 
 
+def test_a_fixed_plug_leaves_the_other_nodes_without_a_device() -> None:
+    assert gaps(PW + "plug=node1") == dict.fromkeys(("node2", "node3"), "pw does not have its plug or address")
+    assert gaps(PW + "plug=101")["node1"] == "it is not known whether pw is its device"
+
+
+@pytest.mark.parametrize("plug", ["node1", "101"])
+def test_pacemaker_would_use_a_fixed_plug_for_every_node(plug: str) -> None:
+    found = coverage(f"{PW}plug={plug}", PACEMAKER)
+    assert (found.unclear, found.unfenceable()) == ((), ())
+    assert [one.nodes for one in found.shared] == [("node1", "node2", "node3")]
+    assert coverage(f"{PW}plug={plug} pcmk_host_list=node1", PACEMAKER).shared == ()
+
+
 def test_a_broken_device_leaves_the_next_level() -> None:
     text = f"{ALL}\n{ALL.replace('pw', 'pdu')}\nfencing_topology node1: pw pdu node2: pw,pdu"
     broken = frozenset({"pw"})

@@ -15,8 +15,10 @@ from hashell.outcomes import Candidate, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy import whatif
+from hashelld.takeover.coverage import Coverage
+from hashelld.takeover.owners import Unclear
 from hashelld.takeover.pills import pill_devices
 
 
@@ -60,6 +62,8 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     caller = machines_of(session).device_caller()
     chosen = devices or _chosen(session, caller, cib, node, action)
     named = " ".join(chosen)
+    if action != "monitor":
+        _refuse_other_plugs(session, cib, node, devices)
     if action == "off":
         _refuse_unread_pills(session, cib, node, chosen)
         session.intend(
@@ -77,6 +81,12 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     return Table(columns=("device", "node", "state"), rows=tuple((one.device, node, one.state) for one in answers))
 
 
+def _refuse_other_plugs(session: Session, cib: Cib, node: str, devices: tuple[str, ...]) -> None:
+    for name, owner in Coverage(cib, session.status()).owners(NodeId(node)).items():
+        if name in devices and not isinstance(owner, Unclear) and owner != node:
+            raise Refused(f"{name} has the plug or address of {owner}, so it cannot be used for {node}.")
+
+
 def _refuse_unread_pills(session: Session, cib: Cib, node: str, chosen: tuple[str, ...]) -> None:
     """Such a device would say that the node is off while it runs on."""
     pills = [one.id for one in pill_devices(cib) if one.id in chosen]
@@ -87,8 +97,15 @@ def _refuse_unread_pills(session: Session, cib: Cib, node: str, chosen: tuple[st
 def _chosen(session: Session, caller: DeviceCaller, cib: Cib, node: str, action: str) -> tuple[str, ...]:
     """The devices for a node. If nothing tells which they are, all are asked, but none switches anything."""
     found, unsure = devices_for(session, caller, cib, node)
+    owners = Coverage(cib, session.status()).owners(NodeId(node))
+    unclear = [name for name, one in owners.items() if isinstance(one, Unclear) and node in one.nodes]
+    own = (name for name in fencing_devices(cib) if owners.get(ResourceId(name)) == node)
+    found = (*own, *(name for name in found if name not in owners))
+    unsure = (*unclear, *(name for name in unsure if name not in owners))
     if not found and not unsure:
         raise Refused(f"No fencing device is for {node}.")
     if not found and len(unsure) > 1 and action not in _ASKS:
         raise Refused(f"It is not known which of {' '.join(unsure)} is for {node}: name the device.")
+    if not found and unclear and action not in _ASKS:
+        raise Refused(f"It is not known whether {unsure[0]} is for {node}: if it is, name the device.")
     return found or unsure

@@ -80,6 +80,7 @@ def examine(
     )
     if found.is_ready and (hung := [one for one in cluster.stale if one.may_hang]):
         found = replace(found, is_ready=False, has_fault=True, summary=hung[0].text)
+    found = _with_unclear_devices(found, cluster)
     found = _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
     return replace(found, notes=tuple(note for note in found.notes if note != found.summary))
 
@@ -101,6 +102,15 @@ def _with_outages(found: Readiness, cluster: Cluster, view: ClusterView) -> Read
     text = f"{some(down)} {by_count(len(down), 'is', 'are')} down already"
     summary = found.summary if any(loss.fails for loss in found.losses) else text
     return replace(found, is_ready=False, has_fault=True, summary=summary, notes=(f"{text}; see: status", *found.notes))
+
+
+def _with_unclear_devices(found: Readiness, cluster: Cluster) -> Readiness:
+    """A protection that the administrator counts on is missing, even if something else can fence the nodes."""
+    unclear = cluster.coverage.unclear if cluster.has_fencing else ()
+    found = replace(found, notes=(*(one.text for one in unclear[:NAMES_MAX]), *found.notes))
+    if found.is_ready and unclear:
+        return replace(found, is_ready=False, has_fault=True, summary=unclear[0].text)
+    return found
 
 
 def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readiness:

@@ -105,6 +105,8 @@ def devices(facts: Facts) -> Iterator[Finding]:
         there = tuple(one.resource for one in facts.instances if not set(shared.nodes).isdisjoint(one.nodes))
         text = f"{shared.text}; {RUNS_ON}"
         yield Finding(WARNING, "device", "NO FENCE", text, shared.devices[0], resources=there, advice=shared.advice)
+    for unused in coverage.unclear:
+        yield Finding(WARNING, "device", "NO FENCE", unused.text, unused.devices[0], advice=unused.advice)
     for one in coverage.strangers():
         command = f"configure edit {one.device}"
         yield Finding(WARNING, "device", "NO FENCE", f"{one.text}; {one.advice}", one.device, command=command)

@@ -43,8 +43,7 @@ def check_devices(cib: Cib, metadata_of: Callable[[Agent], Metadata | None]) -> 
             yield Diagnostic(
                 Severity.WARNING,
                 "vague-device",
-                f"{found.id}: it is not known which nodes it fences: "
-                f"{agent.type} gives the same answer for every node, so it may fence the wrong one",
+                f"{found.id}: it is not known which nodes it fences: {agent.type} gives the same answer for every node",
                 hint="add pcmk_host_list=NODE",
                 object=found.id,
                 word=found.id,

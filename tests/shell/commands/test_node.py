@@ -164,6 +164,20 @@ def test_if_nothing_tells_devices_apart_none_switches() -> None:
     assert shell.questions == []
 
 
+def test_a_fixed_plug_is_switched_for_its_own_node_only() -> None:
+    devices = (f"primitive f-{plug} stonith:fence_virsh plug={plug}\n" for plug in ("node1", "node2", "103"))
+    shell = Shell(WEB + "".join(devices), answers=True)
+    shell.programs.filters["/usr/sbin/fence_virsh"] = lambda _: "1,node1\n2,node2\n3,node3\n"
+    for line, device in (("node2 off", "f-node2"), ("node3 off f-103", "f-103")):
+        table = shell.run(f"node power {line}")
+        assert isinstance(table, Table)
+        assert [row[0] for row in table.rows] == [device]
+    with pytest.raises(Refused, match="f-node1 has the plug or address of node1"):
+        shell.run("node power node2 off f-node1")
+    with pytest.raises(Refused, match="not known whether f-103 is for node3"):
+        shell.run("node power node3 off")
+
+
 def test_the_reason_of_an_outlet_is_the_line_with_the_cause() -> None:
     shell = Shell(POWER, answers=True)
     told = ("Failed: no such plug", "", "Please use '-h' for usage", "")

@@ -32,7 +32,9 @@ def is_named(devices: list[str]) -> bool:
         [f"fence_ipmilan ip=b {ALL}"],
         [f"fence_redfish ip=b {MAP}"],
         ["fence_ilo4 ip=b pcmk_host_check=none"],
-        [f"external/ipmi ipaddr=b hostname=node2 {ALL}"],
+        [f"external/ipmi ipaddr=b {ALL}"],
+        ["fence_pve ip=host plug=101", "fence_pve ip=host plug=102"],
+        ["fence_virsh ip=host plug=node1 pcmk_host_list=node2"],
         each("fence_ipmilan ip=b password=pN delay=N"),
         ["fence_ipmilan ip=b ipport=623 pcmk_host_list=node1", "fence_idrac ipaddr=B pcmk_host_list=node2"],
         [f"fence_virsh ip=host plug=guest {ALL}"],
@@ -74,6 +76,16 @@ def test_the_commit_check_and_readiness_name_it() -> None:
     for line in ("check", "cluster readiness"):
         assert text in " ".join(shown(shell.run(line)).split())
         assert run_line(shell.session, line).exit_code == 1
+
+
+@pytest.mark.gate
+def test_a_device_whose_node_is_unclear_is_named_although_another_one_fences() -> None:
+    shell = Shell(f"{ON}primitive pdu stonith:fence_apc ip=pdu {MAP}")
+    assert run_line(shell.session, "cluster readiness").exit_code == 0
+    warnings = " ".join(said(shell, "configure primitive f stonith:fence_x plug=101 --force").warnings)
+    assert "so it is not used" in warnings
+    assert "name only the node of plug 101 in pcmk_host_list" in warnings
+    assert [run_line(shell.session, line).exit_code for line in ("check", "cluster readiness")] == [1, 1]
 
 
 @pytest.mark.parametrize(("agent", "is_offered"), [("fence_ipmilan", False), ("fence_apc", True)])

@@ -188,8 +188,8 @@ def test_nothing_is_called_that_might_switch(more: str) -> None:
         (ON + PDU.replace(";node3:3", ""), "no device can fence node3: it is in no host list"),
         (ON + PDU.replace("node3:3", "node3:2"), "pdu would switch the same machine for node2 and node3"),
         (
-            f'{ON}primitive host stonith:fence_xvm params domain=guest pcmk_host_list="node1 node2 node3"',
-            "host would switch the same machine for node2, node3 and node1",
+            f'{ON}{PDU}\nprimitive host stonith:fence_xvm params domain=guest pcmk_host_list="node1 node2 node3"',
+            "host would switch the same machine for node1, node2 and node3, so it is not used",
         ),
         (
             ON
