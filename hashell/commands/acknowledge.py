@@ -18,7 +18,10 @@ from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.resources import containers_of
 from hashelld.model.ids import without_number
 from hashelld.model.incident import KINDS, Incident
+from hashelld.model.wording import listed
 from hashelld.policy.incident_text import told
+from hashelld.takeover.coverage import Coverage
+from hashelld.takeover.distrust import Distrusted
 from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
 
 
@@ -48,6 +51,8 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
 
     An ongoing problem cannot be acknowledged, and a problem that recurs is shown again. To clear the failures that keep
     a resource off a node, use `resource cleanup`.
+
+    If you name only a fencing device that a node has survived, the cluster trusts it again. Repair the cause first.
     """
     if not session.client.has_cluster:
         raise Refused("acknowledge needs a running cluster, not a file")
@@ -60,22 +65,32 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
     ]
     meant = _meant(session, recent, what)
     over, lasting = [one for one in meant if is_open_to_acknowledge(one)], [one for one in meant if not one.is_over]
-    if over and not dry_run:
-        session.expect(Acknowledge(tuple(one.id for one in over)), Done)
+    distrusted = _named_devices(Coverage(cib, status).distrusted, set(what))
+    ids = (*(one.id for one in over), *(one.record.id for one in distrusted))
+    if ids and not dry_run:
+        session.expect(Acknowledge(ids), Done)
         session.forget()
-    lines = ["There is nothing to acknowledge."]
+    lines = [] if ids else ["There is nothing to acknowledge."]
     if over:
         summary = summary_of(counts_of(over, status, cib))
         lines = [f"This would acknowledge {summary}:", *_told(over)] if dry_run else [f"Acknowledged {summary}."]
+    if devices := listed(dict.fromkeys(name for one in distrusted for name in one.devices)):
+        lines.append(f"The cluster {'would trust' if dry_run else 'trusts'} {devices} again.")
     if lasting:
         lines += ["This is not resolved, and remains in the status:", *_told(lasting)]
     data: dict[str, object] = {
-        "changed": bool(over) and not dry_run,
+        "changed": bool(ids) and not dry_run,
         "dry_run": dry_run,
         "acknowledged": tuple(over),
         "lasting": tuple(lasting),
     }
-    return Message(text="\n".join(lines), data=data, is_bad=bool(what and lasting and not over))
+    return Message(text="\n".join(lines), data=data, is_bad=bool(what and lasting and not ids))
+
+
+def _named_devices(distrusted: Sequence[Distrusted], words: set[str]) -> list[Distrusted]:
+    """None if a word is something else: `acknowledge fencing node2` does not mean a device that is named `fencing`."""
+    named = [one for one in distrusted if not words.isdisjoint(one.devices)]
+    return named if words <= {name for one in named for name in one.devices} else []
 
 
 def _why_not(session: Session) -> str:

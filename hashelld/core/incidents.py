@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from hashelld.core.effects import Record
 from hashelld.model.ids import Millis
-from hashelld.model.incident import ACKNOWLEDGEMENT, Incident
+from hashelld.model.incident import ACKNOWLEDGEMENT, DISTRUST, Incident
 
 
 OF_A_KIND_MAX: Final = 300
@@ -67,7 +67,9 @@ class Incidents:
 
     def shown(self) -> tuple[Incident, ...]:
         """Every incident as shells see it, with who has acknowledged it; oldest first."""
-        return tuple(self._with_acknowledgement(one) for one in self.all() if one.kind != ACKNOWLEDGEMENT)
+        return tuple(
+            self._with_acknowledgement(one) for one in self.all() if one.kind not in (ACKNOWLEDGEMENT, DISTRUST)
+        )
 
     def recent(self, wall_ms: int) -> tuple[Incident, ...]:
         """Those that are not over, or ended in the last day, as shells see them; oldest first.
@@ -80,7 +82,12 @@ class Incidents:
         return tuple(sorted(found[-RECENT_SHOWN_MAX:], key=_age))
 
     def acknowledgement(self, incident: Incident, user: str, wall_ms: int) -> Incident:
-        """The record that a user has taken note of an incident. It begins with the incident, to be dropped with it."""
+        """The record that a user has taken note of an incident. It begins with the incident, to be dropped with it.
+
+        The acknowledgement of a distrust is its end.
+        """
+        if incident.kind == DISTRUST:
+            return replace(incident, ended_ms=wall_ms, revision=incident.revision + 1, by=user)
         name = _acknowledgement_id(incident)
         known = self._known.get(name)
         return Incident(
@@ -147,8 +154,9 @@ class Incidents:
         newest_ms = sorted([at_ms for ages in self._ages.values() for at_ms, _ in ages[_TENTH:]])[_TENTH:]
         oldest_ms = newest_ms[0] - AGE_MAX_MS if newest_ms else 0
         dropped = []
-        for ages in self._ages.values():
-            count = max(len(ages) - OF_A_KIND_MAX, bisect_left(ages, (oldest_ms, "")))
+        for kind, ages in self._ages.items():
+            too_old = 0 if kind == DISTRUST else bisect_left(ages, (oldest_ms, ""))
+            count = max(len(ages) - OF_A_KIND_MAX, too_old)
             dropped += [name for _, name in ages[:count]]
             del ages[:count]
         for name in dropped:

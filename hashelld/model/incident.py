@@ -26,6 +26,12 @@ KINDS: Final[dict[str, str]] = {
 
 ACKNOWLEDGEMENT: Final = "acknowledgement"
 """Not an incident, but the record that a user has taken note of one. Shells see it as `Incident.acknowledged_by`."""
+DISTRUST: Final = "distrust"
+"""Not an incident, but the record that `node` has survived its fencing (takeover.distrust). It is never too old.
+
+It has only fields that every release stores: `status` has the marks of the devices, and `nodes` those that they were
+seen to fence since. It is over when the devices are trusted again.
+"""
 
 # What became of an incident: `Incident.outcome`.
 RESTARTED: Final = "restarted"

@@ -32,6 +32,7 @@ from hashelld.takeover.devices import (
     unclear_devices,
     why_unread,
 )
+from hashelld.takeover.distrust import Distrusted, distrusted
 from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
 from hashelld.takeover.outlets import SharedOutlet, shared_outlets
 from hashelld.takeover.owners import Described, Unclear
@@ -69,6 +70,8 @@ class Cover(msgspec.Struct, frozen=True, kw_only=True):
     advice: str = ""
     is_unread: bool = False
     """It has only devices that write poison pills, and does not read them."""
+    is_distrusted: bool = False
+    """A device of it is distrusted, which the status tells as UNSAFE."""
     is_failing: bool = False
     """It has devices, and the cluster is trying them in vain."""
 
@@ -143,6 +146,12 @@ class Coverage:
             return ()  # Hidden levels or constraints may name the node.
         return unclear_devices(self._cib, self._caller())
 
+    @cached_property
+    def distrusted(self) -> tuple[Distrusted, ...]:
+        """The devices that a node has survived, and that are not corrected in this configuration."""
+        setup = None if self._status is None else self._status.setup
+        return () if setup is None else distrusted(self._cib, setup.distrusts, self._caller())
+
     def owners(self, target: NodeId) -> Mapping[ResourceId, NodeId | Unclear]:
         """`owners_of`, also where Pacemaker would not heed them."""
         return owners_of(self._cib, target, Caller(abilities_of=self._abilities))
@@ -178,10 +187,15 @@ class Coverage:
         callers = [node for node in self.nodes if node not in (target, *off, *self._remotes)] or [NodeId("")]
         configured = self._levels(target, callers)
         callable_ = [level for level in configured if not self._uncallable(level, callers)]
+        names = {device.id for level in callable_ for device in level}
+        wrong = [one for one in self.distrusted if one.holds_for(target) and not names.isdisjoint(one.devices)]
+        broken = broken.union(*(one.devices for one in wrong))
         levels = tuple(level for level in callable_ if not any(device.id in broken for device in level))
         if levels:
             is_listed = any(not any(device.checks or device.is_guess for device in level) for level in levels)
             return Cover(node=target, means=Means.DEVICE if is_listed else Means.ASKED, levels=levels)
+        if wrong:
+            return Cover(node=target, means=Means.NONE, why=wrong[0].text, advice=wrong[0].advice, is_distrusted=True)
         if callable_:
             failed = dict.fromkeys(device.id for level in callable_ for device in level if device.id in broken)
             why, advice = stated(failed, "has failed"), f"repair it, then run resource cleanup {next(iter(failed))}"

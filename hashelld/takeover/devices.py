@@ -156,6 +156,11 @@ def path_devices(cib: Cib, target: NodeId, caller: Caller = _ANY) -> tuple[Devic
     return tuple(device for _, device in _devices_for(cib, target, caller) if device.is_fabric)
 
 
+def power_devices(cib: Cib, target: NodeId, caller: Caller) -> tuple[Device, ...]:
+    """The devices that are to end all that runs on the target, whether or not a level has them."""
+    return tuple(device for _, device in _devices_for(cib, target, caller) if device.ends_daemon)
+
+
 def leaves_running(cib: Cib, target: NodeId, by: str, caller: Caller = _ANY) -> bool:
     """Is `by`, of a confirmation that the target is off, a list of devices of which none ends the target's daemon?"""
     caller = msgspec.structs.replace(caller, heeds_owners=False)  # An older daemon may have called them.

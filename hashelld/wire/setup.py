@@ -4,6 +4,7 @@ import msgspec
 
 from hashelld.model.abilities import Abilities
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.incident import Incident
 from hashelld.wire.log import Electorate
 from hashelld.wire.self_check import SelfCheck
 
@@ -55,5 +56,7 @@ class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     pings_required: int = 0
     agents: dict[str, Abilities] = {}
     """What the configured fencing agents can do, by their types, as far as their metadata was read."""
+    distrusts: tuple[Incident, ...] = ()
+    """The records of devices that a node has survived. `takeover.distrust` tells which of them apply."""
     checks: dict[NodeId, SelfCheck] = {}
     """What each node that is heard says of itself. Nodes with an older daemon are missing."""

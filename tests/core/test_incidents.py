@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashelld.core.incidents import AGE_MAX_MS, DIFFERS_MS, OF_A_KIND_MAX, Comparison, Incidents
 from hashelld.model.ids import NodeId
-from hashelld.model.incident import FAILURE, FENCING, MOVED, RESTARTED, Incident
+from hashelld.model.incident import DISTRUST, FAILURE, FENCING, MOVED, RESTARTED, Incident
 from hashelld.wire.client import GetHistory, GetStatus
 from tests.core.alone import ANNA, Alone
 
@@ -91,3 +91,10 @@ def test_incidents_are_shown_to_users_who_may_read_the_whole_status() -> None:
         alone.node.state.incidents.merge((replace(incident(1), reason="password=hushhush"),))
         for request in (GetHistory(with_incidents=True), GetStatus()):
             assert ("hushhush" in repr(alone.ask(ANNA, request))) is is_shown
+
+
+def test_a_distrust_is_never_too_old_and_is_not_shown_as_an_incident() -> None:
+    record = Incident(id="d", kind=DISTRUST, at_ms=1)
+    copy = Incidents((record, *(incident(number, at_ms=2 * AGE_MAX_MS) for number in range(20))))
+    assert copy.of_kind(DISTRUST) == (record,)
+    assert record not in copy.shown()

@@ -95,7 +95,7 @@ def devices(facts: Facts) -> Iterator[Finding]:
 
     coverage = Coverage(cib, facts.status)
     told = set(coverage.unsafe()) & set(facts.status.quorum.unsafe)
-    for cover in (one for one in coverage.unfenceable() if not (one.is_unread and told)):
+    for cover in (one for one in coverage.unfenceable() if not (one.is_unread and told) and not one.is_distrusted):
         text = f"{cover.text}. If it is lost, its resources do not start elsewhere; {cover.advice}"
         there = tuple(one.resource for one in facts.instances if cover.node in one.nodes)
         yield Finding(

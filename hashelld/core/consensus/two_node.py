@@ -27,6 +27,7 @@ import msgspec
 from hashelld.cib.properties import properties
 from hashelld.core import clean_stops
 from hashelld.core.effects import Effect, Level
+from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.failed_stops import stays_off
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
@@ -57,6 +58,7 @@ class TwoNodeClaim:
     def __init__(self, state: NodeState, fencer: Fencer, delay_ms: Callable[[Millis, NodeId], Millis]) -> None:
         self._state = state
         self._fencer = fencer
+        self._distrust = Distrust(state, fencer.agents)
         self._delay_ms = delay_ms
         self.confirmed: Confirmed | None = None
         """While this is set, the node may elect itself. It is cleared when the lost peer is back, or a later
@@ -234,7 +236,7 @@ class TwoNodeClaim:
             return
         is_off = done.ok and done.ends_daemon and not self._fencer.history.is_doubtful(done)
         if is_off and done.incarnation == state.incarnation_of(done.target):
-            self._confirm(done.target, done.incarnation, done.device)
+            self._believe(now, done)
             return
         reason = done.reason or f"{done.device} was wrong about {done.target} before"
         if done.ok and not done.ends_daemon:
@@ -250,9 +252,8 @@ class TwoNodeClaim:
     def _fence(self, now: Millis, peer: NodeId, incarnation: Incarnation) -> None:
         if self._is_fencing or now < self._retries.due_ms(peer):
             return
-        device = self._has_fenced(peer, incarnation)
-        if device:
-            self._confirm(peer, incarnation, device)
+        if done := self._has_fenced(peer, incarnation):
+            self._believe(now, done)
             return
         self._is_fencing = True
         cib = self._state.log.cib
@@ -263,18 +264,22 @@ class TwoNodeClaim:
         )
         self.carry_out(now, outcomes)
 
-    def _has_fenced(self, peer: NodeId, incarnation: Incarnation) -> str:
-        """The device with which this node has fenced the peer already, if the peer then fell silent; else empty.
+    def _has_fenced(self, peer: NodeId, incarnation: Incarnation) -> FencingDone | None:
+        """The success with which this node has fenced the peer already, if the peer then fell silent.
 
         A DC that fences its peer loses its quorum by that, and has to claim. It need not fence the peer a second time,
         unless the peer was heard for longer than warntime after the device's report.
         """
         success = self._fencer.history.success(peer, incarnation)
-        if success is None or not success.done.ends_daemon:
-            return ""
+        if success is None or not success.done.ends_daemon or self._fencer.history.is_doubtful(success.done):
+            return None
         heard_ms = self._state.membership.heard_ms(peer)
         has_echo = heard_ms is not None and heard_ms > success.ended_ms + self._state.settings.warntime_ms
-        return "" if has_echo else success.done.device
+        return None if has_echo else success.done
+
+    def _believe(self, now: Millis, done: FencingDone) -> None:
+        self._distrust.on_fenced(now, done)
+        self._confirm(done.target, done.incarnation, done.device)
 
     def carry_out(self, now: Millis, outcomes: list[Effect | FencingDone]) -> None:
         """Forward what the fencer returned."""

@@ -6,7 +6,8 @@ if the node falls silent). So:
 - A success for a node that is still heard counts only when the node falls silent. If it is still heard after two
   deadtimes, the device was wrong.
 - A device that was wrong about an incarnation is not believed when that incarnation is lost: nobody could tell whether
-  it is right then. The fencing history remembers this, as far as it reaches back.
+  it is right then. The fencing history remembers this, as far as it reaches back. `Distrust` keeps the device
+  from being called for any other lost node or incarnation.
 - After `stonith-max-attempts` wrong answers about an incarnation, no device is called for it until an administrator
   asks for its fencing, or the devices are changed.
 
@@ -22,6 +23,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.history import History
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.state import NodeState
@@ -37,7 +39,8 @@ PATIENCE_FACTOR: Final = 2
 class Survivors:
     """Decides whether the DC believes the successes that devices report."""
 
-    def __init__(self, state: NodeState, history: History) -> None:
+    def __init__(self, state: NodeState, history: History, distrust: Distrust) -> None:
+        self._distrust = distrust
         self._state = state
         self._history = history
         self._doubts: dict[NodeId, tuple[FencingDone, Millis]] = {}
@@ -57,6 +60,7 @@ class Survivors:
             self._doubts[done.target] = done, now
             return None
         if not self._history.is_doubtful(done):
+            self._distrust.on_fenced(now, done)
             return done
         return self._contradict(now, done, not_believed(done))
 
@@ -69,11 +73,14 @@ class Survivors:
         for node, (done, since_ms) in list(self._doubts.items()):
             if self._state.incarnation_of(node) != done.incarnation:
                 del self._doubts[node]  # The incarnation that was to be fenced is gone: there is nothing to confirm.
+                self._on_gone(now, done)
             elif not self._is_heard(node):
                 del self._doubts[node]
+                self._on_gone(now, done)
                 yield done
             elif now >= since_ms + PATIENCE_FACTOR * self._state.settings.deadtime_ms:
                 del self._doubts[node]
+                self._distrust.on_survived(now, done)
                 yield self._contradict(now, done, is_alive(done.device, node))
 
     def returned(self, now: Millis, node: NodeId, fabric: frozenset[ResourceId]) -> str:
@@ -88,7 +95,13 @@ class Survivors:
             return ""  # It had left, or somebody else vouched for it: an administrator, or its own watchdog.
         done = FencingDone(target=node, incarnation=state.incarnation_of(node), operation="off", ok=False, device=by)
         self._history.add(now, replace(done, reason=is_alive(by, node), is_survived=True), now)
+        self._distrust.on_survived(now, done)
         return by
+
+    def _on_gone(self, now: Millis, done: FencingDone) -> None:
+        """A daemon that has survived before may have ended by `fence-reaction`, which is no proof for the device."""
+        if not self._history.is_doubtful(done):
+            self._distrust.on_fenced(now, done)
 
     def _contradict(self, now: Millis, done: FencingDone, reason: str) -> FencingDone:
         failed = replace(done, ok=False, reason=reason, is_survived=True)

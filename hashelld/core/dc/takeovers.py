@@ -11,7 +11,7 @@ from hashelld.core.state import NodeState
 from hashelld.core.watchdog_promises import binds
 from hashelld.model.ids import Millis, NodeId
 from hashelld.takeover.devices import levels_for
-from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, Takeover
+from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, WATCHDOG, Takeover
 
 
 Waiting = tuple[str, Millis | None]
@@ -74,7 +74,10 @@ def _for_lost(
     if cluster_nodes.why_not_stopped(node) and not (has_fencing and levels_for(cib, node, fencer.agents.caller)):
         return CONFIRMATION, None
     if has_fencing:
-        return (CONFIRMATION, None) if survivors.has_given_up(node) else fencer.waiting(node)
+        levels, waiting = levels_for(cib, node, fencer.agents.caller), fencer.waiting(node)
+        is_distrusted = bool(levels) and all(fencer.why_distrusted(node, level) for level in levels)
+        is_stuck = survivors.has_given_up(node) or (is_distrusted and waiting[0] != WATCHDOG)
+        return (CONFIRMATION, None) if is_stuck else waiting
     due_ms = cluster_nodes.takeover_ms(node)
     needs_disk = state.electorate.arbiter is not None and not state.has_quorum(state.reliable)
     return (QUORUM_DISK, None) if needs_disk and now >= due_ms else (TAKEOVER_DELAY, due_ms)

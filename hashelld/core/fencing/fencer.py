@@ -8,6 +8,7 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
 - When all levels have failed on a DC, they are tried again from each member in turn (`delegates`).
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
   attempt has failed. After a repeated `reboot` that has timed out, the state "off" counts as a success.
+- A distrusted device comes last, and is called only for a target that is heard: only then would a mistake be noticed.
 - A poison pill has failed if its target said at any time during the call that it reads none.
 - A request is for one incarnation of the target, and its result names it. If `cancel` reports a later one, an agent
   that is acting against the target is killed: it would hit a node that may be running resources again.
@@ -30,6 +31,7 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.delegates import Delegates
 from hashelld.core.fencing.device_queries import Answer, Questions
+from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.early import Early, EarlyRequests
 from hashelld.core.fencing.history import History
 from hashelld.core.fencing.requests import (
@@ -44,8 +46,9 @@ from hashelld.core.fencing.requests import (
 )
 from hashelld.core.fencing.watchdog import NO_DEVICE, WatchdogFencing
 from hashelld.core.settings import Settings
+from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.devices import Device, levels_for, steps_of, why_none
+from hashelld.takeover.devices import Device, Level, levels_for, steps_of, why_none
 from hashelld.takeover.topology import chosen_levels
 from hashelld.wire.work import FENCING, FENCING_DELAY, WATCHDOG
 
@@ -66,6 +69,7 @@ class Fencer:
         watchdog_fencing: WatchdogFencing | None = None,
         unread: Objection = lambda _: "",
         delegates: Delegates | None = None,
+        state: NodeState | None = None,
     ) -> None:
         self._unread = unread
         self._delegates = delegates
@@ -83,6 +87,7 @@ class Fencer:
         """Requests whose next agent is due, and waits until its device has room."""
         self._questions = Questions()
         self.agents = FenceAgents(settings, next_run, unread)
+        self._distrust = None if state is None else Distrust(state, self.agents)
         self.history = History(settings.node)
 
     def request(
@@ -123,6 +128,7 @@ class Fencer:
         # count.
         wrong = self.history.wrong(asked.target, asked.incarnation)
         asked.levels = tuple(sorted(asked.levels, key=lambda level: any(device.id in wrong for device in level)))
+        asked.levels = tuple(sorted(asked.levels, key=lambda level: bool(self.why_distrusted(asked.target, level))))
         if not asked.levels:
             return self._without_device(now, early)
         underway, following = self._requests.get(asked.key), self._following.get(asked.key)
@@ -224,6 +230,10 @@ class Fencer:
         del self._requests[request.key]
         self._queue = [waiting for waiting in self._queue if waiting is not request]
         return [request.result(ok=False, reason=BACK)]
+
+    def why_distrusted(self, target: NodeId, level: Level) -> str:
+        """Why a level is not used for a lost node; empty if it is."""
+        return "" if self._distrust is None else self._distrust.why(target, level)
 
     def owns(self, run: int) -> bool:
         """Is this an agent of one of its devices?"""
@@ -340,6 +350,11 @@ class Fencer:
         request.unread = self._unread(request.target) if request.is_pill else ""
         if request.unread:
             return [self._device_failed(request, request.unread), *self._next_level(now, request)]
+        if self._distrust is not None and request.step == 0 and not request.is_harmless:
+            why = self._distrust.why(request.target, request.levels[request.level])
+            request.is_trial = bool(why)
+            if why and not self._distrust.can_watch(request.target):
+                return [self._device_failed(request, why), *self._next_level(now, request)]
         try:
             runs = self._call(now, request)
         except AgentRefused as refusal:

@@ -63,6 +63,8 @@ class FencingDone(msgspec.Struct, frozen=True, kw_only=True):
     """Nothing runs any more on a node that these devices fenced. If it is heard afterwards, they were wrong."""
     is_survived: bool = False
     """The devices had reported success, but the target was alive. `History` holds this against them."""
+    is_trial: bool = False
+    """The devices are distrusted, and were called while the target was heard."""
     delegate: NodeId | None = None
     """The member whose call has succeeded, if it was not this node's own."""
 
@@ -118,6 +120,8 @@ class Request:
     failure: str = ""
     unread: str = ""
     """Why the pill of the call under way may not be read. It stays set, because a new sbd erases a pill that waits."""
+    is_trial: bool = False
+    """`FencingDone.is_trial` of the current level."""
     is_resent: bool = False
     """The call under way sends a reset, because `off` has not waited for its pill to be read."""
     is_repeat: bool = False
@@ -253,6 +257,7 @@ class Request:
             path=self.path,
             began_ms=self.began_ms,
             ends_daemon=bool(self.levels) and any(member.ends_daemon for member in self.levels[self.level]),
+            is_trial=ok and self.is_trial,
             delegate=self.delegate if ok else None,
         )
 

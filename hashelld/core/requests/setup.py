@@ -8,6 +8,7 @@ from hashelld.core.consensus.election import FIRST_DELAY_MS, RETRY_MIN_MS
 from hashelld.core.consensus.quorum_disk import STILL_ROUNDS
 from hashelld.core.dc.summary import last_summary
 from hashelld.model.abilities import briefly
+from hashelld.model.incident import DISTRUST
 from hashelld.wire.setup import Setup, Timers
 
 
@@ -43,5 +44,6 @@ def setup_of(machines: Machines) -> Setup:
         pings={} if settings.ping is None else settings.ping.targets,
         pings_required=0 if settings.ping is None else settings.ping.require,
         agents={name: briefly(abilities) for name, abilities in machines.fencer.agents.known.items()},
+        distrusts=tuple(one for one in state.incidents.of_kind(DISTRUST) if not one.is_over),
         checks=machines.checks.known(),
     )

@@ -28,6 +28,7 @@ from hashelld.core.requests.sizes import oversize
 from hashelld.core.requests.status import can_forecast, status_of
 from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId, without_number
+from hashelld.model.incident import DISTRUST
 from hashelld.model.wording import counted
 from hashelld.takeover.upgrades import may_need_features, too_early
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
@@ -262,11 +263,11 @@ class Requests:
     def _acknowledge(self, now: Millis, author: Author, request: Acknowledge) -> Answer:
         """Write the acknowledgements here. They reach the other nodes as incidents do, also after a split."""
         machines, state = self._machines, self._machines.state
-        known = {one.id: one for one in state.incidents.shown()}
+        known = {one.id: one for one in (*state.incidents.shown(), *state.incidents.of_kind(DISTRUST))}
         for name in request.ids:
             if name not in known:
                 return Refused("invalid", f"there is no incident '{name}'")
-            if not known[name].is_over:
+            if not known[name].is_over and known[name].kind != DISTRUST:
                 return Refused("invalid", f"the incident '{name}' is not over, so it cannot be acknowledged yet")
         fresh = [known[name] for name in dict.fromkeys(request.ids) if not known[name].acknowledged_by]
         records = tuple(state.incidents.acknowledgement(one, author.user, now + state.wall_offset_ms) for one in fresh)

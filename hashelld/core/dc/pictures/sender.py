@@ -18,6 +18,7 @@ from hashelld.core.dc.recorder import Recorder
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.comparison import changed_values
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.incident import DISTRUST, Incident
 from hashelld.wire.features import DIFFERENCES
 from hashelld.wire.peer import Picture, PictureChange
 
@@ -49,6 +50,8 @@ class PictureSender:
         self.number = 0
         self.views: tuple[NodeView, ...] = ()
         self.summary = b""
+        self._distrusts: tuple[Incident, ...] = ()
+        """As they were last sent. Fencing depends on them, so a member must not wait until copies are compared."""
         self._whole: dict[NodeId, int] = {}
         """The members that were sent the newest picture, each with the number of its last whole one."""
         self._next_ms = self._refresh_ms = now
@@ -104,13 +107,15 @@ class PictureSender:
         self.views, self.summary = views, summary
         absences = tuple(one for one in self._state.absences.all() if one.stamp != self._stamps.get(one.node))
         self._stamps.update({one.node: one.stamp for one in absences})
+        sent, self._distrusts = self._distrusts, self._state.incidents.of_kind(DISTRUST)
+        distrusts = () if sent == self._distrusts else self._distrusts
         recorder = self._recorder
         return News(
             nodes=tuple(map(NodeChange, views)) if nodes is None else nodes,
             summary=fields,
             memory=self._memory.take(recorder.known(), recorder.take_touched()),
             absences=absences,
-            incidents=recorder.incident_log.take_news(),
+            incidents=(*recorder.incident_log.take_news(), *distrusts),
         )
 
     def _deliver(self, base: int, news: News, receivers: list[NodeId]) -> None:
@@ -131,4 +136,5 @@ class PictureSender:
     def _picture(self, news: News) -> Picture:
         state, nodes = self._state, msgspec.msgpack.encode(self.views)
         memory, absences = self._recorder.memory(), state.absences.all()
-        return Picture(nodes, self.summary, news.incidents, state.incidents.digest, memory, absences, self.number)
+        incidents = (*news.incidents, *self._distrusts)
+        return Picture(nodes, self.summary, incidents, state.incidents.digest, memory, absences, self.number)
