@@ -11,9 +11,9 @@ from hashell.grammar.kinds import object_candidates, resource_candidates
 from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, Stem, pair, several, unused, words
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
-from hashelld.cib.resources import fencing_devices
 from hashelld.model.administration import AclRole
 from hashelld.model.options import CLUSTER_PROPERTIES
+from hashelld.takeover.topology import level_names
 
 
 _OF_ALERTS: Final = words(
@@ -40,7 +40,7 @@ _ELEMENTS: Final = words("primitive", "group", "clone", "node", "rsc_location", 
 def fencing_topology(scope: Scope, typed: tuple[str, ...]) -> Iterator[Candidate]:
     """`fencing_topology [NODE:] DEVICE[,DEVICE …] …`."""
     cib = scope.cib()
-    devices = [Candidate(one, values.agent_name(scope, one)) for one in fencing_devices(cib)]
+    devices = [Candidate(one, values.agent_name(scope, one) or "the node's own watchdog") for one in level_names(cib)]
     yield from several(devices, ",") or (Hint("DEVICE", "a fencing device; define one first: primitive ID stonith:…"),)
     if typed and (typed[-1].endswith(":") or typed[-1].startswith(("attr:", "pattern:"))):
         return

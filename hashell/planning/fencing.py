@@ -5,8 +5,10 @@ from __future__ import annotations
 from hashell.errors import Failed, TimedOut
 from hashell.session.retry import EventClock, NotYet, wait_until
 from hashell.session.session import Session
+from hashelld.model.device import WATCHDOG
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
+from hashelld.takeover.coverage import Coverage
 from hashelld.wire.client import Fenced, StatusIs
 
 
@@ -25,7 +27,10 @@ def await_off(session: Session, node: NodeId, before: StatusIs, operation: str =
         fresh = [fenced for fenced in status.fenced if fenced.target == node and fenced.operation != "on"]
         newest = next((fenced for fenced in reversed(fresh) if _key(fenced) not in known), None)
         if newest is not None and not newest.ok:
-            raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
+            failure = newest.reason or newest.device
+            if operation == "off" or not _has_watchdog(session, newest):
+                raise Failed(f"{node} is not fenced: {failure}\nThe cluster tries again.")
+            return WATCHDOG if _is_off(status, node, old) else NotYet(f"{failure}; its watchdog is waited for")
         if _is_off(status, node, old):
             if newest is not None and (operation, newest.operation) == ("off", "reboot"):
                 raise Failed(f"{node} was rebooted, not left off: the reboot had already started.")
@@ -37,6 +42,14 @@ def await_off(session: Session, node: NodeId, before: StatusIs, operation: str =
     if isinstance(device, NotYet):
         raise TimedOut(f"{node} is not fenced after {format_duration(limit_ms)}: {device.reason}.")
     return device
+
+
+def _has_watchdog(session: Session, failed: Fenced) -> bool:
+    """Does hashelld go on with the target's watchdog after this failure? Pacemaker reports only the last level's."""
+    status = session.status()
+    if status.watchdog is None or failed.survived:
+        return False
+    return Coverage(session.applied().cib, status).of(failed.target).watchdog_ms > 0
 
 
 def _key(fenced: Fenced) -> tuple[str, int, int]:

@@ -49,8 +49,6 @@ BY_ADMIN: Final = "admin "
 """The prefix of `Confirmation.by` when a user confirmed that a node is off; the user's name follows."""
 TAKEOVER_DELAY: Final = "takeover-delay"
 """`off_by` of a lost node that counts as off only because fencing is disabled."""
-WATCHDOG: Final = "watchdog"
-"""`off_by` of a node that has stopped everything or was reset by its watchdog. It is shown in place of a device."""
 EMPTY_STORE: Final = "empty store"
 DAMAGED_STORE: Final = "damaged store"
 LOST_STORES: Final = (EMPTY_STORE, DAMAGED_STORE)

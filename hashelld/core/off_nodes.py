@@ -17,8 +17,9 @@ from collections.abc import Callable
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.events import HeardBeat
-from hashelld.core.log import LEFT, TAKEOVER_DELAY, WATCHDOG, Log
+from hashelld.core.log import LEFT, TAKEOVER_DELAY, Log
 from hashelld.core.membership.presence import Membership
+from hashelld.model.device import WATCHDOG
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 
 

@@ -24,6 +24,11 @@ class FencingLevel(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     id: str | None = None
 
     @property
+    def selector(self) -> tuple[str | None, ...]:
+        """Which nodes it is for. The levels with the same selector are tried one after the other."""
+        return (self.target, self.pattern, self.attribute, self.value)
+
+    @property
     def is_for_all(self) -> bool:
         """Is the level for every node? Only a statement can say so; in the configuration each level has a target."""
         return self.target is None and self.pattern is None and self.attribute is None

@@ -28,6 +28,11 @@ ASKS_CLUSTER: Final = "pcmk_asks_cluster"
 NULL: Final = "null"
 """The plug-in of cluster-glue for tests. Like fence_dummy, it reports success and fences nothing."""
 
+WATCHDOG: Final = "watchdog"
+"""A node's own watchdog in place of a device: in a fencing level, in the history, and in `off_by` of the log."""
+WATCHDOG_AGENT: Final = "fence_watchdog"
+"""With this agent, a resource named `watchdog` stands for it under Pacemaker. The agent itself does nothing."""
+
 SUICIDE: Final = "suicide"
 USELESS_PLUGINS: Final = frozenset({SUICIDE, "external", "rhcs"})
 """Compiled plug-ins of cluster-glue that fence only the node that runs them, or only load other plug-ins."""

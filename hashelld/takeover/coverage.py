@@ -37,9 +37,11 @@ from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
 from hashelld.takeover.outlets import SharedOutlet, shared_outlets
 from hashelld.takeover.owners import Described, Unclear
 from hashelld.takeover.pills import START_SBD
-from hashelld.takeover.topology import chosen_levels
+from hashelld.takeover.topology import chosen_levels, has_watchdog_level
 from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum, way_out
 from hashelld.wire.client import StatusIs
+from hashelld.wire.features import WATCHDOG_LEVEL
+from hashelld.wire.lacking import lacking
 
 
 RUNS_ON: Final = "a lost node could count as fenced while its services run on"
@@ -64,7 +66,7 @@ class Cover(msgspec.Struct, frozen=True, kw_only=True):
     levels: tuple[Level, ...] = ()
     """The levels that would be tried, in this order."""
     watchdog_ms: Millis = 0
-    """How long its watchdog is waited for."""
+    """After so long its watchdog counts, with the timeouts of the devices that fail before it; 0: it does not."""
     why: str = ""
     """Why nothing can fence it."""
     advice: str = ""
@@ -191,9 +193,13 @@ class Coverage:
         wrong = [one for one in self.distrusted if one.holds_for(target) and not names.isdisjoint(one.devices)]
         broken = broken.union(*(one.devices for one in wrong))
         levels = tuple(level for level in callable_ if not any(device.id in broken for device in level))
+        fallback_ms = self._fallback_ms(target, callable_)
         if levels:
             is_listed = any(not any(device.checks or device.is_guess for device in level) for level in levels)
-            return Cover(node=target, means=Means.DEVICE if is_listed else Means.ASKED, levels=levels)
+            means = Means.DEVICE if is_listed else Means.ASKED
+            return Cover(node=target, means=means, levels=levels, watchdog_ms=fallback_ms)
+        if fallback_ms:
+            return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=fallback_ms)
         if wrong:
             return Cover(node=target, means=Means.NONE, why=wrong[0].text, advice=wrong[0].advice, is_distrusted=True)
         if callable_:
@@ -248,12 +254,30 @@ class Coverage:
         """A device of the level that none of these nodes may call; empty if there is none."""
         return next((one.id for one in level if not any(self.may_call(node, one.id) for node in callers)), "")
 
+    def _fallback_ms(self, target: NodeId, levels: list[Level]) -> Millis:
+        """`Cover.watchdog_ms` of a node with these levels. On Pacemaker, only a topology makes sure of it."""
+        watchdog_ms = self._watchdog_ms(target) if levels else None
+        if watchdog_ms is None or self.older_dcs() or self._by_watchdog(target, watchdog_ms).means is Means.NONE:
+            return 0
+        if self._is_pacemaker and chosen_levels(self._cib, target) is None:
+            return 0
+        operation = properties(self._cib).fence_operation
+        return watchdog_ms + sum(level[0].delay_max_ms + level[0].timeout_ms(operation) for level in levels)
+
+    def older_dcs(self) -> tuple[NodeId, ...]:
+        """The nodes that, as DC, would count on a node's watchdog only if that had no device and no topology."""
+        if self._status is None or self._status.watchdog is None:
+            return ()
+        return tuple(node for node in lacking(self._status, WATCHDOG_LEVEL) if node not in self._remotes)
+
     def _by_watchdog(self, target: NodeId, watchdog_ms: Millis) -> Cover:
         status = self._status
         is_known, values = status is not None and status.watchdog is not None, properties(self._cib)
         if status is not None and target in status.unpromised:
             is_connected = any(one.node == target and one.online for one in status.nodes)
             why, advice = status.unpromised[target], way_out(target, is_connected=is_connected)
+        elif chosen_levels(self._cib, target) is not None and (older := self.older_dcs()):
+            why, advice = f"hashelld on {listed(older)} does not know the level 'watchdog'", "upgrade it"
         elif not is_known or stops_without_quorum(self._cib):
             return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=watchdog_ms)
         elif values.is_in_maintenance:
@@ -266,10 +290,12 @@ class Coverage:
     def _watchdog_ms(self, target: NodeId) -> Millis | None:
         """After so long the node counts as fenced by its watchdog, if that counts at all; None if it never does."""
         cib, status = self._cib, self._status
+        if not has_watchdog_level(cib, target):
+            return None
         if status is None or status.watchdog is None:
             return abs(properties(cib).watchdog_timeout_ms) or None
         watchdog = status.watchdog
-        if not watchdog.timeout_ms or self._is_pair or chosen_levels(cib, target) is not None:
+        if not watchdog.timeout_ms or self._is_pair:
             return None
         ended_ms = watchdog.fenced_after_ms if status.setup is None else status.setup.timers.ended_ms
         return fenced_after_ms(cib, watchdog.timeout_ms, ended_ms or 0)

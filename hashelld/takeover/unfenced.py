@@ -14,6 +14,7 @@ from hashelld.model.ids import NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.takeover.coverage import Cover, Coverage, Means
 from hashelld.wire.client import NODE_LEVEL, StatusIs
+from hashelld.wire.work import awaiting_reset
 
 
 RETRIED_WITHIN_MS: Final = 60_000
@@ -33,6 +34,7 @@ def failing(view: ClusterView, status: StatusIs) -> tuple[Cover, ...]:
     asked = {one.node for one in view.nodes if one.fence_requested}
     asked -= {one.node for one in status.nodes if one.fence_requested}
     wanted = {one.node for one in status.nodes if view.is_of_hashelld and _may_be_wanted(one, status)} - asked
+    wanted -= awaiting_reset(status.takeovers)
     newest = {one.target: one for one in status.fenced if one.target in wanted and one.level == NODE_LEVEL}
     return tuple(
         Cover(node=node, means=Means.NONE, why=one.reason, is_failing=True)

@@ -95,3 +95,8 @@ PLANNING_FAILED: Final = "planning has failed"
 MEND_PLANNING: Final = "undo the last change with configure rollback -2, or commit a correction"
 LEFT_OUT: Final = "is up again, but has not joined, so the cluster goes on without it"
 """In a notice, after the name of the node."""
+
+
+def awaiting_reset(takeovers: tuple[Takeover, ...]) -> set[NodeId]:
+    """The lost nodes whose watchdogs are waited for. They will be taken over even if their devices keep failing."""
+    return {one.node for one in takeovers if one.waits_for == WATCHDOG}

@@ -164,3 +164,21 @@ def test_if_two_nodes_lose_each_other_the_preferred_one_survives(tmp_path):
             assert cluster.bmcs.of["node1"][0].is_on
             assert watch.most_at_once(at) == 1, watch.changes
             assert probe.outage(at) < 1.0
+
+
+@pytest.mark.release
+def test_a_node_that_is_lost_with_its_controller_is_fenced_by_its_watchdog(tmp_path):
+    """The controller answers no packet any more. All timeouts of fencing have their defaults."""
+    with running(tmp_path, THREE, quorum='[watchdog]\nmode = "supervisor"', timers={"timers": "standard"}) as cluster:
+        service = SERVICE.replace("stonith-timeout=30s", "stonith-watchdog-timeout=-1")
+        cluster.start(service + cluster.bmcs.devices())
+        with Probe(cluster.network) as probe, Watch(cluster.network) as watch:
+            cluster.await_answer(probe, "node1")
+            at = time.monotonic()
+            os.kill(cluster.bmcs.of["node1"][0].pid, signal.SIGSTOP)
+            cluster.network["node1"].cut_power()
+            wait_until(lambda: ("node1", "done", "watchdog") in cluster.fencings("node2"), 150, "node1 is off", 3)
+            wait_until(lambda: probe.outage(at) > 0, FENCING_LIMIT_S, "the service is back")
+            print(f"outage {probe.outage(at):.2f} s")
+            assert watch.most_at_once(at) == 1, watch.changes
+        assert cluster.fencings("node3")[-2:] == [("node1", "failed", "fence-node1-1"), ("node1", "done", "watchdog")]

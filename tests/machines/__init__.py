@@ -10,7 +10,7 @@ It needs root, an otherwise idle x86-64 computer, the repository's history, and 
 - `guide`: hashell-guide(7) is typed as printed, on two fresh machines.
 - `pair`: Two nodes with IPMI and a shared disk reboot, shut down, lose their power, are paused, and get wrong clocks.
 - `watchdog`: On three nodes that only watchdogs fence, the daemon is frozen, killed and stopped, the kernel crashes,
-  and memory runs out.
+  and memory runs out. At last they get IPMI devices, and one loses its power together with its device.
 - `sbd`: Two nodes fence each other by poison pills. Then the package is removed.
 - `drbd`: DRBD is set up as hashell-drbd(7) prints it, and loses power and links.
 - `update`, `rolling-update`: The package of the last release is updated while it serves, in both ways of the manual.

@@ -30,6 +30,16 @@ def address_of(machine: Machine) -> str:
     return f"10.0.0.{200 + machine.number}"
 
 
+@contextmanager
+def unplugged(machine: Machine) -> Iterator[None]:
+    """The machine and its controller have no power for the time. Packets for the controller get no answer at all."""
+    machine.switch_off()
+    machine.has_mains = False
+    yield
+    machine.has_mains = True
+    machine.switch_on()
+
+
 def cipher_suites(packet: bytes) -> bytes | None:
     """The answer to Get Channel Cipher Suites. ipmi_sim gives none, and ipmitool would wait ten seconds each time."""
     request = packet.removeprefix(_SESSIONLESS)[2:]
@@ -103,6 +113,8 @@ class _Relay:
                     self._outer.sendto(self._clients[key.data].recv(2000), key.data)
 
     def _pass_in(self, packet: bytes, client: tuple[str, int]) -> None:
+        if not self._machine.has_mains:
+            return
         if answer := cipher_suites(packet):
             self._outer.sendto(answer, client)
             return

@@ -66,6 +66,8 @@ class Machine:
         self.number = number
         self.name = f"node{number}"
         self.address = f"10.0.0.{number}"
+        self.has_mains = True
+        """Without them, its controller is dead, too."""
         self._image = image
         self._processors = processors
         self._folder = folder

@@ -25,11 +25,12 @@ def main() -> int:
     choice.add_argument("--commits", type=int, default=2, help="how often maintenance is switched; the default is 2")
     choice.add_argument("--without", choices=CONDITIONS, metavar="CONDITION", help="take this out")
     choice.add_argument("--takeover", choices=TAKEOVERS, metavar="TAKEOVER", help="show this one")
+    parser.add_argument("--device", action="store_true", help="with --commits: the watchdog follows a fencing device")
     arguments = parser.parse_args()
     if lacking := "; ".join(filter(None, map(missing, NEEDS))):
         parser.error(lacking)
     case = cases.get(arguments.without or arguments.takeover)
-    bounds = Bounds(arguments.commits, has_migration=True) if case is None else case.bounds
+    bounds = Bounds(arguments.commits, has_migration=True, has_device=arguments.device) if case is None else case.bounds
     with tempfile.TemporaryDirectory() as folder:
         verifier = Verifier(Path(folder), is_shortest=case is not None)
         result = verifier.search(bounds, without=arguments.without or "", takeover=arguments.takeover or "")

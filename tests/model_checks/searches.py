@@ -11,6 +11,7 @@ class Bounds(NamedTuple):
     commits: int
     """Each switches maintenance on or off."""
     has_migration: bool
+    has_device: bool = False
 
 
 class Condition(NamedTuple):
@@ -34,6 +35,7 @@ PLAIN: Final = Bounds(commits=0, has_migration=False)
 MIGRATION: Final = Bounds(commits=0, has_migration=True)
 MAINTENANCE_ON: Final = Bounds(commits=1, has_migration=False)
 MAINTENANCE_ON_AND_OFF: Final = Bounds(commits=2, has_migration=False)
+DEVICE: Final = Bounds(commits=1, has_migration=False, has_device=True)
 
 CONDITIONS: Final = {
     "promised": Condition("The node has promised; silence is no promise.", MAINTENANCE_ON),
@@ -55,11 +57,14 @@ CONDITIONS: Final = {
     "cleared_accounted": Condition("The DC says that none is coming only if each node is joined or off.", MIGRATION),
     "cleared_finished": Condition("It says so only if no node reports an unfinished migration there.", MIGRATION),
     "cleared_probed": Condition("It says so only if the node was probed after the last gap.", MIGRATION),
+    "same_office": Condition("The watchdog follows only a device that the present DC has called.", DEVICE),
+    "whole_wait": Condition("The time that the device has taken does not replace the wait.", DEVICE),
     "assumed_reset": Condition("Assumed: a migration does not arrive after its target has rebooted.", MIGRATION),
 }
 
 TAKEOVERS: Final = {
     "cold_start": Takeover("Both other daemons end, and start again.", PLAIN, needs="disk"),
     "target_dies": Takeover("The node is the target of a migration that is under way.", MIGRATION),
+    "device_dies": Takeover("Its fencing device fails with it.", DEVICE._replace(commits=0), needs="last_level"),
     "late_maintenance": Takeover("Maintenance begins after the loss.", MAINTENANCE_ON, needs="exception"),
 }

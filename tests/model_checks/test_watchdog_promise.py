@@ -6,11 +6,11 @@ import re
 
 import pytest
 
-from tests.model_checks.searches import CONDITIONS, MAINTENANCE_ON_AND_OFF, MIGRATION, TAKEOVERS, Bounds
+from tests.model_checks.searches import CONDITIONS, DEVICE, MAINTENANCE_ON_AND_OFF, MIGRATION, TAKEOVERS, Bounds
 from tests.model_checks.verifier import MODEL, NEEDS, Verdict, Verifier, result_of
 
 
-SAFE_WITHIN = (MAINTENANCE_ON_AND_OFF, MIGRATION)
+SAFE_WITHIN = (MAINTENANCE_ON_AND_OFF, MIGRATION, DEVICE)
 
 pytestmark = [pytest.mark.gate, pytest.mark.needs(*NEEDS)]
 
@@ -20,7 +20,7 @@ def verifier(tmp_path_factory: pytest.TempPathFactory) -> Verifier:
     return Verifier(tmp_path_factory.mktemp("spin"))
 
 
-@pytest.mark.parametrize("bounds", SAFE_WITHIN, ids=["maintenance", "migration"])
+@pytest.mark.parametrize("bounds", SAFE_WITHIN, ids=["maintenance", "migration", "device"])
 def test_the_model_of_the_promise_never_has_two_copies(verifier: Verifier, bounds: Bounds) -> None:
     assert verifier.search(bounds).verdict is Verdict.SAFE, verifier.steps()[-5_000:]
 
@@ -29,8 +29,14 @@ def test_the_model_of_the_promise_never_has_two_copies(verifier: Verifier, bound
 def test_the_model_fails_without_any_one_condition(verifier: Verifier, name: str) -> None:
     """The whole rule is safe within the same bounds, so the missing condition is the cause."""
     bounds = CONDITIONS[name].bounds
-    assert any(bounds.commits <= safe.commits and bounds.has_migration <= safe.has_migration for safe in SAFE_WITHIN)
+    alike = [safe for safe in SAFE_WITHIN if safe.has_device == bounds.has_device]
+    assert any(bounds.commits <= safe.commits and bounds.has_migration <= safe.has_migration for safe in alike)
     assert verifier.search(bounds, without=name).verdict is Verdict.UNSAFE
+
+
+@pytest.mark.parametrize("name", ["promised", "unbroken", "silence", "same_dc", "still_lost", "armed_before_start"])
+def test_a_device_replaces_no_condition(verifier: Verifier, name: str) -> None:
+    assert verifier.search(DEVICE, without=name).verdict is Verdict.UNSAFE
 
 
 @pytest.mark.parametrize("name", TAKEOVERS)

@@ -51,6 +51,8 @@ class Verifier:
         self._switches = {"COMMITS": str(bounds.commits)} | {name.upper(): "1" for name in names if name}
         if not bounds.has_migration:
             self._switches["NO_MIGRATION"] = "1"
+        if bounds.has_device:
+            self._switches["DEVICE"] = "1"
         return result_of(self._run("-n", f"-m{STEPS_MAX}"))
 
     def steps(self) -> str:

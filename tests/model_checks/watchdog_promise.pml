@@ -7,6 +7,9 @@
  * The nodes are alike, so if the rule fails, it fails first for some node. That node is called WATCHED here, and only
  * it follows the rule. The other two count as off only when they are, and the DC is never wrong about what they run.
  *
+ * With DEVICE, the watched node has a fencing device, and the watchdog is the level after it. A call may succeed, fail
+ * or never end, and it outlasts the office of its DC. A device that acts without an answer is a loss of power.
+ *
  * The model assumes:
  *
  * - Consensus works. There is one acknowledged log, and one DC, which needs a second daemon. A new DC acknowledges or
@@ -35,14 +38,15 @@ mtype:phase = { NONE, ORDERED, SENDING, ENDED }
 
 /* The switches: bounds, what is taken out, and the takeover that is looked for. searches.py explains them. */
 short commits;
-bit no_migration;
+bit no_migration, has_device;
 bit without_promised, without_armed, without_stored_tail, without_unbroken, without_barrier;
 bit without_silence, without_own_entries, without_same_dc, without_still_lost;
 bit without_armed_before_start, without_armed_before_migration, without_told_first, without_restart_expects;
 bit without_reset_if_expecting, without_exit_only_cleared, without_departure_only_cleared;
 bit without_cleared_accounted, without_cleared_finished, without_cleared_probed;
+bit without_same_office, without_whole_wait, without_last_level;
 bit without_disk, without_exception, without_assumed_reset;
-bit goal_cold_start, goal_target_dies, goal_late_maintenance;
+bit goal_cold_start, goal_target_dies, goal_late_maintenance, goal_device_dies;
 
 /* All nodes. A node whose daemon is down may have no power, or may be running. */
 mtype:state daemon[3] = DOWN;
@@ -73,11 +77,13 @@ bit has_confirmed;              /* Its present daemon has confirmed that it expe
 short unsent = NO_ENTRY;        /* The DC has acknowledged the entries after this one while the node was lost. */
 bit is_checked;                 /* The DC has found, at some time since the loss, that the promise holds. */
 bit is_overdue;                 /* The node's deadline has come since the loss, so the DC's wait may end. */
+bit is_called;                  /* The device is called, and has not answered yet. */
+bit is_wanted;                  /* This DC wants that call's result, and has not heard the node since. */
 
 /* How far the story of the goal has come: 1 after the power cut, 2 after what follows, 3 when the node is off. */
 byte chapter;
 
-#define has_goal (goal_cold_start || goal_target_dies || goal_late_maintenance)
+#define has_goal (goal_cold_start || goal_target_dies || goal_late_maintenance || goal_device_dies)
 #define is_up(node) (daemon[node] != DOWN)
 #define has_peer(node) (is_up((node + 1) % 3) || is_up((node + 2) % 3))
 #define has_dc (dc != NOBODY && has_peer(dc))
@@ -95,11 +101,13 @@ byte chapter;
 #define last_counted (unsent != NO_ENTRY && !without_exception -> unsent : acknowledged)
 #define is_unbroken (without_unbroken || all_bind(promise[dc], (has_barrier -> last_counted : promise[dc])))
 #define may_count (promise[dc] == NO_ENTRY -> without_promised : is_unbroken)
+#define may_wait (is_lost && !is_off[WATCHED] && !is_checked && may_count)
 
 inline read_switches() {
     c_code {
         now.commits = getenv("COMMITS") ? atoi(getenv("COMMITS")) : 0;
         now.no_migration = !!getenv("NO_MIGRATION");
+        now.has_device = !!getenv("DEVICE");
         now.without_promised = !!getenv("WITHOUT_PROMISED");
         now.without_armed = !!getenv("WITHOUT_ARMED");
         now.without_stored_tail = !!getenv("WITHOUT_STORED_TAIL");
@@ -119,9 +127,13 @@ inline read_switches() {
         now.without_cleared_accounted = !!getenv("WITHOUT_CLEARED_ACCOUNTED");
         now.without_cleared_finished = !!getenv("WITHOUT_CLEARED_FINISHED");
         now.without_cleared_probed = !!getenv("WITHOUT_CLEARED_PROBED");
+        now.without_same_office = !!getenv("WITHOUT_SAME_OFFICE");
+        now.without_whole_wait = !!getenv("WITHOUT_WHOLE_WAIT");
+        now.without_last_level = !!getenv("WITHOUT_LAST_LEVEL");
         now.without_disk = !!getenv("WITHOUT_DISK");
         now.without_exception = !!getenv("WITHOUT_EXCEPTION");
         now.without_assumed_reset = !!getenv("WITHOUT_ASSUMED_RESET");
+        now.goal_device_dies = !!getenv("GOAL_DEVICE_DIES");
         now.goal_cold_start = !!getenv("GOAL_COLD_START");
         now.goal_target_dies = !!getenv("GOAL_TARGET_DIES");
         now.goal_late_maintenance = !!getenv("GOAL_LATE_MAINTENANCE");
@@ -156,6 +168,7 @@ inline end_wait() {
 
 inline end_office() {
     dc = NOBODY; has_barrier = false; is_lost = false; end_wait();
+    when(!without_same_office, is_wanted = false);
     when(!without_same_dc, unsent = NO_ENTRY);
     unjoin(0); unjoin(1); unjoin(2)
 }
@@ -389,16 +402,16 @@ inline dc_steps() {
     }
     :: d_step { is_lost && is_up(WATCHED) ->
         printf("The DC hears node 0 again.\n");
-        is_lost = false; end_wait();
+        is_lost = false; is_wanted = false; end_wait();
         when(!without_still_lost, unsent = NO_ENTRY)
     }
-    :: d_step { has_dc && (has_barrier || without_barrier) && is_lost && !is_off[WATCHED] && !is_checked && may_count ->
+    :: d_step { has_dc && (has_barrier || without_barrier) && !has_device && may_wait ->
         printf("The DC finds that the promise of node 0 holds.\n");
         is_checked = true
     }
     :: d_step { is_acting && is_checked && is_overdue ->
         printf("Node 0 counts as off by its watchdog.\n");
-        end_wait(); is_off[WATCHED] = true;
+        end_wait(); is_off[WATCHED] = true; is_wanted = false;
         chapter = (chapter == 2 -> 3 : 0);
         check()
     }
@@ -421,6 +434,26 @@ inline dc_steps() {
     fi
 }
 
+inline device_steps() {
+    if
+    :: d_step { has_device && is_acting && is_lost && !is_off[WATCHED] && !is_wanted ->
+        printf("The DC calls the device of node 0, or joins the call under way.\n");
+        is_called = true; is_wanted = true
+    }
+    :: d_step { is_called && is_wanted && is_acting && !goal_device_dies ->
+        printf("The device switches node 0 off.\n");
+        reset(WATCHED);
+        is_called = false; is_wanted = false; end_wait(); is_off[WATCHED] = true
+    }
+    :: d_step { is_called ->
+        printf("The device fails.\n");
+        when(is_wanted && has_dc && may_wait && !without_last_level, is_checked = true; is_overdue = without_whole_wait);
+        when(goal_device_dies && chapter == 1, chapter = 2);
+        is_called = false; is_wanted = false
+    }
+    fi
+}
+
 init {
     atomic { read_switches() }
     do
@@ -432,5 +465,6 @@ init {
     :: watched_steps()
     :: migration_steps()
     :: dc_steps()
+    :: device_steps()
     od
 }

@@ -102,7 +102,11 @@ def _left(plan: FenceCheckPlan, about: Sequence[PowerAnswer], callers: Sequence[
         good = {one.device for one in about if one.asked_from == caller and one.state in _GOOD}
         if not any(all(device.id in good for device in level) for level in plan.levels(NodeId(caller), node)):
             without.append(caller)
-    return f". {stated(without, 'has')} no other way to fence {node}" if without else ". Another device answers"
+    if not without:
+        return ". Another device answers"
+    if plan.coverage.of(node).watchdog_ms:
+        return f". The watchdog of {node} would count instead"
+    return f". {stated(without, 'has')} no other way to fence {node}"
 
 
 def _of_unknown(plan: FenceCheckPlan, node: NodeId, about: Sequence[PowerAnswer]) -> Iterator[Finding]:

@@ -219,7 +219,7 @@ def configure_tag(session: Session, statement: Rest) -> Outcome:
 def configure_fencing_topology(session: Session, statement: Rest) -> Outcome:
     """Define which devices fence a node, level by level.
 
-    Devices joined by commas must all succeed.
+    Devices joined by commas must all succeed. With stonith-watchdog-timeout, the last level can be `watchdog`.
     """
     return _add(session, "fencing_topology", statement)
 

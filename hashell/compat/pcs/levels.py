@@ -14,6 +14,7 @@ from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.number import is_number
+from hashelld.takeover.topology import level_names
 
 
 _TOPOLOGY: Final = "fencing_topology"
@@ -48,10 +49,6 @@ def _aimed(text: str) -> FencingLevel:
     return FencingLevel(index="", devices=(), attribute=name, value=value)
 
 
-def _target(level: FencingLevel) -> tuple[str | None, ...]:
-    return level.target, level.pattern, level.attribute, level.value
-
-
 def _name(level: FencingLevel) -> str:
     return level.target or level.pattern or f"{level.attribute}={level.value}"
 
@@ -71,13 +68,13 @@ def add(job: Job) -> Changed:
     wrong: list[str] = []
     if aimed.target is not None and job.cib.node(aimed.target) is None and not job.is_forced:
         wrong.append(f"Node '{aimed.target}' does not appear to exist in configuration, use --force to override")
-    absent = [f"'{name}'" for name in devices if not is_device(job.cib.find(name))]
+    absent = [f"'{name}'" for name in devices if name not in level_names(job.cib)]
     if absent and not job.is_forced:
         wrong.append(f"Stonith resource(s) {', '.join(absent)} do not exist, use --force to override")
     if wrong:
         raise PcsRefused(*wrong)
     levels = _levels(job.cib)
-    if any((one.index, *_target(one), one.devices) == (index, *_target(aimed), devices) for one in levels):
+    if any((one.index, *one.selector, one.devices) == (index, *aimed.selector, devices) for one in levels):
         listed = ", ".join(f"'{name}'" for name in devices)
         raise PcsRefused(
             f"Fencing level for '{_name(aimed)}' at level '{index}' with device(s) {listed} already exists"
@@ -104,8 +101,8 @@ def remove(job: Job) -> Changed:
     levels = _levels(job.cib)
     tests: list[Callable[[FencingLevel], bool]] = [lambda one: one.index == index]
     if rest and not starts_with_devices and _is_target(job, levels, rest[0]):
-        aimed = _target(_aimed(rest.pop(0)))
-        tests.append(lambda one: _target(one) == aimed)
+        aimed = _aimed(rest.pop(0)).selector
+        tests.append(lambda one: one.selector == aimed)
     devices = _devices(rest)
     if devices:
         tests.append(lambda one: one.devices == devices)
@@ -128,16 +125,16 @@ def clear(job: Job) -> Changed:
     keyword, *words = job.words if job.words[0] in ("target", "stonith") else ("", *job.words)
     if not words or (len(words) > 1 and keyword != "stonith"):
         raise PcsUsage
-    aimed = None if keyword == "stonith" else _target(_aimed(words[0]))
+    aimed = None if keyword == "stonith" else _aimed(words[0]).selector
     devices = None if keyword == "target" else _devices(words)
-    kept = tuple(one for one in levels if _target(one) != aimed and one.devices != devices)
+    kept = tuple(one for one in levels if one.selector != aimed and one.devices != devices)
     return Changed(_with(job.cib, kept))
 
 
 def verify(job: Job) -> Changed:
     """`stonith level verify`: are all nodes and devices there?"""
     levels = _levels(job.cib)
-    absent = sorted({f"'{name}'" for one in levels for name in one.devices if not is_device(job.cib.find(name))})
+    absent = sorted({f"'{name}'" for one in levels for name in one.devices if name not in level_names(job.cib)})
     wrong = [f"Stonith resource(s) {', '.join(absent)} do not exist"] if absent else []
     nodes = sorted({one.target for one in levels if one.target is not None and job.cib.node(one.target) is None})
     wrong += [f"Node '{node}' does not appear to exist in configuration" for node in nodes]
@@ -162,7 +159,7 @@ def lines(cib: Cib) -> list[str]:
     found: list[str] = []
     by_target: dict[tuple[str | None, ...], list[FencingLevel]] = {}
     for one in _levels(cib):
-        by_target.setdefault(_target(one), []).append(one)
+        by_target.setdefault(one.selector, []).append(one)
     for same in by_target.values():
         found.append(f"Target{' (regexp)' if same[0].pattern else ''}: {_name(same[0])}")
         found += [

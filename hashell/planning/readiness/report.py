@@ -12,6 +12,7 @@ from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import FateKind, Loss, LossKind, Survival
 from hashell.planning.holds import holds_in, new_holds
 from hashell.planning.readiness.losses import Part, parts_of
+from hashell.planning.readiness.lost_devices import lost_with_nodes
 from hashell.planning.readiness.services import running_in
 from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import blocked_writes, unchecked
@@ -45,7 +46,8 @@ def examine(
 ) -> Readiness:
     """The readiness of a cluster for the loss of each of its parts, or of those with these `names`.
 
-    With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named.
+    With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named, and
+    some notes are left out.
     `more_lacks` count like those that the nodes tell themselves.
     """
     if status.quorum == HIDDEN_QUORUM:
@@ -75,7 +77,13 @@ def examine(
             (one.resource, one.node, one.role) for all_ in cluster.running.services.values() for one in all_
         ),
         assumed=tuple(cluster.durations.assumed) if any(loss.after_ms is not None for loss in losses) else (),
-        notes=(*_missing(cluster), *_held_after(view, losses), *_lacking(cluster, losses), *_unknown(cluster, losses)),
+        notes=(
+            *_missing(cluster),
+            *_held_after(view, losses),
+            *_lacking(cluster, losses),
+            *(() if is_quick else lost_with_nodes(cluster, losses)),
+            *_unknown(cluster, losses),
+        ),
         is_detailed=bool(names),
     )
     if found.is_ready and (hung := [one for one in cluster.stale if one.may_hang]):

@@ -16,6 +16,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.incident import FENCED, LOST
 from hashelld.model.wording import by_count
 from hashelld.wire.client import Fenced
+from hashelld.wire.work import awaiting_reset
 
 
 def of_node(facts: Facts, finding: Finding) -> Summary:
@@ -41,7 +42,7 @@ def _of_unclean(facts: Facts, name: str) -> Summary:
     if may_confirm(facts, name):
         advice = f"make sure that it is powered off, then: node fence {name} --confirm"
     summary = Summary(text, errors, advice, services=services, subject=name, since=_since(facts, [name]))
-    if errors:
+    if errors and name not in awaiting_reset(facts.status.takeovers):
         outlook = "Until then, its resources do not start elsewhere." if may_confirm(facts, name) else ""
         if is_watchdog_refused(failed_fencings(facts.status)[name]):
             return replace(summary, advice=f"{advice}. Or bring it back", outlook=outlook)

@@ -12,12 +12,13 @@ from hashelld.model.device import NULL
 from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.model.resource import Agent
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
+from hashelld.wire.work import awaiting_reset
 
 
 def attempts(facts: Facts) -> Iterator[Finding]:
     """Fencing that is under way, and nodes whose last fencing failed."""
     for text in facts.status.fencing:
-        causes = _unclean(facts, text)
+        causes = _unclean(facts, text.partition(" ")[0])  # The target comes first.
         yield Finding(
             WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence", causes=causes
         )
@@ -33,7 +34,8 @@ def attempts(facts: Facts) -> Iterator[Finding]:
         text = f"fencing of {name} failed: {done.reason or done.device}"
         if facts.states.get(name) == "UNCLEAN":
             is_deciding = facts.status.dc is not None or facts.status.quorum.two_node  # Otherwise others may be.
-            text += "; its resources are not started elsewhere" if is_deciding else ""
+            if is_deciding and name not in awaiting_reset(facts.status.takeovers):
+                text += "; its resources are not started elsewhere"
         elif facts.status.can_acknowledge:
             tries = [one for one in facts.status.incidents if _is_failure(one, name)]
             is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS

@@ -9,10 +9,10 @@ from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashell.web.forms.commands import change_of
 from hashell.web.forms.form import Change, Field, Form, Section
-from hashelld.cib.resources import is_device
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.number import is_number
+from hashelld.takeover.topology import level_names
 
 
 def levels_form(form: Form, session: Session) -> Change:
@@ -38,7 +38,7 @@ def _ask_level(
     form: Form, session: Session, prefix: str, old: FencingLevel | None, earlier: list[FencingLevel]
 ) -> list[FencingLevel]:
     """The level of a row; none if the row is empty or wrong."""
-    known = [one.id for one in session.cib().resources if is_device(session.cib(), one)]
+    known = level_names(session.cib())
     targets = (*values.nodes(session), Candidate("pattern:.*", "every node"))
     before = (_target_of(old), old.index, ",".join(old.devices)) if old else ("", "", "")
     fields = (

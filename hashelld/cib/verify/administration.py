@@ -5,10 +5,12 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, unquoted_words
 from hashelld.cib.verify.patterns import check_pattern
 from hashelld.cib.verify.verifier import Verifier
-from hashelld.model.administration import AclRole, AclTarget, Alert, Permission, Topology
+from hashelld.model.administration import AclRole, AclTarget, Alert, FencingLevel, Permission, Topology
+from hashelld.model.device import WATCHDOG
 from hashelld.model.duration import parse_duration
 from hashelld.model.number import is_number
 from hashelld.model.resource import Bundle, Tag, pairs_of
@@ -77,19 +79,36 @@ def check_topology(verifier: Verifier, topology: Topology) -> None:
             message = f"fencing level {level.index}: a device is listed twice"
             verifier.objection(topology, "duplicate-device", message, level.devices[0])
         for device in level.devices:
-            if device not in unknown and not verifier.is_device(device):
+            if device in unknown or verifier.is_device(device):
+                continue
+            if device == WATCHDOG:
+                _check_watchdog(verifier, topology, level)
+            else:
                 unknown.add(device)
                 _tell_device(verifier, topology, device)
         if not is_number(level.index) or int(level.index) not in LEVELS:
             message = f"fencing level '{level.index}': use a number from {LEVELS.start} to {LEVELS.stop - 1}"
             verifier.error(topology, "bad-value", message, level.index)
-        key = (level.target, level.pattern, level.attribute, level.value, level.index)
+        key = (*level.selector, level.index)
         if key in seen:
             target = level.target or level.pattern or f"{level.attribute}={level.value}"
             verifier.error(
                 topology, "duplicate-level", f"{target} has two fencing levels with the number {level.index}", target
             )
         seen.add(key)
+
+
+def _check_watchdog(verifier: Verifier, topology: Topology, level: FencingLevel) -> None:
+    """A watchdog confirms nothing, so it is counted on only when all devices have failed."""
+    own = (one for one in topology.levels if one.selector == level.selector and is_number(one.index))
+    if len(level.devices) > 1 or level is not max(own, key=lambda one: int(one.index), default=level):
+        message = "fencing levels: the watchdog has to be the last level, without other devices"
+        verifier.objection(topology, "watchdog-level", message, WATCHDOG, "for example: node1: ipmi1 watchdog")
+    elif not properties(verifier.cib).watchdog_timeout_ms:
+        message = "fencing levels: the level 'watchdog' does not count, because the cluster does not rely on watchdogs"
+        verifier.objection(
+            topology, "watchdog-level", message, WATCHDOG, f"set {WATCHDOG_TIMEOUT}, or remove the level"
+        )
 
 
 def _tell_target(verifier: Verifier, topology: Topology, node: str) -> None:

@@ -270,9 +270,10 @@ class DcFencing:
         incarnation = state.incarnation_of(node)
         extra_ms = 0 if path is not None else delay_of(action)
         operation = (self._chosen_operation(node) if path is None else "") or action.operation
-        outcomes = self._fencer.request(
-            now, state.log.cib, node, incarnation, operation, extra_ms, path=path, is_repeat=level is not None
-        )
+        # A watchdog would restart a running node that an administrator wants off.
+        needs_device = self._nodes.fence_requests.get(node) == "off" and not self._nodes.is_lost(now, node)
+        asked = (state.log.cib, node, incarnation, operation, extra_ms)
+        outcomes = self._fencer.request(now, *asked, path=path, is_repeat=level is not None, needs_device=needs_device)
         for outcome in outcomes:
             if isinstance(outcome, FencingDone):
                 self.on_fenced(now, wall_ms, outcome)

@@ -5,7 +5,8 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
 - After every delay, and before every further device and attempt, it asks again whether the node may be fenced. These
   take time, in which this node may have lost its quorum, or the target may have come back.
 - A level succeeds only if all of its devices do. An `off` or `reboot` that times out has failed.
-- When all levels have failed on a DC, they are tried again from each member in turn (`delegates`).
+- When all levels have failed on a DC, they are tried again from each member in turn (`delegates`). The wait for the
+  target's watchdog begins then, too, and goes on beside later requests. The first success counts.
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
   attempt has failed. After a repeated `reboot` that has timed out, the state "off" counts as a success.
 - A distrusted device comes last, and is called only for a target that is heard: only then would a mistake be noticed.
@@ -49,7 +50,6 @@ from hashelld.core.settings import Settings
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.takeover.devices import Device, Level, levels_for, steps_of, why_none
-from hashelld.takeover.topology import chosen_levels
 from hashelld.wire.work import FENCING, FENCING_DELAY, WATCHDOG
 
 
@@ -102,16 +102,20 @@ class Fencer:
         has_to_end: bool = False,
         path: Device | None = None,
         is_repeat: bool = False,
+        needs_device: bool = False,
     ) -> list[StonithOutput]:
         """Fence this incarnation of a node: `off`, `reboot`, or `on`. The caller makes sure that it may be fenced now.
 
         If an equal request is under way, this one joins it. A different request for the same node (another incarnation
         or operation) waits until that has ended; only the newest one waits. Before the first device, `extra_ms` is
         added to the device's own delay. With `has_to_end`, it is not enough to cut off the target's access; with
-        `path`, only one device is asked to do that, whatever else happens to the target.
+        `path`, only one device is asked to do that, whatever else happens to the target. In both cases, and with
+        `needs_device`, the target's watchdog does not follow devices that fail.
         """
         asked = Request(target, incarnation, operation, (), extra_ms, now, path.id if path is not None else None)
         asked.is_repeat = is_repeat
+        if self._watchdog_fencing is not None and not (has_to_end or path or needs_device):
+            asked.watchdog_epoch = self._watchdog_fencing.epoch
         early = Early(asked, cib, path, has_to_end=has_to_end)
         runs = self.agents.look(cib)
         if not self.agents.is_reading:
@@ -137,6 +141,7 @@ class Fencer:
             return [*self._enter(now, asked), *self._serve(now, _no_objection)]
         if underway.is_same(asked):
             underway.is_withdrawn = False  # It is lost again, and may be fenced.
+            underway.watchdog_epoch = asked.watchdog_epoch
             return []
         if following is not None and following.is_same(asked):
             return []
@@ -146,11 +151,11 @@ class Fencer:
     def _without_device(self, now: Millis, early: Early) -> list[StonithOutput]:
         """No level can fence the target: wait for its own watchdog if that may count, or fail.
 
-        It does not count for a claim, where both nodes keep running, nor if the topology says how the target is fenced.
+        It does not count for a claim, where both nodes keep running.
         """
         asked, cib = early.asked, early.cib
         why = why_none(cib, asked.target, self.agents.caller, has_to_end=early.has_to_end)
-        if early.has_to_end or self._watchdog_fencing is None or chosen_levels(cib, asked.target) is not None:
+        if early.has_to_end or self._watchdog_fencing is None:
             return [self._failed(now, asked, why)]
         objection = self._watchdog_fencing.request(now, cib, asked.target, asked.incarnation, asked.operation)
         if not objection:
@@ -178,6 +183,8 @@ class Fencer:
         """Call the devices whose delay is over, and stop those whose target is alive in a later incarnation."""
         out: list[StonithOutput] = []
         for done, began_ms in () if self._watchdog_fencing is None else self._watchdog_fencing.on_time(now, objection):
+            if done.ok:
+                self._overtake(now, done)
             self.history.add(now, done, began_ms)
             out.append(done)
         for ended in () if self._delegates is None else self._delegates.take_ended(now):
@@ -197,6 +204,16 @@ class Fencer:
                 else:
                     self._delegates.cancel(now, request.run)
         return [*out, *self._serve(now, objection)]
+
+    def _overtake(self, now: Millis, done: FencingDone) -> None:
+        """The watchdog was quicker than the devices. An agent that went on could hit the node when it serves again."""
+        request = self._requests.get((done.target, None))
+        if request is None or request.is_told:
+            return
+        if request.failures:
+            self._failed(now, request, request.told_failures)
+        request.is_overtaken = request.is_void = True
+        self._withdraw(request, done.incarnation)
 
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
@@ -298,10 +315,10 @@ class Fencer:
         failed = self._device_failed(request, answer.reason)
         if answer.is_final:
             return [failed, *self._next_level(now, request)]
-        if request.tries < request.device.tries(request.doing):
+        if request.may_try_again(now):
             self._queue.append(request)
             return [failed]
-        if request.asked + 1 < len(request.device.checks):
+        if request.asked + 1 < len(request.device.checks) and not request.moves_on(now):
             return [failed, *self._ask(now, request, request.asked + 1)]
         return [failed, *self._next_level(now, request)]
 
@@ -347,6 +364,8 @@ class Fencer:
         why = "" if request.is_harmless else BACK if request.is_withdrawn else objection(request.target)
         if why:
             return self._stop(now, request, why)
+        if not request.tries:
+            request.tried_ms = now
         request.unread = self._unread(request.target) if request.is_pill else ""
         if request.unread:
             return [self._device_failed(request, request.unread), *self._next_level(now, request)]
@@ -423,7 +442,7 @@ class Fencer:
         return [failed, *self._try_again(now, request)]
 
     def _try_again(self, now: Millis, request: Request) -> list[StonithOutput]:
-        if request.tries < request.device.tries(request.current.operation):
+        if request.may_try_again(now):
             self._queue.append(request)
             return []
         return self._next_level(now, request)
@@ -439,8 +458,12 @@ class Fencer:
             request.level += 1
             return self._enter(now, request)
         request.failures[request.delegate] = request.failure
+        if self._watchdog_fencing is not None:
+            self._watchdog_fencing.follow(now, request)
         delegate = None if self._delegates is None else self._delegates.next_for(request)
-        if delegate is None:
+        if delegate is None or (
+            request.path is not None and request.moves_on(now)
+        ):  # After a path, the node is fenced.
             return self._stop(now, request, request.told_failures)
         request.delegate, request.level = delegate, 0
         return self._enter(now, request)
@@ -457,6 +480,8 @@ class Fencer:
         if not request.is_told and (not later or later[0].is_afterwards):
             devices = ",".join(device.id for device in request.levels[request.level])
             done = self._tell(now, request, request.result(ok=True, device=devices, reason=request.stays_off))
+            if self._watchdog_fencing is not None and request.path is None:
+                self._watchdog_fencing.on_fenced(done)
             return [done, *self._restore(now, request)]
         if not later:
             return self._end(now, request)
@@ -465,6 +490,8 @@ class Fencer:
 
     def _stop(self, now: Millis, request: Request, reason: str) -> list[StonithOutput]:
         """End a request that has failed, or whose target must not be fenced any more."""
+        if request.is_overtaken:
+            return self._restore(now, request)
         return [self._failed(now, request, reason), *self._restore(now, request)]
 
     def _restore(self, now: Millis, request: Request) -> list[StonithOutput]:

@@ -22,7 +22,7 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.settings import Settings
 from hashelld.model.duration import format_duration
-from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
+from hashelld.model.ids import Epoch, Incarnation, Millis, NodeId, ResourceId
 from hashelld.takeover.devices import Device, Level, Step
 from hashelld.takeover.hosts import Check
 
@@ -99,6 +99,12 @@ class Request:
     asked: int = 0
     """Which of the device's questions is being asked."""
     tries: int = 0
+    tried_ms: Millis = 0
+    """When the first of these tries began."""
+    watchdog_epoch: Epoch | None = None
+    """In this epoch, the target's watchdog may follow the devices. None: it may not."""
+    is_overtaken: bool = False
+    """The watchdog has fenced the target, so a failure is not reported, and no new request may join this one."""
     due: Millis | None = None
     """The end of the device's delay."""
     run: int | None = None
@@ -180,7 +186,7 @@ class Request:
         Not if only one of them is sure to end the target's daemon: a claim must not join a request that may merely cut
         off access.
         """
-        return self.is_alike(other) and self.can_end == other.can_end and not self.is_told
+        return self.is_alike(other) and self.can_end == other.can_end and not (self.is_told or self.is_overtaken)
 
     def is_alike(self, other: Request) -> bool:
         """Is it about the same incarnation and operation?"""
@@ -219,6 +225,20 @@ class Request:
         """The timeout of its next agent."""
         timeout_ms = self.device.timeout_ms(self.doing)
         return min(timeout_ms, VERIFY_TIMEOUT_MS) if self.stage is Stage.VERIFYING else timeout_ms
+
+    def is_silent(self, now: Millis) -> bool:
+        """Have the failed tries taken so long that another one like them would exceed the device's timeout?"""
+        return 2 * (now - self.tried_ms) >= self.timeout_ms
+
+    def may_try_again(self, now: Millis) -> bool:
+        """A silent device would hold up the next level or member, so it gets only the tries that someone has set."""
+        is_patient = self.is_told or f"pcmk_{self.doing}_retries" in self.device.parameters
+        return self.tries < self.device.tries(self.doing) and (is_patient or not self.is_silent(now))
+
+    def moves_on(self, now: Millis) -> bool:
+        """Is a silent device left at once? Only in the first round: after that, nothing else has worked either."""
+        is_first = self.delegate is None and not self.is_repeat
+        return is_first and self.tries > 0 and self.is_silent(now)
 
     @property
     def is_reset(self) -> bool:

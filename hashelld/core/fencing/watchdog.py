@@ -1,4 +1,4 @@
-"""Fencing without a device: a lost node counts as off once it must have stopped everything, or have been reset.
+"""The last fencing level: a lost node counts as off once it must have stopped everything, or have been reset.
 
 Nothing confirms this. It rests on the node's own promise, which `core.shutdown.self_fence` keeps (hashelld-safety(7),
 A watchdog counts only on a stored promise).
@@ -15,12 +15,13 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.document import Cib
-from hashelld.core.fencing.requests import FencingDone, Objection
-from hashelld.core.log import WATCHDOG
+from hashelld.core.fencing.requests import FencingDone, Objection, Request
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms
 from hashelld.core.state import NodeState
-from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.model.device import WATCHDOG
+from hashelld.model.ids import Epoch, Incarnation, Millis, NodeId
+from hashelld.takeover.topology import has_watchdog_level
 from hashelld.takeover.watchdog import by_hand, way_out
 from hashelld.wire.peer import EndYourself
 
@@ -50,22 +51,42 @@ class Wait:
 
 
 class WatchdogFencing:
-    """The nodes whose reset is waited for, because no device can fence them."""
+    """The nodes whose reset is waited for, because no device can fence them, or their devices have failed."""
 
     def __init__(self, state: NodeState) -> None:
         self._state = state
         self._waits: dict[NodeId, Wait] = {}
 
+    @property
+    def epoch(self) -> Epoch:
+        """The present epoch, for `Request.watchdog_epoch`."""
+        return self._state.epoch
+
     def request(self, now: Millis, cib: Cib, target: NodeId, incarnation: Incarnation, operation: str) -> str:
         """Begin to wait until this incarnation of a node is reset. Returns why that cannot be relied on, or nothing."""
         span_ms = self_fence_ms(cib, self._state.settings)
-        objection = self._objection(target) if span_ms is not None else NO_DEVICE
-        if span_ms is None or objection:
+        if span_ms is None or not has_watchdog_level(cib, target):
+            return NO_DEVICE
+        if objection := self._objection(target):
             return objection
         known = self._waits.get(target)
         if known is None or known.incarnation != incarnation:
             self._waits[target] = Wait(target, incarnation, operation, now, span_ms)
         return ""
+
+    def follow(self, now: Millis, failed: Request) -> None:
+        """The devices of a request have failed: begin to wait, if the watchdog counts by the present configuration.
+
+        Not if the node has come back meanwhile, or may have under another DC: it would be reset for nothing.
+        """
+        if failed.watchdog_epoch == self.epoch and not failed.is_withdrawn:
+            self.request(now, self._state.log.cib, failed.target, failed.incarnation, failed.operation)
+
+    def on_fenced(self, done: FencingDone) -> None:
+        """A device was quicker."""
+        wait = self._waits.get(done.target)
+        if wait is not None and wait.incarnation == done.incarnation:
+            del self._waits[done.target]
 
     def on_time(self, now: Millis, objection: Objection) -> list[tuple[FencingDone, Millis]]:
         """End the waits that are over or objected to: their results, each with the time of its request."""

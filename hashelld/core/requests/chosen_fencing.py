@@ -10,7 +10,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import levels_for, why_unread
 from hashelld.takeover.pills import START_SBD
-from hashelld.takeover.topology import chosen_levels
+from hashelld.takeover.topology import has_watchdog_level
 from hashelld.takeover.watchdog import by_hand
 from hashelld.wire.client import FENCE_OPERATIONS, FenceNode
 from hashelld.wire.features import CHOSEN_FENCING
@@ -51,7 +51,7 @@ def _unread(machines: Machines, node: NodeId) -> str:
     state, cib = machines.state, machines.state.log.cib
     if node not in state.members or not machines.pills.objection(node):
         return ""
-    has_watchdog = counts_on_watchdogs(cib, state.settings, state.electorate) and chosen_levels(cib, node) is None
+    has_watchdog = counts_on_watchdogs(cib, state.settings, state.electorate) and has_watchdog_level(cib, node)
     if has_watchdog or state.off_nodes.is_off(node) or levels_for(cib, node, machines.fencer.agents.caller):
         return ""
     return why_unread(cib, node, machines.fencer.agents.caller, has_to_end=False)

@@ -1,8 +1,10 @@
-"""Three nodes whose only fencing is their watchdog, an emulated Intel 6300ESB with the kernel's driver."""
+"""Three nodes that are fenced by their watchdog, an emulated Intel 6300ESB with the kernel's driver."""
 
 from __future__ import annotations
 
+from tests.labs.hosts.bmc import PASSWORD, USER
 from tests.labs.waiting import let_pass
+from tests.machines.controller import address_of, unplugged
 from tests.machines.images import Kind
 from tests.machines.lab import Lab
 from tests.machines.stories.setting import Setting
@@ -16,6 +18,7 @@ from tests.machines.stories.steps import (
     pause_past_deadtime,
     reboot,
     start_service,
+    status,
     wait_until_whole,
 )
 from tests.machines.timeline import Power
@@ -111,6 +114,24 @@ def cable_pulled(lab: Lab) -> None:
     lab.assert_power()
 
 
+def lost_with_device(lab: Lab) -> None:
+    """Each node gets an IPMI device. Then the node that serves loses its power together with its controller."""
+    for machine in lab.machines:
+        login = f"ip={address_of(machine)} user={USER} password={PASSWORD}"
+        lab.machines[0].run(f"hashell --wait script run ipmi-fencing node={machine.name} {login}")
+    assert "its watchdog then counts" in lab.machines[0].run("hashell --json cluster readiness")
+    server = lab.served()
+    with unplugged(server):
+        heir = lab.served(not_by=server)
+        fenced = status(heir)["status"]["fenced"]
+        assert [(one["device"], one["ok"]) for one in fenced[-2:]] == [
+            (f"fence-{server.name}", False),
+            ("watchdog", True),
+        ]
+    wait_until_whole(lab)
+    assert {name for name, _ in lab.power()} == {server.name}
+
+
 def _is_reset_by(lab: Lab, script: str) -> None:
     """After this script the watchdog resets the node that serves, and then the service runs again."""
     server = lab.served()
@@ -125,5 +146,17 @@ SETTING = Setting(
     Kind.INSTALLED,
     3,
     prepare,
-    (frozen, killed, killed_for_good, stopped, reboot, kernel_crash, memory_hogs, out_of_memory, paused, cable_pulled),
+    (
+        frozen,
+        killed,
+        killed_for_good,
+        stopped,
+        reboot,
+        kernel_crash,
+        memory_hogs,
+        out_of_memory,
+        paused,
+        cable_pulled,
+        lost_with_device,
+    ),
 )

@@ -54,7 +54,7 @@ def test_the_only_member_that_can_use_the_device_fences_the_node(is_by_hand: boo
     else:
         trial.world.host("n2").power_cut()
     trial.world.until(lambda: trial.places("web") == "n3", 20_000, "web is taken over")
-    assert [by for by, _ in shots(trial.world)] == ["n1", "n1", "n3", "n3", "n4"]
+    assert [by for by, _ in shots(trial.world)] == ["n1", "n3", "n3", "n4"]
     status = status_of(trial.world, "n1")
     assert (status.dc, [(one.by, one.ok) for one in status.fenced]) == ("n1", [("n4", True)])
 
