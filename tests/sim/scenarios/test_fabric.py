@@ -297,3 +297,13 @@ def test_two_fabric_fencing_by_the_dc_does_not_count_for_its_claim(is_logged: bo
     confirm_off(world, dc, peer)
     stand_alone(world, dc, 5_000)
     finish(world)
+
+
+def test_a_silent_switch_holds_up_the_power_device_for_one_timeout() -> None:
+    world = settled(4)
+    protected(world, stonith_timeout="5s")
+    victim = next(node for name in PRIMITIVES for node in world.active_on(name) if node != world.dc())
+    for host in world.hosts.values():
+        host.agents.slow_ms[victim, "off"] = 10**7
+    world.host(victim).power_cut()
+    world.until(lambda: powered(world) == [victim], 8_000, "the node is fenced")

@@ -124,6 +124,8 @@ def _faults(setup: Setup) -> Faults:
         Feature.FAILING_AGENTS: ("agent_fails", "agent_hangs", "stop_fails", "fence_fails"),
     }
     given = {name: getattr(usual, name) for feature, some in rates.items() if feature in setup for name in some}
+    if Feature.WATCHDOGS in setup and Feature.DEVICES in setup and Feature.FAILING_AGENTS in setup:
+        given["fence_fails"] = 0.9  # So that watchdogs get their turn.
     work_max_ms = setup.random("work").choice(WORK_MAX_MS) if Feature.SLOW_NODES in setup else 0
     return replace(
         NO_FAULTS, late_for_next_incarnation=usual.late_for_next_incarnation, work_max_ms=work_max_ms, **given
