@@ -26,6 +26,7 @@ from hashelld.cib.resources import is_device
 from hashelld.cib.unsupported import UNSUPPORTED, unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
+from hashelld.cib.verify.contradictions import with_old_contradictions
 from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.cib.verify.orders import closing_old_loops
 from hashelld.io.plans.effort import bounded
@@ -139,9 +140,10 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     """Check `after`: only what is new since `before` counts. Another program may have written an error before."""
     known = {(found.code, found.message) for found in _known(session, before)}
     found = [*_verified(after), *_cluster_diagnostics(session, after)]
-    if loops := [d for d in found if d.code == "order-loop"]:
-        closing = closing_old_loops(before, after)
-        known |= {(d.code, d.message) for d in loops if d.object in closing}
+    for code, find_old in (("order-loop", closing_old_loops), ("contradiction", with_old_contradictions)):
+        if objections := [d for d in found if d.code == code and d.is_objection]:
+            excused = find_old(before, after)
+            known |= {(d.code, d.message) for d in objections if d.object in excused}
     old = {o.id: o for o in before.objects}
     changed = {o.id for o in after.objects if old.get(o.id) != o}
     agents = _agent_diagnostics(session, after, _concerned(after, changed), _clones(after) & changed)

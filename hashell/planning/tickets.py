@@ -8,7 +8,7 @@ import msgspec
 
 from hashell.outcomes import TicketLine
 from hashell.views.times import local_time
-from hashelld.cib.relations import has_effect, resources_in, with_dependents
+from hashelld.cib.relations import has_effect, resources_in, sets_in, with_dependents
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import EXPIRED, UNCONFIRMED, ClusterView, TicketState
 from hashelld.model.constraint import TicketConstraint
@@ -33,7 +33,7 @@ def ticket_lines(view: ClusterView) -> tuple[TicketLine, ...]:
     tied: dict[str, list[str]] = {name: [] for name in view.tickets}
     for one in view.cib.constraints:
         if isinstance(one, TicketConstraint):
-            named = (one.resource, *(name for part in one.sets for name in part.members))
+            named = (one.resource, *(name for part in sets_in(view.cib, one) for name in part.members))
             tied.setdefault(one.ticket, []).extend(filter(None, named))
     return tuple(_line(name, view.tickets.get(name, TicketState()), tied[name]) for name in sorted(tied))
 

@@ -35,8 +35,8 @@ class Goal(msgspec.Struct, frozen=True):
     want: Want
     resource: str = ""
     node: str = ""
-    other: str = ""
-    """The second resource of TOGETHER and APART."""
+    others: tuple[str, ...] = ()
+    """The other resources of TOGETHER and APART."""
     is_of_role: bool = False
     """ON_NODE or OFF_NODE concerns only the promoted role."""
     is_implied: bool = False

@@ -9,7 +9,7 @@ import msgspec
 
 from hashelld.cib.document import DEFAULT_SETS, Cib, Object, Properties, key_of
 from hashelld.model.administration import AclRole, AclTarget, Alert, Topology
-from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
+from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.ids import ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Operation, Primitive, Tag, Template
@@ -102,10 +102,15 @@ def parts_of(item: Object) -> Iterator[Named]:
         yield (Part.OPERATIONS, item.operations_id or f"{item.id}-operations")
         yield from ((Part.OPERATION, _operation_id(item.id, o)) for o in item.operations if o.id_ref is None)
     if isinstance(item, Location | Colocation | Order | TicketConstraint):
-        yield from ((Part.RESOURCE_SET, s.id or f"{item.id}-{at}") for at, s in enumerate(item.sets))
+        yield from ((Part.RESOURCE_SET, name) for name, _set in own_sets(item))
         yield from _rules(item.lifetime, f"{item.id}-lifetime")
     if isinstance(item, Location):
         yield from _rules(item.rules, item.id)
+
+
+def own_sets(constraint: Constraint) -> list[tuple[str, ResourceSet]]:
+    """The resource sets of a constraint with their ids, without those that only refer to another."""
+    return [(one.id or f"{constraint.id}-{at}", one) for at, one in enumerate(constraint.sets) if one.id_ref is None]
 
 
 def _rules(rules: Iterable[Rule], owner: str) -> Iterator[Named]:

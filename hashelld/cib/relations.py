@@ -15,6 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.cib.references import own_sets
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.constraint import Colocation, Constraint, Order, ResourceSet
 from hashelld.model.ids import ResourceId
@@ -130,6 +131,16 @@ def resources_behind(cib: Cib, name: str) -> Names:
 def resources_in(cib: Cib, constraint: Constraint) -> Names:
     """The resources that a constraint names: directly, or by sets, tags and templates. Patterns are not matched."""
     return tuple(dict.fromkeys(name for one in _sets_of(cib, constraint) for name in one.members))
+
+
+def sets_in(cib: Cib, constraint: Constraint) -> tuple[ResourceSet, ...]:
+    """The sets of a constraint. One with `$id-ref` is replaced by the set that it refers to."""
+    return tuple(one if one.id_ref is None else cib.derived(sets_by_id).get(one.id_ref, one) for one in constraint.sets)
+
+
+def sets_by_id(cib: Cib) -> dict[str, ResourceSet]:
+    """The sets to which a constraint can refer."""
+    return {name: one for owner in cib.constraints for name, one in own_sets(owner)}
 
 
 def is_ordered(group: Group) -> bool:
@@ -248,7 +259,7 @@ def _without_self(relation: _Relation) -> Iterator[_Relation]:
 def _sets_of(cib: Cib, constraint: Constraint) -> list[ResourceSet]:
     """Any constraint as sets that contain only resources."""
     if constraint.sets:
-        return [_opened(cib, one) for one in constraint.sets]
+        return [_opened(cib, one) for one in sets_in(cib, constraint)]
 
     def end(name: str | None, *, role: str | None = None, action: str | None = None) -> ResourceSet:
         members = resources_behind(cib, name) if name else ()
@@ -266,13 +277,7 @@ def _sets_of(cib: Cib, constraint: Constraint) -> list[ResourceSet]:
 
 
 def _opened(cib: Cib, one: ResourceSet) -> ResourceSet:
-    if one.id_ref is not None:
-        one = cib.derived(_sets_by_id).get(one.id_ref, one)
     return replace(one, members=tuple(name for member in one.members for name in resources_behind(cib, member)))
-
-
-def _sets_by_id(cib: Cib) -> dict[str, ResourceSet]:
-    return {one.id or f"{owner.id}-{at}": one for owner in cib.constraints for at, one in enumerate(owner.sets)}
 
 
 def _is_several(cib: Cib, name: str | None) -> bool:

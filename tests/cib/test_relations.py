@@ -8,7 +8,10 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.relations import After, OrderKind, With, relations_of, with_dependents, with_needed
+from hashelld.cib.verify.configuration import verify
 from hashelld.model.action import ActionKind
 from hashelld.model.constraint import Colocation, Order, ResourceSet
 from hashelld.model.ids import ConstraintId, ResourceId
@@ -16,9 +19,12 @@ from hashelld.policy.ordering.link_steps import Orderer
 from hashelld.policy.ordering.order_constraints import add_order
 from hashelld.policy.ordering.steps import OPTIONAL, Edge, Graph
 from hashelld.policy.placing.read_colocations import read_colocations
+from hashelld.policy.plan import plan
 from hashelld.policy.state.expand import expand
+from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
+from hashelld.policy.state.ticket_needs import needs_of
 from tests.build import cluster, configuration
 
 
@@ -161,6 +167,25 @@ def test_a_reference_to_a_set_is_followed() -> None:
     cib = configuration(RESOURCES + "order o ( a b ) c")
     order = Order(id=ID, sets=(ResourceSet(id_ref="o-0"), ResourceSet(members=(ResourceId("d"),))))
     assert with_needed(Cib((*cib.objects, order)), ["d"]) == ("d", "a", "b")
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["order x SET ( d )", "colocation x -inf: ( d ) SET", "location x { SET } -inf: n1", "rsc_ticket x site: SET"],
+)
+def test_the_engine_reads_a_reference_like_the_set_itself(text: str) -> None:
+    def effects(written: str) -> tuple[object, ...]:
+        owner = "location owner { ( a b $id=both ) } 1: n1"
+        cib = configuration(f"node n1\nproperty stonith-enabled=false\n{RESOURCES}{owner}\n{written}")
+        return plan(replace(VIEW, cib=cib)).actions, Links(cib).reached("d"), needs_of(cib)
+
+    assert effects(text.replace("SET", "( $id-ref=both )")) == effects(text.replace("SET", "( a b )")) != effects("")
+
+
+@pytest.mark.parametrize("text", ["order x ( e $id-ref=o-0 ) f", "order x ( $id-ref=p-0 ) f"])
+def test_a_reference_with_members_or_to_a_reference_is_an_error(text: str) -> None:
+    cib, _ = read_cib(f"{RESOURCES}order o ( a b ) c\norder p ( $id-ref=o-0 ) d\n{text}")
+    assert [one.object for one in errors(verify(cib))] == ["x"]
 
 
 @pytest.mark.parametrize("text", ["order o s t", "order o Serialize: s t", "colocation x -inf: s t a"])

@@ -76,7 +76,7 @@ def _missed(session: Session, goals: Sequence[Goal], view: ClusterView, found: F
 def _concerned(view: ClusterView, goals: Sequence[Goal]) -> Collection[str]:
     if any(goal.want is Want.NO_MAINTENANCE for goal in goals):
         return {one.id for one in view.cib.resources}
-    names = {name for goal in goals for name in (goal.resource, goal.other) if name}
+    names = {name for goal in goals for name in (goal.resource, *goal.others) if name}
     return {outer for name in names for outer in (name, *containers_of(view.cib, name))}
 
 

@@ -11,7 +11,7 @@ from hashell.session.goals import Goal, Want
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.moves import is_for_promoted, is_move, node_of
-from hashelld.cib.relations import resources_in
+from hashelld.cib.relations import With, relations_in, resources_in
 from hashelld.cib.resources import containers_of, is_promotable, members_of
 from hashelld.forecast.course import essence_of
 from hashelld.model.constraint import Colocation, Location
@@ -31,9 +31,9 @@ def implied_goals(before: Cib, edits: Sequence[Edit]) -> tuple[Goal, ...]:
     put = [edit.object for edit in edits if isinstance(edit, Put)]
     deleted = [edit.id for edit in edits if isinstance(edit, Delete)]
     replaced = {*deleted, *(one.id for one in put)}
-    kept = (one for one in before.constraints if one.id not in replaced)
-    locations = [one for one in (*kept, *put) if isinstance(one, Location)]
-    goals = [goal for one in put for goal in _of_object(before, one, locations)]
+    after = Cib((*(one for one in before.objects if one.id not in replaced), *put))
+    locations = [one for one in after.constraints if isinstance(one, Location)]
+    goals = [goal for one in put for goal in _of_object(before, after, one, locations)]
     goals += (goal for name in deleted for goal in _of_deleted(before, name))
     renamed = _renamed(before, put, deleted) if put and deleted else set()
     return tuple(replace(goal, is_implied=True, before=before) for goal in goals if goal.resource not in renamed)
@@ -59,7 +59,7 @@ def _renamed(before: Cib, put: Sequence[Object], deleted: Sequence[str]) -> set[
     return {name for was, one in old for now, other in new if one == other for name in (was, now)}
 
 
-def _of_object(before: Cib, new: Object, locations: Sequence[Location]) -> Iterator[Goal]:
+def _of_object(before: Cib, after: Cib, new: Object, locations: Sequence[Location]) -> Iterator[Goal]:
     if isinstance(new, Node):
         yield from _of_node(before.node(new.id) or Node(id=new.id), new)
     elif isinstance(new, _Runnable):
@@ -67,7 +67,7 @@ def _of_object(before: Cib, new: Object, locations: Sequence[Location]) -> Itera
     elif isinstance(new, Location):
         yield from _of_location(before, new, locations)
     elif isinstance(new, Colocation):
-        yield from _of_colocation(new)
+        yield from _of_colocation(after, new)
 
 
 def _of_node(old: Node, new: Node) -> Iterator[Goal]:
@@ -123,11 +123,13 @@ def _located(cib: Cib, location: Location) -> Iterator[str]:
     return (name for name in resources_in(cib, location) if isinstance(cib.find(name), _Runnable))
 
 
-def _of_colocation(new: Colocation) -> Iterator[Goal]:
-    score = parse_score(new.score or "") or 0
-    is_by_node = not (new.role or new.with_role or "node-attribute" in dict(new.options))
-    if new.resource and new.with_resource and is_by_node and abs(score) >= INFINITY:
-        yield Goal(Want.TOGETHER if score > 0 else Want.APART, new.resource, other=new.with_resource)
+def _of_colocation(after: Cib, new: Colocation) -> Iterator[Goal]:
+    if "node-attribute" in dict(new.options):
+        return
+    for one in relations_in(after, new):
+        if isinstance(one, With) and abs(one.score) >= INFINITY and not (one.role or one.needed_role):
+            want = Want.TOGETHER if one.score > 0 else Want.APART
+            yield from (Goal(want, name, others=one.needed) for name in one.resources)
 
 
 def _of_deleted(before: Cib, name: str) -> Iterator[Goal]:

@@ -128,13 +128,19 @@ def _off_node(state: State, goal: Goal) -> str:
 
 
 def _together(state: State, goal: Goal) -> str:
-    apart = [node for node in state.nodes(goal.resource) if node not in state.nodes(goal.other)]
-    return f"{goal.resource} keeps running on {listed(apart)}, without {goal.other}" if apart else ""
+    nodes = state.nodes(goal.resource)
+    for other in goal.others:
+        if apart := [node for node in nodes if node not in state.nodes(other)]:
+            return f"{goal.resource} keeps running on {listed(apart)}, without {other}"
+    return ""
 
 
 def _apart(state: State, goal: Goal) -> str:
-    shared = [node for node in state.nodes(goal.resource) if node in state.nodes(goal.other)]
-    return f"{goal.resource} keeps running on {listed(shared)}, with {goal.other}" if shared else ""
+    nodes = state.nodes(goal.resource)
+    for other in goal.others:
+        if shared := [node for node in nodes if node in state.nodes(other)]:
+            return f"{goal.resource} keeps running on {listed(shared)}, with {other}"
+    return ""
 
 
 def _new_parameters(state: State, goal: Goal) -> str:

@@ -11,7 +11,7 @@ from hashell.outcomes.readiness import QUORUM_DISK, Loss, LossKind, Survival, Wa
 from hashell.planning.readiness.links import Links
 from hashell.planning.readiness.takeover import Cluster, Takeover
 from hashelld.cib.properties import NoQuorum, properties
-from hashelld.cib.references import names_in
+from hashelld.cib.relations import resources_in
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed, stated
@@ -102,7 +102,7 @@ def _device(cluster: Cluster, name: str) -> Loss:
     """The device answers nobody any more. Resources that depend on it stop once its monitor has failed."""
     cib = cluster.view.cib
     is_tied = cib.parent_of(name) is not None or any(
-        not isinstance(one, Location) and name in names_in(one) for one in cib.constraints
+        not isinstance(one, Location) and name in resources_in(cib, one) for one in cib.constraints
     )
     takeover = Takeover()
     if is_tied:

@@ -54,6 +54,9 @@ def _check_loss(verifier: Verifier, constraint: TicketConstraint) -> None:
 def _check_sets(verifier: Verifier, constraint: Constraint) -> None:
     for one in constraint.sets:
         verifier.check_score(constraint, one.score)
+        if one.id_ref is not None and one.members:
+            message = f"{constraint.id}: a set with $id-ref cannot have members of its own"
+            verifier.error(constraint, "contradiction", message, one.members[0], "put them in another set")
     count = sum(len(one.members) for one in constraint.sets)
     is_relation = isinstance(constraint, Colocation | Order) and all(one.id_ref is None for one in constraint.sets)
     if constraint.sets and is_relation and count < 2:

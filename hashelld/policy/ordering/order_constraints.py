@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import pairwise
 from typing import Final
 
+from hashelld.cib.relations import sets_in
 from hashelld.model.action import ActionKind
 from hashelld.model.constraint import Order, ResourceSet
 from hashelld.policy.ordering.link_steps import Orderer
@@ -34,7 +35,7 @@ _SERIALIZE: Final = "serialize"
 def add_order(orderer: Orderer, constraint: Order) -> None:
     """The edges of one constraint; tags and templates stand for sets."""
     if constraint.sets:
-        _add_sets(orderer, constraint, constraint.sets)
+        _add_sets(orderer, constraint, sets_in(orderer.situation.cib, constraint))
         return
     if constraint.first is None or constraint.then is None:
         return

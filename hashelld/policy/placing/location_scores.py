@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from hashelld.cib.properties import INFRASTRUCTURE
+from hashelld.cib.relations import sets_in
 from hashelld.model.constraint import Location
 from hashelld.model.regex.matching import search
 from hashelld.model.regex.program import BadPattern
@@ -149,7 +150,7 @@ class _Locating:
         constraint, situation = self._constraint, self._situation
         if constraint.lifetime and not self._is_alive(constraint.lifetime):
             return
-        for found in constraint.sets:
+        for found in sets_in(situation.cib, constraint):
             for item in members_of(situation, found):
                 self._apply(item, found.role, found.score)
         if constraint.resource is not None:

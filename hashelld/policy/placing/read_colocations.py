@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+from hashelld.cib.relations import sets_in
 from hashelld.model.constraint import Colocation, ResourceSet
 from hashelld.model.ids import ResourceId
 from hashelld.model.score import INFINITY, Score
@@ -79,7 +80,7 @@ class _Reader:
         self._score = score_of(constraint.score, 0)
 
     def read(self) -> None:
-        sets = self._constraint.sets or self._as_sets()
+        sets = sets_in(self._situation.cib, self._constraint) or self._as_sets()
         if sets is not None:
             last: ResourceSet | None = None
             for found in sets:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from hashelld.cib.relations import sets_in
 from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.score import INFINITY
@@ -32,7 +33,7 @@ def apply_tickets(situation: Situation) -> None:
 
 def _named(situation: Situation, constraint: TicketConstraint) -> list[tuple[Item, str | None]]:
     found: list[tuple[Item, str | None]] = []
-    for each in constraint.sets:
+    for each in sets_in(situation.cib, constraint):
         found += [(item, each.role) for item in members_of(situation, each)]
     if constraint.resource is not None:
         names = stands_for(situation, constraint.resource)

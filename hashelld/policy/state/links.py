@@ -6,7 +6,8 @@ from collections.abc import Iterable
 
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.references import children_of, names_in
-from hashelld.model.constraint import Colocation, Order
+from hashelld.cib.relations import sets_by_id
+from hashelld.model.constraint import Colocation, Constraint, Order
 from hashelld.model.resource import Clone, Group, Primitive, Tag, Template
 
 
@@ -22,6 +23,7 @@ class Links:
                     self._stands_for.setdefault(one.template, []).append(one.id)
             elif isinstance(one, Tag | Template):
                 self._stands_for.setdefault(one.id, []).extend(one.members if isinstance(one, Tag) else ())
+        self._sets = cib.derived(sets_by_id)
         self._links = [self.concerned_by(one) for one in cib.constraints if isinstance(one, Colocation | Order)]
         self._links += [(one.id, *children) for one in cib.resources if (children := children_of(one))]
         self._of: dict[str, list[int]] = {}
@@ -34,6 +36,9 @@ class Links:
     def concerned_by(self, item: Object) -> tuple[str, ...]:
         """The names of an object and of all that it names. A primitive does not concern other users of its template."""
         names = names_in(item)
+        for one in item.sets if isinstance(item, Constraint) else ():
+            if one.id_ref is not None:
+                names = names.union(self._sets.get(one.id_ref, one).members)
         behind = () if isinstance(item, Primitive) else (self._stands_for.get(name, ()) for name in names)
         return (*names, *(name for each in behind for name in each), *([item.id] if _is_resource(item) else ()))
 

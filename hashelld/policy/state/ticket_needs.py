@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import msgspec
 
 from hashelld.cib.document import Cib
-from hashelld.cib.relations import resources_behind
+from hashelld.cib.relations import resources_behind, sets_in
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint
@@ -37,7 +37,7 @@ def all_granted(cib: Cib) -> dict[str, TicketState]:
 def _needs(cib: Cib) -> tuple[Need, ...]:
     found = []
     for one in (one for one in cib.constraints if isinstance(one, TicketConstraint)):
-        named = [(member, each.role) for each in one.sets for member in each.members]
+        named = [(member, each.role) for each in sets_in(cib, one) for member in each.members]
         named += [] if one.resource is None else [(one.resource, one.role)]
         policy = (one.loss_policy or "stop").strip().lower()
         for name, role in named:

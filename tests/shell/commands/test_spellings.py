@@ -4,6 +4,9 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused
+from hashell.planning.obstacles.implied import implied_goals
+from hashell.session.goals import Want
+from hashelld.cib.diff import difference
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Electorate
@@ -114,3 +117,22 @@ def test_only_a_new_loop_prevents_a_commit() -> None:
     assert shell.client.serial == 4
     with pytest.raises(Refused, match="q closes a loop"):
         shell.run("configure order q pw web")
+
+
+@pytest.mark.parametrize("names", ["db fs", "fs db web", "data fs", "fs database", "( web db ) fs"])
+def test_only_a_new_contradiction_prevents_a_commit(names: str) -> None:
+    text = f"{BASE}rsc_defaults target-role=Stopped\ncolocation x inf: {names}\n"
+    with pytest.raises(Refused, match="y forbids what x requires"):
+        Shell(text).run("configure colocation y -inf: fs pw db")
+    shell = Shell(f"{text}colocation again inf: {names}\ncolocation y -inf: db fs")
+    shell.run("configure delete x")
+    shell.run("configure rename y apart")
+    shell.run("configure colocation z -inf: pw db")
+    assert shell.client.serial == 4
+
+
+@pytest.mark.parametrize("names", ["db fs", "( db ) ( fs )", "data fs", "database fs", "new fs\ntag new db"])
+def test_a_colocation_is_a_goal_of_its_commit(names: str) -> None:
+    before, after = configuration(BASE), configuration(f"{BASE}colocation x inf: {names}")
+    goals = implied_goals(before, difference(before, after))
+    assert [(one.want, one.resource) for one in goals] == [(Want.TOGETHER, "db")]
