@@ -33,6 +33,7 @@ PACKAGES = {
     "sshd": "openssh-server",
     "ssh": "openssh-client",
     "tmux": "tmux",
+    "script": "bsdutils",
     "zsh": "zsh",
     "fish": "fish",
     "bash": "bash",

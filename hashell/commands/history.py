@@ -19,9 +19,9 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.options import Window
 from hashell.session.session import Session
-from hashell.status.agent_words import agent_words
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, listed_or_named, told
 from hashell.status.events import events, logged, operated
+from hashell.status.failure_output import FailureOutput
 from hashell.status.results import answer_of, answer_told, operations_between
 from hashell.status.window import is_shown, matches, moment_of, newest
 from hashell.views.events import Event
@@ -31,7 +31,6 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import touched
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.resources import members_of
-from hashelld.model.ids import ResourceId, without_number
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 
 
@@ -384,8 +383,7 @@ def with_output(session: Session, table: Table, names: set[str], since: str | No
     if not failures:
         return table
     node, last = max(failures, key=lambda failure: failure[1].ended_ms)
-    runs = agent_words(session, ResourceId(without_number(last.resource)), node)
-    lines = [line for run in runs if run.ended_ms == last.ended_ms for line in run.lines]
+    lines = FailureOutput(session.client, session.status(), session.applied().cib).of(node, last)
     if all(line in last.reason for line in lines):
         return table
     heading = f"Output at the last failure ({last.operation} of {last.resource} on {node}):"

@@ -33,7 +33,7 @@ from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.moves import moves_of, node_of, preference_id
-from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.resources import members_of, outermost_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
 from hashelld.model.resource import Group
@@ -124,7 +124,7 @@ def check_cluster(session: Session) -> None:
 
 def _await_rest(session: Session, resources: Sequence[str], nodes: Sequence[NodeId], past: Past | None) -> None:
     """A home may still be joining or probing, and nobody knows where a resource is while it moves."""
-    names = [_outermost(session.applied().cib, name) for name in resources]
+    names = [outermost_of(session.applied().cib, name) for name in resources]
     if not names and session.status().phase != "idle":
         names = [one.resource for one in _away(session, at_rest(finished(session.applied_view())), nodes, past)]
     try:
@@ -134,16 +134,12 @@ def _await_rest(session: Session, resources: Sequence[str], nodes: Sequence[Node
         raise TimedOut(f"{busy} Nothing was moved back.{advice}") from None
 
 
-def _outermost(cib: Cib, name: str) -> str:
-    return (name, *containers_of(cib, name))[-1]
-
-
 def _way(
     session: Session, view: ClusterView, resources: Sequence[str], nodes: Sequence[NodeId], past: Past | None = None
 ) -> Way:
     """Plan for what was named, and for what has to go with it."""
     away = _away(session, view, nodes, past)
-    names = {_outermost(view.cib, name) for name in resources} or {one.resource for one in away}
+    names = {outermost_of(view.cib, name) for name in resources} or {one.resource for one in away}
     while more := {name for one in away for name in _together(one) if not names.isdisjoint(_together(one))} - names:
         names |= more
     return way_home(view, [one for one in away if one.resource in names], session.agents.metadata)
@@ -229,7 +225,7 @@ def _staying(way: Way) -> list[str]:
 def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Sequence[NodeId]) -> Message:
     if way.staying:
         raise Refused("\n".join(_staying(way)))
-    tops = tuple(dict.fromkeys(_outermost(view.cib, name) for name in resources))
+    tops = tuple(dict.fromkeys(outermost_of(view.cib, name) for name in resources))
     running = {without_number(name) for name, _node, _role in active(view)}
     idle = [name for name in tops if running.isdisjoint((name, *members_of(view.cib, name)))]
     if nodes:

@@ -27,7 +27,7 @@ from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.cib.moves import is_move
 from hashelld.cib.properties import RECHECK, is_set, properties
-from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.resources import members_of, outermost_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
 from hashelld.model.duration import format_duration
@@ -97,7 +97,7 @@ def _range(first: int, last: int) -> str:
 def set_failback(session: Session, name: str, *, is_auto: bool, hours: Hours | None = None) -> Message:
     """Let the cluster fail a resource back by itself, always or in these local hours; or leave that to `failback`."""
     before = session.applied().cib
-    top = (resource_of(before, name).id, *containers_of(before, name))[-1]
+    top = outermost_of(before, resource_of(before, name).id)
     view = replace(session.view(), cib=before)
     together = _together(view, top)
     cib = _without_windows(before, together)

@@ -108,6 +108,13 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.policy.state.build_items.ITEMS_MAX", "Resources and instances that are planned",
               "Planning fails."),
     ),
+    "Status": (
+        Limit("hashell.status.failure_output.QUESTIONS_MAX",
+              "Failed resources whose output `status` fetches, counted once for each node",
+              "The others show only their exit reason; `resource why` has the output."),
+        Limit("hashell.status.findings.causes.TRACED_MAX", "Findings whose cause is looked for along constraints",
+              "The others are shown as separate faults."),
+    ),
     "Agents": (
         Limit("hashelld.cib.verify.environments.VALUE_BYTES_MAX", "A parameter or meta attribute, with its name",
               "The commit is refused.", Unit.BYTES),

@@ -10,7 +10,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.relations import with_dependents
-from hashelld.cib.resources import containers_of
+from hashelld.cib.resources import outermost_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.floating import address_parameter
@@ -41,4 +41,4 @@ def check_result(configuration: str, addresses: Mapping[str, tuple[str, ...]], a
 
 def _needing(cib: Cib, name: str) -> list[str]:
     """The outermost resources that have this one inside, or cannot start without it."""
-    return list(dict.fromkeys((one, *containers_of(cib, one))[-1] for one in with_dependents(cib, [name])))
+    return list(dict.fromkeys(outermost_of(cib, one) for one in with_dependents(cib, [name])))

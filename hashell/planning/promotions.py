@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import containers_of, is_promotable, kept_unpromoted, members_of
+from hashelld.cib.resources import is_promotable, kept_unpromoted, members_of, outermost_of
 from hashelld.cib.view import NodeView
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
@@ -28,7 +28,7 @@ def clone_with_roles(cib: Cib, name: str) -> str | None:
     """The promotable clone that is this resource or contains it, if it is to have a promoted instance."""
     if not is_promotable(cib, name):
         return None
-    clone = (name, *containers_of(cib, name))[-1]
+    clone = outermost_of(cib, name)
     return None if clone in kept_unpromoted(cib) else clone
 
 

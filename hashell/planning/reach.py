@@ -1,7 +1,8 @@
 """What a command waits for, and answers for: all that the cluster does, except what has a cause of its own.
 
 A command *affects* the resources that it names, and those for which the cluster does something that it would not do
-without the change: dependents, and what is displaced. Two things have a cause of their own:
+without the change: dependents, and what is displaced. But any change alters the load of the nodes, and with it where a
+forecast puts the next attempt of a failing service; that alone does not count. Two things have a cause of their own:
 
 - The work for a *bystander*. The command does not affect it, and it was busy or failing before. If no constraint links
   it with an affected resource, it may also have failed in a monitor since, or have been changed by somebody else.
@@ -26,15 +27,15 @@ from hashell.session.intent import Intent
 from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.cib.diff import difference
+from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put, touched
 from hashelld.cib.moves import ban
-from hashelld.cib.resources import containers_of, with_members
-from hashelld.model.constraint import Constraint, Location
+from hashelld.cib.references import parts_of, referred_ids
+from hashelld.cib.resources import outermost_of, with_members
 from hashelld.model.ids import without_number
-from hashelld.model.resource import Resource
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.history.report import failure_text
-from hashelld.policy.state.links import Links
+from hashelld.policy.state.links import Links, is_local
 from hashelld.wire.client import Cleanup, StatusIs, view_of
 
 
@@ -169,19 +170,20 @@ def _affected(session: Session, stage: Stage, named: Collection[str], emptied: C
 
 
 def _failing_apart(session: Session, stage: Stage, named: Collection[str]) -> frozenset[str]:
-    """The members of failing services that nothing links with a change of some resources or constraints.
-
-    Any change alters the load of the nodes, and with it where a forecast puts their next attempt.
-    """
-    items = [one.object if isinstance(one, Put) else stage.cib.find(one.id) for one in stage.edits]
-    local = [one for one in items if isinstance(one, Resource | Constraint) and not _has_pattern(one)]
-    if len(local) < len(items) or not all(isinstance(one, Cleanup) for one in stage.requests):
+    """The members of the failing services that a change reaches only through the load of the nodes."""
+    services = {outermost_of(stage.cib, name) for name, _node in _failing(session, stage)}
+    if not services or not all(isinstance(one, Cleanup) for one in stage.requests):
         return frozenset()
     links = stage.cib.derived(Links)
-    linked = links.reached({*named, *(name for one in local for name in links.concerned_by(one))})
-    services = {(name, *containers_of(stage.cib, name))[-1] for name, _node in _failing(session, stage)}
-    return with_members(stage.cib, services - linked)
+    concerned = set(named)
+    for edit in stage.edits:
+        item = edit.object if isinstance(edit, Put) else stage.cib.find(edit.id)
+        if item is None or not is_local(item) or _is_referred_to(stage.cib, item):
+            return frozenset()
+        concerned.update(links.concerned_by(item))
+    return with_members(stage.cib, services - links.reached(concerned))
 
 
-def _has_pattern(item: Resource | Constraint) -> bool:
-    return isinstance(item, Location) and bool(item.pattern)
+def _is_referred_to(cib: Cib, item: Object) -> bool:
+    """Do other objects take settings from it, by `$id-ref`?"""
+    return not cib.derived(referred_ids).isdisjoint((item.id, *(name for _, name in parts_of(item))))

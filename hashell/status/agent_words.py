@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.errors import HashellError
 from hashell.session.session import Session
+from hashell.status.failure_output import ask_output, has_output
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import NodeView
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.wire.client import GetLog, LogIs
 from hashelld.wire.said import Said
 
 
@@ -29,18 +28,15 @@ def agent_words(session: Session, resource: ResourceId, node: NodeId | None = No
     return tuple(one for view in views for one in told.get(view.node) or _reasons(cib, resource, view))
 
 
-def _asked(session: Session, resource: ResourceId, nodes: list[NodeId]) -> dict[NodeId, tuple[Said, ...]]:
-    """Nothing from Pacemaker or an older daemon, and for a user who may not read the log."""
-    status, told, missed = session.status(), {}, 0
-    if session.view().feature_set or status.is_restricted:
+def _asked(session: Session, resource: ResourceId, nodes: list[NodeId]) -> dict[NodeId, tuple[Said, ...] | None]:
+    status, cib = session.status(), session.applied().cib
+    if not has_output(session.client, status, cib):
         return {}
+    told = {}
     for node in sorted(nodes, key=lambda name: name != status.node):
-        try:
-            told[node] = session.expect(GetLog(limit=1, resource=resource, node=node), LogIs, ANSWER_MS).said
-        except HashellError:
-            missed += 1
-            if missed == MISSED_TRIES_MAX:
-                break
+        told[node] = ask_output(session.client, cib, node, resource, ANSWER_MS)
+        if list(told.values()).count(None) == MISSED_TRIES_MAX:
+            break
     return told
 
 

@@ -17,12 +17,12 @@ from hashelld.wire.said import Said
 
 ANSWER_MS: Final = 700
 TOTAL_S: Final = 1.0
-TRIES_MAX: Final = 15
+QUESTIONS_MAX: Final = 15
 """After so long, or so many questions, a status does with the reasons that it has."""
 
 
 class FailureOutput:
-    """It gets nothing from Pacemaker, a file or an older daemon, nor for a user who may not read the log."""
+    """It asks each node at most once for each resource."""
 
     def __init__(self, client: Client, status: StatusIs, cib: Cib) -> None:
         self._client = client
@@ -47,19 +47,28 @@ class FailureOutput:
         return any(_is_about(said, one) and one.ended_ms <= said.ended_ms for one in good)
 
     def _may_ask(self) -> bool:
-        if self._left_s <= 0 or len(self._told) >= TRIES_MAX or self._status.is_restricted:
-            return False
-        return self._client.has_cluster and view_of(self._status, self._cib).is_of_hashelld
+        is_quick = self._left_s > 0 and len(self._told) < QUESTIONS_MAX
+        return is_quick and has_output(self._client, self._status, self._cib)
 
     def _ask(self, node: NodeId, resource: ResourceId) -> tuple[Said, ...]:
         began_s = time.monotonic()
-        try:
-            answer = self._client.ask(GetLog(limit=1, resource=resource, node=node), ANSWER_MS)
-        except HashellError:
-            return ()
-        finally:
-            self._left_s -= time.monotonic() - began_s
-        return heard(answer, lambda: self._cib).said if isinstance(answer, LogIs) else ()
+        said = ask_output(self._client, self._cib, node, resource, ANSWER_MS)
+        self._left_s -= time.monotonic() - began_s
+        return said or ()
+
+
+def has_output(client: Client, status: StatusIs, cib: Cib) -> bool:
+    """Do the nodes tell their agents' output? Only hashelld does, to a user who may read the log."""
+    return client.has_cluster and not status.is_restricted and view_of(status, cib).is_of_hashelld
+
+
+def ask_output(client: Client, cib: Cib, node: NodeId, resource: ResourceId, within_ms: int) -> tuple[Said, ...] | None:
+    """What a node has kept about a resource, with secrets masked; None if it does not answer."""
+    try:
+        answer = client.ask(GetLog(limit=1, resource=resource, node=node), within_ms)
+    except HashellError:
+        return None
+    return heard(answer, lambda: cib).said if isinstance(answer, LogIs) else None
 
 
 def _is_about(said: Said, result: ActionResult) -> bool:

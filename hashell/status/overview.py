@@ -26,6 +26,7 @@ from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
+from hashelld.cib.restarts import restarting
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.io.plans.effort import bounded
@@ -373,7 +374,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
     primitive = cib.find(name)
     is_configured = isinstance(primitive, Primitive | Bundle)
     stopped = stopped_by(cib, name) if is_configured else None
-    note = _note(name, stopped, states) if is_configured else _REMOVED
+    note = _note(cib, name, stopped, states) if is_configured else _REMOVED
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
     activity = ACTIVITIES.get(busy, "")
@@ -413,11 +414,13 @@ def _container(cib: Cib, parents: tuple[Group | Clone | Bundle, ...]) -> str:
             return "bundle"
 
 
-def _note(name: str, stopped: str | None, states: list[InstanceState]) -> str:
+def _note(cib: Cib, name: str, stopped: str | None, states: list[InstanceState]) -> str:
     """Why it is not running, if the configuration says so. `stopped` is what has target-role=Stopped."""
     if stopped is None:
         return ""
     if all(state.node is None for state in states):
+        if restarting(cib, name):
+            return "stopped for a restart"
         return "stopped on request" if stopped == name else f"stopped with {stopped}"
     return "to be stopped" if stopped == name else f"{stopped} is to be stopped"
 

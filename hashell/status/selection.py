@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Finding, Instance, StatusReport
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import has_effect, with_needed
-from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.resources import containers_of, members_of, outermost_of
 from hashelld.model.ids import without_number
 
 
@@ -61,5 +61,5 @@ def _nodes_of(report: StatusReport, resources: set[str]) -> set[str]:
 
 def _related_to(cib: Cib, resources: Iterable[str]) -> set[str]:
     """The resources, their whole groups and clones, and all that these need."""
-    outermost = ((name, *containers_of(cib, name))[-1] for name in resources)
+    outermost = (outermost_of(cib, name) for name in resources)
     return {part for name in with_needed(cib, outermost, has_effect) for part in (name, *containers_of(cib, name))}

@@ -23,6 +23,7 @@ _EFFECTS: Final = {
     "stopped": "Down",
     "unknown": "Unknown",
     "blocked": "Blocked",
+    "starting": "Waiting",
     "failure": "Failed",
     "unprotected": "Unprotected",
 }

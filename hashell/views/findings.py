@@ -30,21 +30,31 @@ def render_findings(findings: Sequence[Finding], theme: Theme, *, is_full: bool 
     if is_full:
         return list(_in_full(findings, theme))
     lines: list[str] = []
-    for _, grouped in groupby(faults_in(findings), key=lambda one: one.finding.label):
+    faults = faults_in(findings)
+    is_crowded = sum(one.finding.is_grave for one in faults) > 1
+    for _, grouped in groupby(faults, key=lambda one: one.finding.label):
         alike = list(grouped)
         shown = alike if len(alike) <= ALIKE_MAX else alike[: ALIKE_MAX - 1]
         for one in shown:
-            lines += fault_lines(one, theme)
+            lines += fault_lines(one, theme, is_crowded=is_crowded)
         if len(shown) < len(alike):
             more = Summary(f"and {len(alike) - len(shown)} more", command="status full")
             lines += _lines(alike[-1].finding, more, theme)
     return lines
 
 
-def fault_lines(fault: Fault, theme: Theme) -> list[str]:
+def fault_lines(fault: Fault, theme: Theme, *, is_crowded: bool = False) -> list[str]:
     """What is wrong, why, the next step, and what else it affects."""
     effects = paragraph(theme, one_line(fault.effects), indent=_INDENT) if fault.effects else []
-    return [*_lines(fault.finding, fault.summary, theme), *effects]
+    return [*_lines(fault.finding, _cause_first(fault) if is_crowded else fault.summary, theme), *effects]
+
+
+def _cause_first(fault: Fault) -> Summary:
+    """A service that is down does without its headline, so that the cause of the next fault stays in sight."""
+    summary = fault.summary
+    if fault.finding.label != "DOWN" or not summary.since or len(summary.words) != 1:
+        return summary
+    return Summary("", (fault.gist,), summary.advice, summary.command, outlook=f"{capitalized(summary.since)}.")
 
 
 def fault_line(fault: Fault, theme: Theme) -> str:
@@ -68,7 +78,7 @@ def _lines(finding: Finding, summary: Summary, theme: Theme) -> list[str]:
     label, text, advice = f"{finding.label:<8}", summary.headline, summary.advice
     if advice and not (summary.words or summary.outlook):
         text, advice = f"{text.removesuffix('.')}; {advice}", ""
-    lines = paragraph(theme, one_line(text), indent=_INDENT, first=f"{label} ")
+    lines = paragraph(theme, one_line(text), indent=_INDENT, first=f"{label} ") if text else []
     for words in summary.words:
         lines += _shortened(words, theme)
     hint = f"{theme.mark('arrow')} {one_line(summary.command)}" if summary.command not in text + advice else ""

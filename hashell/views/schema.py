@@ -37,9 +37,9 @@ _PLAIN: Final[dict[object, Schema]] = {
     NoneType: {"type": "null"},
     object: {},
 }
-_FIELDS: Final[dict[type, tuple[str, ...]]] = {Incidents: ("incidents",), Listing: ("text", "language")}
+_FIELDS: Final[dict[type, tuple[str, ...]]] = {Incidents: ("incidents", "note"), Listing: ("text", "language")}
 """The outcomes of which programs get only some fields."""
-_OPTIONAL: Final[dict[type, tuple[str, ...]]] = {Incidents: ("note",), Listing: ("objects", "data", "exit_code")}
+_OPTIONAL: Final[dict[type, tuple[str, ...]]] = {Listing: ("objects", "data", "exit_code")}
 """Their fields that only some commands print."""
 _NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, Said, StatusIs, Transition)} | {
     "DeepCheck": DeepCheck,

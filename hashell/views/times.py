@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from typing import Final
 
@@ -20,6 +21,11 @@ def local_time(at_ms: int | None, form: str = TO_THE_SECOND) -> str:
 def since(at_ms: int | None) -> str:
     """`since 2027-01-15 08:00:00`; empty if the time is not known."""
     return f"since {local_time(at_ms)}" if at_ms else ""
+
+
+def without_today(text: str, now_ms: int) -> str:
+    """Shorten today's times in a text to the time of day."""
+    return re.sub(rf"{local_time(now_ms, DAY)} (?=\d\d:\d\d:\d\d)", "", text) if now_ms else text
 
 
 def since_briefly(at_ms: int, now_ms: int) -> str:

@@ -47,6 +47,11 @@ def containers_of(cib: Cib, name: str) -> tuple[str, ...]:
     return tuple(parent.id for parent in parents_of(cib, name))
 
 
+def outermost_of(cib: Cib, name: str) -> str:
+    """The outermost group, clone or bundle around a resource, or else the resource itself."""
+    return (name, *containers_of(cib, name))[-1]
+
+
 def clone_of(cib: Cib, name: str) -> Clone | None:
     """The clone around a resource, directly or around its group."""
     return next((parent for parent in parents_of(cib, name) if isinstance(parent, Clone)), None)

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.moves import ban, is_ban
+from hashelld.cib.resources import containers_of, is_to_stop
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Resource, value_of, with_value
@@ -41,6 +42,12 @@ def is_restart_stop(item: Object | None) -> bool:
     if isinstance(item, Location):
         return is_ban(item) and item.id.endswith(_BAN_SUFFIX)
     return target_role_of(item) == RESTARTING
+
+
+def restarting(cib: Cib, name: str) -> str | None:
+    """The resource or container whose restart keeps a resource stopped; None if a user has stopped it, too."""
+    stopped = [each for each in (name, *containers_of(cib, name)) if is_to_stop(cib.find(each))]
+    return stopped[-1] if stopped and all(is_restart_stop(cib.find(each)) for each in stopped) else None
 
 
 def ending_edits(before: Cib, now: Cib, names: Iterable[str]) -> tuple[Edit, ...]:

@@ -126,10 +126,14 @@ class Prospects:
         bar = self._of(item.parent if item.parent and item.parent.kind is Kind.GROUP else item).get(at)
         return bar is None or not bar.is_configured or bar.is_likely or any(at in one.active for one in items)
 
+    def has_no_node(self, name: str) -> bool:
+        """Do the scores of a primitive rule out every node that takes resources now?"""
+        items = self._instances.get(name, ())
+        return bool(items) and len(self._of(items[0]).keys() | self._troubles.keys()) == len(self._nodes)
+
     def awaited_nodes(self, name: str) -> tuple[NodeId, ...]:
         """The nodes that take no resources now but may get a primitive, if its scores rule all the others out."""
-        items = self._instances.get(name)
-        if not items or len(self._of(items[0]).keys() | self._troubles.keys()) < len(self._nodes):
+        if not self.has_no_node(name):
             return ()
         return tuple(node for node in map(self._situation.node_id, self._troubles) if self.may_get(node, name))
 

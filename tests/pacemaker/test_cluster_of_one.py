@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from hashelld.cib.restarts import RESTARTING
 from tests.labs.pacemaker import PacemakerCluster
 from tests.labs.waiting import wait_until
 from tests.shell.data.manual import check_printed, programs
@@ -119,6 +120,17 @@ def test_a_restart_keeps_a_stop_that_crm_resource_orders_meanwhile(cluster: Pace
     assert "late stays stopped" in restart.result().err
     assert cluster.places("late") == []
     cluster.shell(HERE, "--wait", "configure", "delete", "late").ok()
+
+
+def test_check_names_the_stop_that_a_killed_restart_leaves(cluster: PacemakerCluster):
+    def is_named() -> bool:
+        return "db is stopped by a restart" in cluster.shell(HERE, "check", "--resource", "db").out
+
+    cluster.shell(HERE, "--wait", "resource", "meta", "db", "set", "target-role", RESTARTING).ok()
+    assert not is_named()
+    wait_until(is_named, LIMIT_S, "check names the restart", 2)
+    cluster.shell(HERE, "--wait", "resource", "start", "db").ok()
+    assert not is_named()
 
 
 def test_scripts_for_crmsh_and_rgmanager_run(cluster: PacemakerCluster):

@@ -17,7 +17,7 @@ from tests.labs.waiting import wait_until
 from tests.services.incidents import INCIDENTS, INSTALL, Incident
 
 
-NEEDS = ("curl", "nginx", "haproxy", "redis-server", "pg_createcluster", "ipmi_sim", "fence_ipmilan")
+NEEDS = ("script", "curl", "nginx", "haproxy", "redis-server", "pg_createcluster", "ipmi_sim", "fence_ipmilan")
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, *NEEDS)]
 VIEWER = "node3"
 
@@ -48,7 +48,7 @@ def is_told(incident: Incident, screen: str) -> bool:
     top = screen.partition("\nNodes\n")[0]
     first = " ".join(" ".join(top.splitlines()[:5]).split())
     faults = re.findall(r"(?m)^(?!EARLIER|STANDBY|MOVED|AWAY)[A-Z]{3}", top)
-    is_once = len(faults) == (2 if incident.second else 1) and re.search(incident.second, top)
+    is_once = len(faults) == (2 if incident.second else 1) and re.search(incident.second, first)
     return bool(is_once and re.search(incident.cause, first) and re.search(incident.step, first))
 
 

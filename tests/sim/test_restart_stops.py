@@ -197,3 +197,10 @@ def test_crm_restarts_a_tag_and_a_resource_even_if_it_is_killed(site):
         lines.run(session, line)
     site.world.run(SOON_MS)
     assert [len(starts(site.world, name, begun_ms)) for name in ("web", "lone")] == [2, 2]
+
+
+def test_crm_restarts_resources_that_are_all_stopped(site):
+    site.do("resource stop web lone")
+    assert lines.run(site.session(), "resource restart web lone")
+    site.rest()
+    assert (site.nodes("web"), site.nodes("lone")) == (["n1"], ["n2"])

@@ -20,7 +20,7 @@ from hashell.planning.failback.failovers import Past
 from hashell.planning.interruptions import first_down, last_up, span_of
 from hashell.planning.stale_copies import blocked_writes
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import containers_of, is_promotable
+from hashelld.cib.resources import is_promotable, outermost_of
 from hashelld.model.history import ActionResult, Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import MOVED, OUTAGE, Incident
@@ -145,4 +145,4 @@ def outages_of(incidents: Iterable[Incident], snapshot: RollingSnapshot, began_m
 
 def _service(cib: Cib, incident: Incident) -> str:
     name = without_number(incident.resource)
-    return (name, *containers_of(cib, name))[-1]
+    return outermost_of(cib, name)

@@ -25,7 +25,7 @@ from hashelld.model.resource import (
     value_of,
     with_value,
 )
-from hashelld.model.units import UNIT_CLASSES, unit_name
+from hashelld.model.units import may_be_unit, unit_name
 
 
 _TRACED: Final = ("start", "monitor", "stop")
@@ -94,7 +94,7 @@ def _check_traceable(session: Session, primitive: Primitive) -> None:
     if agent is None or agent.standard == "ocf":
         return
     text = f"{primitive.id} has no OCF shell agent, which a trace needs. For its last failure: describe {primitive.id}"
-    if agent.standard in UNIT_CLASSES:
+    if may_be_unit(agent):
         text += f"\nFor all that the unit wrote, on its node: journalctl -u {shlex.quote(unit_name(agent.type))}"
     raise Refused(text)
 

@@ -12,7 +12,7 @@ from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.moves import is_for_promoted, is_move, node_of
 from hashelld.cib.relations import With, relations_in, resources_in
-from hashelld.cib.resources import containers_of, is_promotable, members_of
+from hashelld.cib.resources import is_promotable, members_of, outermost_of
 from hashelld.forecast.course import essence_of
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.node import Node
@@ -107,7 +107,7 @@ def _of_location(before: Cib, new: Location, locations: Sequence[Location]) -> I
         if score <= -INFINITY:
             yield Goal(Want.OFF_NODE, name, node, is_of_role=is_of_role)
         elif score > 0:
-            top = (name, *containers_of(before, name))[-1]
+            top = outermost_of(before, name)
             family = {top, *members_of(before, top)}
             rivals = (one for one in locations if one.resource in family and one.node != node and not is_move(one.id))
             if is_move(new.id) or all(_score(one) < score for one in rivals):

@@ -10,10 +10,9 @@ from hashell.outcomes import Finding, Summary
 from hashell.status.findings.cluster import has_stopped
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.fencing import failed_fencings, is_watchdog_refused
-from hashell.status.findings.nodes import may_confirm, takeover_wait
+from hashell.status.findings.nodes import lasting_loss, may_confirm, takeover_wait, unclean_state
 from hashell.views.times import since_briefly
-from hashelld.model.ids import NodeId
-from hashelld.model.incident import FENCED, LOST
+from hashelld.model.incident import FENCED
 from hashelld.model.wording import by_count
 from hashelld.wire.client import Fenced
 from hashelld.wire.work import awaiting_reset
@@ -24,19 +23,17 @@ def of_node(facts: Facts, finding: Finding) -> Summary:
     name, status = finding.node, facts.status
     if finding.kind == "unclean":
         return _of_unclean(facts, name)
-    lost = [one for one in status.incidents if one.kind == LOST and one.node == name and not one.is_over]
-    if finding.label != "LOST" or not finding.command or not lost or lost[-1].outcome != FENCED:
+    lost = lasting_loss(facts, name)
+    if finding.label != "LOST" or not finding.command or not lost or lost.outcome != FENCED:
         return finding.brief
-    since, advice = since_briefly(lost[-1].at_ms, status.wall_ms), "check its power and network, then"
+    since, advice = since_briefly(lost.at_ms, status.wall_ms), "check its power and network, then"
     return Summary("it stopped answering, and was fenced", (), advice, finding.command, subject=name, since=since)
 
 
 def _of_unclean(facts: Facts, name: str) -> Summary:
-    view = facts.view.node(NodeId(name))
     there = (one for one in facts.instances if name in one.may_run_on and not one.agent.startswith("stonith:"))
-    services = tuple(dict.fromkeys(facts.service_of(one.resource) for one in there))
-    state = "has to be fenced" if view is not None and view.online else "is lost"
-    text = f"it {state}, and may still run {some(services) or 'resources'}"
+    services = facts.services_of(one.resource for one in there)
+    text = f"it {unclean_state(facts, name)}, and may still run {some(services) or 'resources'}"
     errors = _fencing_errors(facts, [name])
     advice = "see: help node fence"
     if may_confirm(facts, name):

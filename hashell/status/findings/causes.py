@@ -16,13 +16,15 @@ from hashell.outcomes import CRITICAL, Finding, Summary
 from hashell.status.findings import absences
 from hashell.status.findings.facts import QUORUM, Facts, absence_of, lack_of, rest_of, trouble_of
 from hashell.status.findings.failing import Failing, failing_primitives, summary_of, words_of
+from hashell.status.findings.rebuilds import former_primaries, unlocking
 from hashell.status.missing_votes import missing_voters
-from hashell.views.times import DAY, local_time
+from hashell.views.times import without_today
 from hashelld.cib.relations import with_dependents, with_needed
+from hashelld.cib.resources import outermost_of
 from hashelld.wire.work import EARLIER_ACTION_FAILED, FAIL_COUNTS_CHANGED
 
 
-TRIED_MAX: Final = 100
+TRACED_MAX: Final = 100
 """Constraints are followed for so many findings. Each time takes as long as reading them all."""
 _OF_FAILURES: Final = frozenset({"failure", "looping", "limit"})
 _OF_ABSENCE: Final = frozenset({"node", "unclean"})
@@ -42,11 +44,9 @@ def _names(one: Finding) -> tuple[str, ...]:
 
 def _finished(facts: Facts, one: Finding) -> Summary:
     """The summary with the names of the services, and without today's date."""
-    brief, today = one.brief, f"{local_time(facts.view.now_ms, DAY) or DAY} "
-    services = brief.services or tuple(dict.fromkeys(map(facts.service_of, _names(one))))
-    return replace(
-        brief, text=brief.text.replace(today, ""), outlook=brief.outlook.replace(today, ""), services=services
-    )
+    brief, now_ms = one.brief, facts.view.now_ms
+    text, outlook = without_today(brief.text, now_ms), without_today(brief.outlook, now_ms)
+    return replace(brief, text=text, outlook=outlook, services=brief.services or facts.services_of(_names(one)))
 
 
 def _is_unpromoted(facts: Facts, one: Finding) -> bool:
@@ -62,10 +62,9 @@ class _Faults:
         self._found = found
         self._failing = failing_primitives(facts)
         self._ways_back = {one.node: one.command for one in found if one.kind == "standby"}
-        failures = (one for one in found if one.label in ("FAILED", "LIMIT"))
-        self._repairs = {
-            one.resource: one.command for one in failures if one.command != f"resource cleanup {one.resource}"
-        }
+        self._locked = list(former_primaries(facts))
+        self._summaries: dict[tuple[str, str], Summary] = {}
+        """By primitive and kind of finding. With `check --ignore`, any kind may come to lead a fault."""
         self.culprits: dict[str, Failing] = {}
         """By the faults that are failures of a primitive."""
 
@@ -112,22 +111,30 @@ class _Faults:
                 line for line in words_of(self._facts, culprit) if culprit.last.reason and line not in one.text
             )
             return replace(one, fault=fault, summary=replace(one.brief, words=words))
-        summary = summary_of(self._facts, culprit, one, self._repairs.get(culprit.name, ""))
-        return replace(one, fault=fault, summary=summary)
+        key = (culprit.name, one.kind)
+        if key not in self._summaries:
+            command = unlocking(self._facts.cib, self._locked, culprit.name, culprit.newest)
+            self._summaries[key] = summary_of(self._facts, culprit, one.kind, command)
+        return replace(one, fault=fault, summary=self._summaries[key])
 
     def _of_stopped(self, one: Finding) -> Finding:
-        """Services that the same nodes or constraints keep stopped are one fault. Its step gives them a node."""
-        facts = self._facts
-        reason = facts.blocked.get(one.resource, "")
-        commands = [
-            f"resource clear {left.resource}" for left in facts.report.leftovers if left.constraint in reason.split()
-        ]
-        commands += [self._ways_back.get(node, "") for node in facts.prospects.awaited_nodes(one.resource)]
-        if not reason or not any(commands) or _is_unpromoted(facts, one):
+        """Services to which the same commands would give a node are one fault."""
+        commands = [] if _is_unpromoted(self._facts, one) else list(self._ways_to_a_node(one.resource))
+        if not commands:
             return replace(one, fault=f"stopped {one.resource}")
-        return replace(
-            one, fault=f"stopped by {reason}", summary=replace(one.brief, command=next(filter(None, commands)))
-        )
+        fault = f"stopped until {', '.join(commands)}"
+        return replace(one, fault=fault, summary=replace(one.brief, command=commands[0]))
+
+    def _ways_to_a_node(self, name: str) -> Iterator[str]:
+        """The commands that end a ban or a standby, for a primitive that has no node."""
+        facts, prospects = self._facts, self._facts.prospects
+        if name in facts.obstacles or not prospects.has_no_node(name):
+            return
+        for left in facts.report.leftovers:
+            is_own_ban = left.is_ban and outermost_of(facts.cib, left.resource) == outermost_of(facts.cib, name)
+            if is_own_ban and facts.states.get(left.node) == "online" and prospects.may_get(left.node, name):
+                yield f"resource clear {left.resource}"
+        yield from (self._ways_back[node] for node in prospects.awaited_nodes(name) if node in self._ways_back)
 
 
 class _Causes:
@@ -137,7 +144,7 @@ class _Causes:
         self._facts = facts
         self._culprits = culprits
         self._known = {one.fault for one in named if one.fault}
-        self._traces_left = TRIED_MAX
+        self._traces_left = TRACED_MAX
         self._faults: dict[str, list[str]] = {}
         """By `trouble_of` a primitive: all its faults."""
         self._halts: dict[str, list[Finding]] = {}
@@ -160,6 +167,8 @@ class _Causes:
             return [QUORUM] if one.node in missing_voters(status) else []
         if one.fault in self._culprits:
             return self._of_failure(self._culprits[one.fault])
+        if one.kind == "starting" and self._culprits:
+            return [halt.fault for halt in self._halting(self._related(one.resources)) if halt.fault in self._culprits]
         if one.kind == "unknown":
             return self._of_unknown(one)
         if one.label == "DOWN" and one.resource in self._facts.primitives:

@@ -12,6 +12,7 @@ from hashell.outcomes import Finding, Instance, Readiness, StatusReport
 from hashell.planning.failback.failovers import Past
 from hashell.planning.tickets import Waiting, depending, waiting_for
 from hashell.status.derived import Derived
+from hashelld.cib.resources import outermost_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.view import ClusterView
 from hashelld.io.plans.effort import bounded
@@ -25,6 +26,7 @@ from hashelld.wire.self_check import Lack
 
 
 if TYPE_CHECKING:
+    from hashell.planning.lacks import Lacks
     from hashelld.policy.prospects import Limit, Prospects
     from hashelld.policy.state.resting import Resting
     from hashelld.policy.state.situation import Situation
@@ -150,18 +152,28 @@ class Facts:
             found.setdefault(one.resource, []).append(one)
         return found
 
-    def service_of(self, name: str) -> str:
-        """The outermost group or clone around a primitive, or else the name itself."""
-        return next((one.group for one in self.primitives.get(name, ()) if one.group), name)
+    def services_of(self, names: Iterable[str]) -> tuple[str, ...]:
+        """The outermost resources around these, each once."""
+        return tuple(dict.fromkeys(outermost_of(self.cib, name) for name in names))
+
+    @cached_property
+    def lacks(self) -> Lacks:
+        """What the nodes say that they lack."""
+        from hashell.planning.lacks import Lacks
+
+        return Lacks(self.status)
+
+    @cached_property
+    def lasting_failures(self) -> list[Incident]:
+        """The failures on online nodes that the cluster has neither repaired nor ignored."""
+        lasting = (one for one in self.status.incidents if one.kind == FAILURE and not one.is_over)
+        return [one for one in lasting if one.outcome != IGNORED and self.states.get(one.node) == "online"]
 
     @cached_property
     def unrepaired(self) -> set[str]:
         """The primitives that have failed. A further attempt removes that from the history, but ends no incident."""
-        lasting = (one for one in self.status.incidents if one.kind == FAILURE and not one.is_over)
-        heeded = (one for one in lasting if one.outcome != IGNORED and self.states.get(one.node) == "online")
-        return {one.resource for one in self.instances if one.failures} | {
-            without_number(one.resource) for one in heeded
-        }
+        failed = {one.resource for one in self.instances if one.failures}
+        return failed | {without_number(one.resource) for one in self.lasting_failures}
 
     @cached_property
     def outages(self) -> dict[str, Incident]:

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from math import ceil
 from typing import Final, NamedTuple
 
-from hashell.outcomes import Finding, Summary
+from hashell.outcomes import Summary
 from hashell.planning.failures import failures_of
 from hashell.planning.lacks import Lacks, Missing
 from hashell.status.findings.facts import Facts, some
@@ -15,7 +15,7 @@ from hashell.status.findings.resources import while_blocked
 from hashell.status.findings.telling_line import telling_line, without_stamps
 from hashell.views.times import local_time, since_briefly
 from hashelld.agents.systemd_results import EXITED
-from hashelld.cib.resources import effective_agent, fencing_devices
+from hashelld.cib.resources import effective_agent, fencing_devices, outermost_of
 from hashelld.model.history import LAST_WORDS, PROVEN_MS, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
@@ -26,6 +26,12 @@ from hashelld.policy.state.failures import cause_text
 
 
 NODES_TOLD_MAX: Final = 3
+_INCIDENTAL: Final = re.compile(
+    r"""\b(?:pid|process|thread)\W{0,3}\d+ | \[\d+\] | \d+\#\d+ | \b0x[\da-f]{8,}
+      | \d+:\d\d:\d\d[.,\d]* | \b\d[\d.]*\ ?(?:ms|s|seconds|milliseconds)\b""",
+    re.VERBOSE | re.IGNORECASE,
+)
+"""What differs between two runs that fail alike: process ids, addresses in memory, times and durations."""
 _VERBS: Final = {
     "start": "does not start",
     "stop": "does not stop",
@@ -40,7 +46,6 @@ class Failing(NamedTuple):
     name: str
     newest: dict[NodeId, ActionResult]
     """The newest failure on each node, beginning with the newest of all. A stop that blocks counts as the newest."""
-    first_ms: int
     lack: Missing | None
     """What all these nodes lack for it."""
 
@@ -60,15 +65,11 @@ def failing_primitives(facts: Facts) -> dict[str, Failing]:
     incidents = (one for one in status.incidents if one.kind == FAILURE and one.outcome != IGNORED)
     found += [(one.node, result_of(one), not one.is_over) for one in incidents]
     newest: dict[str, dict[NodeId, ActionResult]] = {}
-    first: dict[str, int] = {}
     for node, result, is_lasting in sorted(found, key=lambda row: (not _blocks(facts, row[1]), -row[1].ended_ms)):
         name = without_number(result.resource)
         if node in online and (is_lasting or (name, node) in counted):
             newest.setdefault(name, {}).setdefault(node, result)
-            if is_lasting or name not in first:
-                first[name] = min(result.ended_ms, first.get(name, result.ended_ms))
-    lacks = Lacks(status)
-    return {name: Failing(name, last, first[name], _common_lack(lacks, name, last)) for name, last in newest.items()}
+    return {name: Failing(name, last, _common_lack(facts.lacks, name, last)) for name, last in newest.items()}
 
 
 def _blocks(facts: Facts, result: ActionResult) -> bool:
@@ -80,12 +81,12 @@ def _common_lack(lacks: Lacks, name: str, nodes: Iterable[NodeId]) -> Missing | 
     return each[0] if len({one and one.lack.name for one in each}) == 1 else None
 
 
-def summary_of(facts: Facts, failing: Failing, finding: Finding, command: str) -> Summary:
-    """For any finding about these failures. `command` is what helps after the repair, if a cleanup does not."""
-    name, service = failing.name, facts.service_of(failing.name)
-    since = since_briefly(_began_ms(facts, failing, finding), facts.status.wall_ms)
+def summary_of(facts: Facts, failing: Failing, kind: str, command: str) -> Summary:
+    """For findings of a kind about these failures. `command` is what helps after the repair, if a cleanup does not."""
+    name, service = failing.name, outermost_of(facts.cib, failing.name)
+    since = since_briefly(_began_ms(facts, failing, kind), facts.status.wall_ms)
     text = f"{'it' if name == service else name} {_trouble(facts, failing)}"
-    outlook = capitalized(_outlook(facts, failing, finding))
+    outlook = capitalized(_outlook(facts, failing, kind))
     step = "a cleanup does not help" if command else _repair(facts, failing)
     command = command or f"resource cleanup {service}"
     return Summary(text, words_of(facts, failing), step, command, (service,), service, since, outlook and f"{outlook}.")
@@ -100,16 +101,27 @@ def _repair(facts: Facts, failing: Failing) -> str:
     return "after the repair"
 
 
-def _began_ms(facts: Facts, failing: Failing, finding: Finding) -> int:
+def _began_ms(facts: Facts, failing: Failing, kind: str) -> int:
     """The beginning of its outage. Moments in which it ran between two crashes do not end that."""
     outages = [one for one in facts.status.incidents if one.kind == OUTAGE and one.resource == failing.name]
-    if not outages or (outages[-1].is_over and finding.kind != "looping"):
-        return failing.first_ms
+    if not outages or (outages[-1].is_over and kind != "looping"):
+        return _first_failure_ms(facts, failing)
     began_ms = outages[-1].at_ms
     for one in reversed(outages):
         if not one.is_planned and began_ms - one.ended_ms < PROVEN_MS:
             began_ms = one.at_ms
     return began_ms
+
+
+def _first_failure_ms(facts: Facts, failing: Failing) -> int:
+    """An earlier failure counts if the next one followed soon, or if an incident says that it was never repaired."""
+    first_ms = failing.last.ended_ms
+    for one in failing.newest.values():
+        if 0 < first_ms - one.ended_ms < PROVEN_MS:
+            first_ms = one.ended_ms
+    return min(
+        [first_ms, *(one.at_ms for one in facts.lasting_failures if without_number(one.resource) == failing.name)]
+    )
 
 
 def _trouble(facts: Facts, failing: Failing) -> str:
@@ -134,7 +146,7 @@ def _working_on(facts: Facts, failing: Failing) -> list[str]:
 
 
 def words_of(facts: Facts, failing: Failing) -> tuple[str, ...]:
-    """Why it fails: one line, or one for each cause if the nodes differ by more than numbers such as process ids."""
+    """Why it fails: one line, or one for each cause if the nodes differ."""
     if failing.lack is not None:
         return (failing.lack.text,)
     is_unit = may_be_unit(effective_agent(facts.cib, facts.cib.find(failing.name)))
@@ -146,7 +158,7 @@ def words_of(facts: Facts, failing: Failing) -> tuple[str, ...]:
         if not output and result.reason in explained:
             continue  # That node is still reading its journal, or has not answered.
         words = _words(result, output, is_unit=is_unit)
-        alike.setdefault(re.sub(r"\d+", "", words), (words, []))[1].append(node)
+        alike.setdefault(_INCIDENTAL.sub("", words).replace(node, ""), (words, []))[1].append(node)
     if len(alike) == 1:
         return tuple(words for words, _ in alike.values())
     return tuple(f"{', '.join(sorted(nodes))}: {words}" for words, nodes in alike.values())
@@ -169,7 +181,7 @@ def _words(result: ActionResult, output: Sequence[str], *, is_unit: bool) -> str
     return f"{reason.removesuffix('.')}{LAST_WORDS}{line}"
 
 
-def _outlook(facts: Facts, failing: Failing, finding: Finding) -> str:
+def _outlook(facts: Facts, failing: Failing, kind: str) -> str:
     """What the cluster does about it."""
     name = failing.name
     parts = facts.primitives.get(name, ())
@@ -177,7 +189,7 @@ def _outlook(facts: Facts, failing: Failing, finding: Finding) -> str:
         return while_blocked(facts, name)
     if busy := next((one for one in parts if one.activity), None):
         return f"now {busy.activity.lower()} on {some(busy.busy_on)}"
-    if any(one.nodes for one in parts) and finding.kind != "stopped":
+    if any(one.nodes for one in parts) and kind != "stopped":
         working = _working_on(facts, failing)
         return f"it runs on {some(working)}{_limits(facts, name)}" if working else ""
     if any(one.may_run_on or one.is_to_stop or one.is_removed or not one.is_managed for one in parts):

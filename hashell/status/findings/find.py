@@ -72,6 +72,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.ignored_failures,
     resources.blocked_by_failure,
     resources.not_running,
+    resources.unfinished_restarts,
     resources.idle_bundles,
     resources.half_supported,
     resources.unpromoted,

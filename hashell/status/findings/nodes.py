@@ -10,7 +10,8 @@ from hashell.outcomes import CRITICAL, WARNING, Finding, NodeLine
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.fencing import failed_fencings
 from hashell.views.times import TIME_OF_DAY, local_time, since
-from hashelld.model.incident import ASSUMED_OFF, LOST
+from hashelld.model.ids import NodeId
+from hashelld.model.incident import ASSUMED_OFF, LOST, Incident
 from hashelld.model.wording import by_count, stated
 from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import LinkStatus, told_outside
@@ -70,12 +71,24 @@ def _wait(takeover: Takeover, now_ms: int) -> str:
 
 def _unclean(facts: Facts, node: NodeLine) -> Finding:
     name = node.node
-    view = facts.view.node(name)
-    state = "has to be fenced" if view is not None and view.online else _lost(node)
-    text = f"{name} {state}, and may still run its resources{takeover_wait(facts, name)}"
+    text = (
+        f"{name} {unclean_state(facts, name, _lost(node))}, and may still run its resources{takeover_wait(facts, name)}"
+    )
     if may_confirm(facts, name):
         text += f". Once you have made sure that it is powered off: node fence {name} --confirm"
     return Finding(CRITICAL, "unclean", "UNCLEAN", text, node=name, advice="see: help node fence")
+
+
+def unclean_state(facts: Facts, name: str, lost: str = "is lost") -> str:
+    """A node can be unclean while it still answers, for example after a failed stop."""
+    view = facts.view.node(NodeId(name))
+    return "has to be fenced" if view is not None and view.online else lost
+
+
+def lasting_loss(facts: Facts, name: str) -> Incident | None:
+    """The incident of a node that was lost and has not come back."""
+    newest_first = reversed(facts.status.incidents)
+    return next((one for one in newest_first if one.kind == LOST and one.node == name and not one.is_over), None)
 
 
 def takeover_wait(facts: Facts, name: str) -> str:
@@ -105,13 +118,13 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
         advice = f"on {name}, run: systemctl start pacemaker" if is_pacemaker and not advice else advice
         return Finding(WARNING, "node", label, text, node=name, command=command, advice=advice)
 
-    lost = [one for one in facts.status.incidents if one.kind == LOST and one.node == name and not one.is_over]
+    lost = lasting_loss(facts, name)
     if presence == "silent" and node.state == "pending":
         return found("SILENT", f"hashelld does not run on {name}; its resources are left running", advice="")
     is_left_out = any(text.startswith(f"{name} {LEFT_OUT}") for text in facts.status.notices)
     if lost and node.state == "offline" and not is_left_out:
-        doubt = ". It was not fenced: if it still runs, so do its resources" if lost[-1].outcome == ASSUMED_OFF else ""
-        return found("LOST", f"{name} has been lost {since(lost[-1].at_ms)}{doubt}")
+        doubt = ". It was not fenced: if it still runs, so do its resources" if lost.outcome == ASSUMED_OFF else ""
+        return found("LOST", f"{name} has been lost {since(lost.at_ms)}{doubt}")
     if link is not None and presence in ("lost", "silent"):
         heard = "" if link.silence_ms is None else f": nothing heard for {span_text(link.silence_ms)}"
         return found("LOST", f"{name} is lost{heard}")

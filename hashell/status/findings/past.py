@@ -100,7 +100,7 @@ def _word(one: Incident, status: StatusIs) -> str:
 
 
 def service_of(incident: Incident, cib: Cib) -> str:
-    """The outermost group or clone around the resource of an incident, or the resource itself."""
+    """The outermost resource of an incident. If nothing contains its resource now, that which the incident records."""
     name = without_number(incident.resource)
     return (incident.service or name, *containers_of(cib, name))[-1]
 

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 
 from hashell.outcomes import NOTE, WARNING, Finding
 from hashell.outcomes.readiness import Loss, LossKind, Survival
-from hashell.planning.lacks import Lacks
 from hashell.status.findings.facts import Facts, lack_of, some
 from hashell.status.findings.protection import absent_voters, unprotected
 from hashelld.model.wording import listed
@@ -19,6 +18,7 @@ def losses(facts: Facts) -> Iterator[Finding]:
     if not failing:
         return
     told = {name for one in unprotected(facts) for name in one.resources}
+    stopping = facts.services_of(one.resource for one in facts.instances if one.is_to_stop and one.activity)
     bare = _unfenceable(facts) if any(loss.cause == "fencing" for loss in failing) else set()
     alike: dict[tuple[str, str], tuple[list[Loss], list[str]]] = {}
     for loss in failing:
@@ -31,7 +31,7 @@ def losses(facts: Facts) -> Iterator[Finding]:
             resources = facts.within(fate.service for fate in down)
             yield Finding(WARNING, kind, "EXPOSED", text, resources=resources, command=command, advice=loss.advice)
             continue
-        for fate in down:
+        for fate in (one for one in down if one.service not in stopping):
             if fate.service not in told or loss.kind is not LossKind.NODE:
                 lost, services = alike.setdefault((fate.why, loss.advice or fate.advice), ([], []))
                 lost += [] if lost and lost[-1] is loss else [loss]
@@ -69,7 +69,7 @@ def _unfenceable(facts: Facts) -> set[str]:
 
 def unexamined(facts: Facts) -> Iterator[Finding]:
     """The losses for which there was no time, and the nodes whose checks of themselves are not complete."""
-    for node, text in Lacks(facts.status).gaps.items():
+    for node, text in facts.lacks.gaps.items():
         yield Finding(NOTE, "unexamined", "RISK", text, node=node, advice=f"see the log of hashelld on {node}")
     found = () if facts.readiness is None else facts.readiness.losses
     if names := [loss.called for loss in found if loss.survival is Survival.UNEXAMINED]:

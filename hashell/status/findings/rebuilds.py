@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -28,19 +28,23 @@ def unfinished(facts: Facts) -> Iterator[Finding]:
 
 def with_locked(facts: Facts, found: list[Finding]) -> list[Finding]:
     """Add the former primaries of pgsql. The findings about their failures get the command that helps."""
-    locked = list(_locked(facts))
+    locked = list(former_primaries(facts))
 
     def helpful(one: Finding) -> Finding:
         if one.label not in ("FAILED", "LIMIT"):
             return one
-        clone, nodes = placed_as(facts.cib, one.resource), [one.node] if one.node else re.split("[ ,:]", one.text)
-        commands = (lock.command for lock in locked if lock.resource == clone and lock.node in nodes)
-        return replace(one, command=next(commands, one.command))
+        nodes = [one.node] if one.node else re.split("[ ,:]", one.text)
+        return replace(one, command=unlocking(facts.cib, locked, one.resource, nodes) or one.command)
 
     return [*map(helpful, found), *locked]
 
 
-def _locked(facts: Facts) -> Iterator[Finding]:
+def unlocking(cib: Cib, locked: Iterable[Finding], primitive: str, nodes: Collection[str]) -> str:
+    """The command that helps if one of these nodes is among the `former_primaries`; otherwise empty."""
+    return next((one.command for one in locked if one.resource == placed_as(cib, primitive) and one.node in nodes), "")
+
+
+def former_primaries(facts: Facts) -> Iterator[Finding]:
     """The agent pgsql does not start a former primary, not even after a switchover. No cleanup changes that."""
     for view in (one for one in facts.status.nodes if one.online):
         for result in (one for one in view.status.operations if "PGSQL.lock" in one.reason):

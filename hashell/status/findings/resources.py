@@ -14,6 +14,7 @@ from hashell.views.times import local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
+from hashelld.cib.restarts import restarting
 from hashelld.cib.unsupported import unsupported
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_RUNNING_PROMOTED
@@ -33,6 +34,9 @@ _LIMIT: Final = "reached its failure limit on "
 """Begins the reason of a blocked resource that other findings tell."""
 _END_DOUBLE: Final = "if this lasts, stop the wrong copy by hand, then: resource cleanup "
 _WORKING: Final = ("planning", "executing")
+_IDLE_RESTART_MS: Final = 15_000
+_BUSY_RESTART_MS: Final = 600_000
+"""A restart is overdue so long after its last stop. While the cluster is busy, its shell may still be waiting."""
 
 
 def _is_down(facts: Facts, one: Instance) -> bool:
@@ -199,6 +203,26 @@ def not_running(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, command=f"resource why {names[0]}"
         )
+
+
+def unfinished_restarts(facts: Facts) -> Iterator[Finding]:
+    """What stays stopped because the shell of its restart was killed. Pacemaker and older DCs do not end that stop."""
+    stopped: dict[str, list[Instance]] = {}
+    for one in facts.instances:
+        if one.is_to_stop and (name := restarting(facts.cib, one.resource)):
+            stopped.setdefault(name, []).append(one)
+    if not stopped or facts.is_file:
+        return
+    names = {one.resource for parts in stopped.values() for one in parts}
+    results = (one for view in facts.status.nodes for one in view.status.operations if not one.interval_ms)
+    last_ms = max((one.ended_ms for one in results if without_number(one.resource) in names), default=0)
+    if facts.view.now_ms - last_ms < (_BUSY_RESTART_MS if _is_working(facts) else _IDLE_RESTART_MS):
+        return
+    for name, parts in stopped.items():
+        if idle := [one for one in parts if not (one.nodes or one.may_run_on)]:
+            text = f"{name} is stopped by a restart that has not ended"
+            found = _about(name, idle, CRITICAL, "stopped", "DOWN", text)
+            yield replace(found, command=f"resource start {name}", fault=f"restart {name}")
 
 
 def _is_displaced_device(facts: Facts, missing: Sequence[Instance]) -> bool:

@@ -15,9 +15,7 @@ def lacks(facts: Facts) -> Iterator[Finding]:
     """Agents, units, secrets and interfaces that a node lacks for what it may have to run or call."""
     if not any(check.lacks for check in facts.status.online_checks.values()):
         return
-    from hashell.planning.lacks import Lacks
-
-    for one in Lacks(facts.status).that_matter(facts.cib, facts.prospects):
+    for one in facts.lacks.that_matter(facts.cib, facts.prospects):
         kind, label = ("secret", "SECRET") if one.lack.kind == SECRET else ("missing", "MISSING")
         yield Finding(
             WARNING,

@@ -47,11 +47,9 @@ def unasked(facts: Facts) -> Iterator[Finding]:
 
 def _fault(facts: Facts, node: str, mark: ActionResult) -> str:
     """What the node lacks, or what is wrong with the whole node, is one fault for all its resources."""
-    from hashell.planning.lacks import Lacks
-
     if mark.cause in (NO_PROCESS, NO_SYSTEMD):
         return f"{mark.cause} {node}"
-    missing = Lacks(facts.status).of(node, mark.resource)
+    missing = facts.lacks.of(node, mark.resource)
     if missing is not None and missing.is_uncallable:
         return lack_of(missing.lack)
     return f"unasked {without_number(mark.resource)} {mark.reason}"

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Branch
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import After, OrderKind, With, has_effect, relations_of, resources_in
-from hashelld.cib.resources import containers_of, members_of, resource_names_of
+from hashelld.cib.resources import containers_of, members_of, outermost_of, resource_names_of
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.resource import Group
 from hashelld.model.score import INFINITY, format_score
@@ -80,7 +80,7 @@ class _Walk:
         for need in (need for part in (*own, *containers_of(self._cib, name)) for need in self._from.get(part, ())):
             other = need.needed if self._is_down else need.resource
             if other not in own:
-                shown = (other, *containers_of(self._cib, other))[-1] if self._is_outermost else other
+                shown = outermost_of(self._cib, other) if self._is_outermost else other
                 found.setdefault(shown, []).append(need)
         return found
 

@@ -17,7 +17,7 @@ from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.matrix import matrix
 from hashell.web.pages.parts import Query, event_list, grid, section, state, view_of
-from hashell.web.pages.problems import problem_list
+from hashell.web.pages.problems import fault_list
 from hashell.web.pages.quorum import quorum_sentence
 from hashell.web.pages.readiness import readiness_sentence
 from hashell.web.values import Page, Viewer
@@ -45,9 +45,9 @@ def overview(session: Session, viewer: Viewer, query: Query) -> Page:
 
 
 def _problems(report: StatusReport, viewer: Viewer) -> Html:
-    found = [one for one in report.findings if one.state is not NOTE]
-    leading = [one.finding for one in faults_in(report.findings)]
-    notes = problem_list((one for one in leading if one.state is NOTE and one.label != "RISK"), viewer)
+    faults = faults_in(report.findings)
+    found = [one for one in faults if one.finding.state is not NOTE]
+    notes = fault_list((one for one in faults if one.finding.state is NOTE and one.finding.label != "RISK"), viewer)
     if not found:
         values = figures(report)
         online, total = values["nodes_online"]
@@ -55,8 +55,8 @@ def _problems(report: StatusReport, viewer: Viewer) -> Html:
         nodes, resources = counted(int(total or 0), "node"), counted(int(running), "resource")
         what = f"{online:g} of {nodes} online, {resources} running"
         return joined(tag("p", state("Nothing is wrong", Style.GOOD), f": {what}", class_="well"), notes)
-    title = counted(sum(one.state is not NOTE for one in leading), "problem")
-    return joined(tag("h2", title, data_title=title), problem_list(found, viewer), notes)
+    title = counted(len(found), "problem")
+    return joined(tag("h2", title, data_title=title), fault_list(found, viewer), notes)
 
 
 def _tickets(report: StatusReport) -> Html:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hashell.outcomes import Finding, Summary
-from hashell.views.faults import faults_in
+from hashell.views.faults import Fault, faults_in
 from hashell.views.findings import style_of
 from hashell.web.pages.buttons import advice
 from hashell.web.pages.markup import Html, tag
@@ -15,10 +15,17 @@ from hashell.web.values import Viewer
 
 def problem_list(findings: Iterable[Finding], viewer: Viewer, *, has_advice: bool = False) -> Html | None:
     """A list of the faults; None if there are none. With `has_advice`, every finding, with what to do in words."""
-    if has_advice:
-        items = [_item(one, Summary(one.text, (), one.advice, one.command), "", viewer) for one in findings]
-    else:
-        items = [_item(one.finding, one.summary, one.effects, viewer) for one in faults_in(findings)]
+    if not has_advice:
+        return fault_list(faults_in(findings), viewer)
+    return _list([_item(one, Summary(one.text, (), one.advice, one.command), "", viewer) for one in findings])
+
+
+def fault_list(faults: Iterable[Fault], viewer: Viewer) -> Html | None:
+    """The same for findings that are folded already."""
+    return _list([_item(one.finding, one.summary, one.effects, viewer) for one in faults])
+
+
+def _list(items: list[Html]) -> Html | None:
     return tag("ul", items, class_="problems") if items else None
 
 

@@ -47,7 +47,7 @@ def with_old_contradictions(before: Cib, after: Cib) -> set[str]:
     old = {pair for clash in _clashes(before) for pair in _disputed(*clash)}
     clashes = list(_clashes(after))
     new = {later.source.id for later, earlier in clashes if not old.issuperset(_disputed(later, earlier))}
-    return {later.source.id for later, _ in clashes} - new
+    return {later.source.id for later, _ in clashes if later.source.id not in new}
 
 
 def _disputed(one: _Demand, other: _Demand) -> Iterator[frozenset[_End]]:

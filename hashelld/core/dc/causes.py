@@ -21,7 +21,7 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
 from hashelld.cib.moves import BAN, FAILBACK, PREFER, is_ban, is_move
-from hashelld.cib.resources import containers_of
+from hashelld.cib.resources import outermost_of
 from hashelld.cib.restarts import is_restart_stop
 from hashelld.model.action import Action
 from hashelld.model.constraint import Location
@@ -66,7 +66,7 @@ class Causes(msgspec.Struct, omit_defaults=True):
 
     def on_failed(self, cib: Cib, name: str) -> None:
         """A primitive has failed, or runs on too many nodes."""
-        self.failed.add(_outermost(cib, name))
+        self.failed.add(outermost_of(cib, name))
         self.is_repairing = True
 
     def on_lost(self) -> None:
@@ -87,9 +87,9 @@ class Causes(msgspec.Struct, omit_defaults=True):
         """A stop or a demotion was ordered. `is_vacated`: its node is in standby, or leaves."""
         name = without_number(action.resource or "")
         is_troubled = self.is_repairing or action.node in self.changed
-        is_asked = _outermost(cib, name) in commands and name not in self.interrupted
-        is_planned = _outermost(cib, name) not in self.failed and (is_vacated or is_asked or not is_troubled)
-        command = commands.get(_outermost(cib, name)) if is_planned and not is_vacated else None
+        is_asked = outermost_of(cib, name) in commands and name not in self.interrupted
+        is_planned = outermost_of(cib, name) not in self.failed and (is_vacated or is_asked or not is_troubled)
+        command = commands.get(outermost_of(cib, name)) if is_planned and not is_vacated else None
         self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(
             command or action.reason, is_planned
         )
@@ -109,9 +109,9 @@ def commands_of(cib: Cib, commit: Commit) -> dict[str, str]:
     commands = {}
     for one in (edit.object for edit in commit.edits if isinstance(edit, Put)):
         if isinstance(one, Location) and one.resource is not None and is_move(one.id):
-            commands[_outermost(cib, one.resource)] = f"{_command(commit, one)} by {author}"
+            commands[outermost_of(cib, one.resource)] = f"{_command(commit, one)} by {author}"
         elif is_restart_stop(one):
-            commands[_outermost(cib, one.id)] = f"restart by {author}"
+            commands[outermost_of(cib, one.id)] = f"restart by {author}"
     return commands
 
 
@@ -129,7 +129,3 @@ def is_in_standby(cib: Cib, name: NodeId, transient: Mapping[str, str]) -> bool:
     node = cib.node(name)
     given = transient.get("standby") or (None if node is None else value_of(node.attributes, "standby"))
     return parse_boolean(given or "") is True
-
-
-def _outermost(cib: Cib, name: str) -> str:
-    return (name, *containers_of(cib, name))[-1]

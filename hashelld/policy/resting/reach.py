@@ -10,11 +10,9 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView, NodeView
-from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import without_number
-from hashelld.model.resource import Clone, Group, Primitive
-from hashelld.policy.state.links import Links
+from hashelld.policy.state.links import Links, is_local
 from hashelld.policy.state.resting import Resting
 
 
@@ -118,15 +116,8 @@ def _changed_objects(before: Cib, after: Cib) -> list[Object] | None:
     if not is_unique or [key for key in old if key in new] != [key for key in new if key in old]:
         return None
     changed = [objects[key] for key in _differing(old, new) for objects in (old, new) if key in objects]
-    return changed if all(map(_is_local, changed)) else None
+    return changed if all(map(is_local, changed)) else None
 
 
 def _by_key(cib: Cib) -> dict[str, Object]:
     return {key_of(one): one for one in cib.objects}
-
-
-def _is_local(item: Object) -> bool:
-    """Does it concern only the resources that it names?"""
-    if isinstance(item, Location):
-        return item.pattern is None
-    return isinstance(item, Primitive | Group | Clone | Colocation | Order | TicketConstraint)

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.references import children_of, names_in
 from hashelld.cib.relations import sets_by_id
-from hashelld.model.constraint import Colocation, Constraint, Order
+from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.resource import Clone, Group, Primitive, Tag, Template
 
 
@@ -53,6 +53,13 @@ class Links:
                     pending += (name for name in self._links[number] if name not in found)
                     found.update(self._links[number])
         return found
+
+
+def is_local(item: Object) -> bool:
+    """Does an object concern only the resources that it names?"""
+    if isinstance(item, Location):
+        return item.pattern is None
+    return isinstance(item, Primitive | Group | Clone | Colocation | Order | TicketConstraint)
 
 
 def _is_resource(item: Object) -> bool:

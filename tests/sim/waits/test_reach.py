@@ -229,3 +229,20 @@ def test_a_restart_does_not_answer_for_the_address_that_travels_with_the_retries
     trial = with_two_failing_groups()
     for _ in range(8):
         assert not re.search("ip|app|shop", say(trial, "resource restart web").effect)
+
+
+@pytest.mark.parametrize(
+    ("shared", "use"),
+    [("rsc_template base Dummy params", "@base"), ("primitive base Dummy params $id=own", "Dummy params $id-ref=own")],
+)
+def test_a_change_waits_for_a_member_of_a_failing_group_that_inherits_it(shared: str, use: str) -> None:
+    trial = Trial(
+        f"{shared} state=/a\nprimitive ip {use}\nprimitive app Dummy {WATCHED}\ngroup shop ip app\n"
+        "location only shop rule -inf: #uname ne n2"
+    )
+    break_start(trial, "app")
+    trial.crash("app", "n2", 20_000)
+    trial.slow("ip", "stop", 4_000)
+    trial.watch()
+    say(trial, "configure set base.state /b --wait --force")
+    assert trial.changes("ip") == "stop n2, start n2"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashell.compat.pcs.job import Changed, Job, Own, Reply, own, resource_in
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.resources import members_of, outermost_of
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NodeId, without_number
 
@@ -20,7 +20,7 @@ def _read(job: Job) -> tuple[str, dict[str, str]]:
     if name and resource_in(job.cib, without_number(name)) is None:
         raise PcsRefused(f"Resource '{name}' not found")
     name = without_number(name)
-    return (name if job.has("--strict") else (name, *containers_of(job.cib, name))[-1]), settings
+    return (name if job.has("--strict") else outermost_of(job.cib, name)), settings
 
 
 def cleanup(job: Job) -> Reply:

@@ -112,7 +112,7 @@ def test_two_faults_stay_two(kind: str) -> None:
     scene = Scene().configure(f"order o {kind}: beta alpha")
     says(scene, "alpha", TYPO).crash("alpha")
     says(scene, "beta", "Address already in use").crash("beta")
-    assert re.match(f"DOWN alpha, .*{TYPO}.* DOWN beta, .*Address already in use", told(scene))
+    assert re.match(f"DOWN alpha: .*{TYPO}.* DOWN beta: .*Address already in use", told(scene))
 
 
 @gate
@@ -120,6 +120,60 @@ def test_nodes_on_which_it_fails_for_different_causes_are_told_apart() -> None:
     scene = says(says(Scene(), "alpha", TYPO), "alpha", "Permission denied", "n3").crash()
     assert re.search(f"n1, n2: [^→]*{TYPO}", told(scene))
     assert re.search("n3: [^→]*Permission denied", told(scene))
+
+
+@gate
+@pytest.mark.parametrize(
+    ("first", "second", "count"),
+    [
+        ("the page answers 403", "the page answers 500", 2),
+        ("cannot bind to [::1]:8080", "cannot bind to [::1]:8443", 2),
+        ("app[71] on n1: PID 72 died at 10:00:01 after 3 ms", "app[8] on n2: PID 9 died at 10:00:02 after 1.5 ms", 1),
+    ],
+)
+def test_numbers_tell_causes_apart_unless_they_differ_in_every_run(first: str, second: str, count: int) -> None:
+    scene = says(says(Scene(2), "alpha", first, "n1"), "alpha", second, "n2").crash()
+    assert len(scene.ask("status").findings[0].summary.words) == count
+
+
+@gate
+@pytest.mark.parametrize("has_incidents", [True, False], ids=["hashelld", "pacemaker"])
+def test_a_fault_does_not_begin_with_an_old_failure_on_another_node(has_incidents: bool) -> None:
+    scene = Scene()
+    scene.breaks("alpha", "start", scene.home()).crash(then_ms=130_000)
+    session = scene.breaks("alpha", "start", scene.home()).crash().session
+    status = session.status() if has_incidents else replace(session.status(), incidents=())
+    first = report_of(status, session.applied().cib).findings[0]
+    assert re.fullmatch(r"since [\d:]+", first.summary.since)
+
+
+@gate
+def test_retries_do_not_move_the_beginning_of_a_fault() -> None:
+    scene = says(Scene(1), "new", TYPO).configure(f"primitive new {DUMMY}", 130_000)
+    assert "(2 min): it does not start" in told(scene)
+
+
+@gate
+def test_the_causes_and_steps_of_two_faults_are_in_the_first_five_lines() -> None:
+    scene = says(says(Scene(), "alpha", "No space left on device"), "beta", "Address already in use")
+    first = " ".join(top(scene.crash("alpha").crash("beta"))[:4])
+    assert re.search("No space left.*Since .*cleanup alpha.*already in use.*Since .*cleanup beta", first)
+    assert "it does not start on any node" in told(scene, "status beta")
+
+
+@gate
+def test_only_a_start_that_waits_for_the_failing_service_folds_under_it() -> None:
+    scene = says(Scene(1), "base", TYPO).slows("other", "start", 10_000)
+    scene.configure(
+        "".join(f"primitive {one} {DUMMY}\n" for one in ("base", "app", "other")) + "order o base app", 2_000
+    )
+    assert re.match("DOWN base, .* Waiting: app STARTING other ", told(scene))
+
+
+@gate
+def test_a_ban_is_not_blamed_while_other_nodes_are_allowed() -> None:
+    scene = Scene().configure("order o Mandatory: beta alpha").run("resource ban alpha n1").run("resource stop beta")
+    assert scene.ask("status").findings[0].summary.command == "resource why alpha"
 
 
 @gate
