@@ -30,6 +30,9 @@ from hashelld.wire.client import Changed, CibIs, GetCib, GetHistory, GetStatus, 
 REFRESH_MS = 1_000
 SILENCES_MAX = 5
 """After this many refreshes without an event, the status is read anyway."""
+REPORT_SILENCES = 30
+"""The first such reading renews the report, as does one after every so many refreshes. A unit's journal arrives without
+an event, and some findings begin when time has passed."""
 RETRY_S = 2.0
 FIRST_LOOK_S = 10.0
 """How long completion waits for the first answer."""
@@ -103,7 +106,8 @@ class Watch(Follower):
             is_news = self.status is None or cib is not self.cib or _timeless(status) != _timeless(self.status)
             self.status, self.cib, self.trouble = status, cib, ""
             self._looked.set()
-            if cib is not None and is_news:
+            is_aged = self._silences % REPORT_SILENCES == SILENCES_MAX
+            if cib is not None and (is_news or is_aged):
                 told, past = heard(status, lambda: cib.cib), read_past(client, status, cib.cib)
                 said = FailureOutput(client, told, cib.cib).of
                 report = report_of(told, cib.cib, past=past, has_cluster=not self._is_file, said=said)

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import CRITICAL, NOTE, Finding, StatusReport
 from hashell.views.faults import Fault, faults_in
+from hashell.views.fitting import cut
 from hashell.views.layout import one_line, width_of
+from hashell.views.theme import Theme
 from hashelld.model.wording import counted
 
 
@@ -105,7 +107,7 @@ def _cause(fault: Fault, width: int) -> list[Piece]:
 
 
 def _cut(text: str, room: int) -> str:
-    return text if width_of(text) <= room else text[: room - 1] + "…"
+    return cut(text, Theme(width=room, has_unicode=True))
 
 
 def _labels(findings: list[Finding]) -> list[Piece]:
@@ -133,7 +135,7 @@ def _fitting(pieces: list[Piece], width: int) -> list[Piece]:
     used = 1
     for style, text in pieces:
         separator = " · " if shown else " "
-        used += len(separator) + len(text)
+        used += len(separator) + width_of(text)
         if used > width:
             break
         shown.extend((("", separator), (style, text)))

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from hashell.outcomes import CRITICAL, Finding
 from hashell.settings import THEMES
 from hashell.status.overview import report_of
 from hashell.terminal.prompt.mistakes import Remark
 from hashell.terminal.prompt.toolbar import prompt_state, toolbar
 from hashell.terminal.style import STYLES
+from hashell.views.layout import width_of
 from hashelld.wire.client import QuorumStatus
 from tests.shell.memory import Shell
 
@@ -91,3 +93,9 @@ def test_every_theme_has_every_colour():
     classes = {name: {rule for rule, _colours in style.style_rules} for name, style in STYLES.items()}
     assert set(classes) == set(THEMES)
     assert len(set(map(frozenset, classes.values()))) == 1
+
+
+def test_a_cause_in_wide_characters_leaves_room_for_the_quorum():
+    report = replace(shown(), findings=(Finding(CRITICAL, "stopped", "DOWN", "設定" * 40),))
+    assert "… · quorum" in text(report, width=80)
+    assert width_of(text(report, width=80)) <= 80
