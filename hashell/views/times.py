@@ -25,7 +25,8 @@ def since(at_ms: int | None) -> str:
 
 def without_today(text: str, now_ms: int) -> str:
     """Shorten today's times in a text to the time of day."""
-    return re.sub(rf"{local_time(now_ms, DAY)} (?=\d\d:\d\d:\d\d)", "", text) if now_ms else text
+    today = local_time(now_ms, DAY)
+    return re.sub(r"([\d-]{10}) (\d\d:\d\d:\d\d)", lambda found: found[2] if found[1] == today else found[0], text)
 
 
 def since_briefly(at_ms: int, now_ms: int) -> str:
