@@ -49,7 +49,7 @@ def test_nodes_in_standby_are_not_counted_as_ready():
     shell.run("node standby node1 node2 node3")
     assert (
         text(shown(shell))
-        == " DOWN web is not running · quorum · DOWN · 0/3 nodes · 3 in standby · DC node1 · 0 running"
+        == " DOWN web is not running. Also down: apps · quorum · 0/3 nodes · 3 in standby · DC node1 · 0 running"
     )
 
 
