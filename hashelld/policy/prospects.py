@@ -128,7 +128,7 @@ class Prospects:
 
     def has_no_node(self, name: str) -> bool:
         """Do the scores of a primitive rule out every node that takes resources now?"""
-        items = self._instances.get(name, ())
+        items = self._instances.get(name, [])
         return bool(items) and len(self._of(items[0]).keys() | self._troubles.keys()) == len(self._nodes)
 
     def awaited_nodes(self, name: str) -> tuple[NodeId, ...]:

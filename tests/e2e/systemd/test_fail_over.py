@@ -42,10 +42,10 @@ def await_on_node2(lab: HashelldLab, unit: str) -> None:
 def test_a_unit_that_dies_at_its_start_moves(lab: HashelldLab):
     lab.configure("primitive app systemd:app op monitor interval=20s\nlocation l app 100: node1\n")
     await_on_node2(lab, "app")
-    assert "exited with status 1" in lab.shell("node1", "status").out
+    assert "exited with status 1" in lab.shell("node1", "status", "full").out
     line = "/etc/app.conf: No such file"
     wait_until(lambda: line in lab.shell("node2", "resource", "why", "app").out, LIMIT_S, "the journal is read", LOOK_S)
-    for command in ("describe app", "history resource app", "history failures"):
+    for command in ("status", "describe app", "history resource app", "history failures"):
         assert line in lab.shell("node2", *command.split()).out, command
     assert lab.shell("node2", "describe", "app").out.count("  start of app on node1, ") == 1
     lab.shell("node1", "report", "/root/report.tar").ok()
