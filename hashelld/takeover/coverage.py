@@ -139,7 +139,14 @@ class Coverage:
         """The devices that would switch the wrong machine. The cluster would use them, so `of` counts them."""
         if self._status is not None and self._status.is_restricted:
             return ()  # Hidden parameters may tell the machines apart.
-        return shared_outlets((node, one) for node in self.nodes for level in self.of(node).levels for one in level)
+        return shared_outlets((node, one) for node in self.nodes for level in self._called(node) for one in level)
+
+    def _called(self, target: NodeId) -> tuple[Level, ...]:
+        """The levels that some DC would call. The releases that lack the level `watchdog` also heed no owners."""
+        if not self.older_dcs():
+            return self.of(target).levels
+        peer = next((node for node in self.nodes if node != target), target)
+        return levels_for(self._cib, target, Caller(peer, self._abilities, heeds_owners=False))
 
     @cached_property
     def unclear(self) -> tuple[Unclear, ...]:

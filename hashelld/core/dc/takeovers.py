@@ -71,10 +71,11 @@ def _for_lost(
 ) -> Waiting:
     cib = state.log.cib
     has_fencing = properties(cib).has_fencing
-    if cluster_nodes.why_not_stopped(node) and not (has_fencing and levels_for(cib, node, fencer.agents.caller)):
+    levels = levels_for(cib, node, fencer.agents.caller) if has_fencing else ()
+    if cluster_nodes.why_not_stopped(node) and not levels:
         return CONFIRMATION, None
     if has_fencing:
-        levels, waiting = levels_for(cib, node, fencer.agents.caller), fencer.waiting(node)
+        waiting = fencer.waiting(node)
         is_distrusted = bool(levels) and all(fencer.why_distrusted(node, level) for level in levels)
         is_stuck = survivors.has_given_up(node) or (is_distrusted and waiting[0] != WATCHDOG)
         return (CONFIRMATION, None) if is_stuck else waiting

@@ -9,8 +9,20 @@ from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import FenceNode
 from tests.sim.checks.witness import SimClient
+from tests.sim.options.trial import WATCHDOG, Trial, web
 from tests.sim.scenarios.quorum_steps import power_off, power_on
-from tests.sim.scenarios.steps import confirm_off, finish, pair, say, settled, shots, stand_alone, status_of
+from tests.sim.scenarios.steps import (
+    confirm_off,
+    confirmations,
+    finish,
+    pair,
+    say,
+    settled,
+    shots,
+    stand_alone,
+    status_of,
+)
+from tests.sim.scenarios.watchdog_steps import ENDED_MS
 from tests.sim.world import SimWorld
 
 
@@ -79,6 +91,18 @@ def test_a_device_is_distrusted_when_a_node_that_counted_as_off_is_heard_again(n
     world.run(3_000)
     finish(world)
     assert distrusting(world) == list(world.names)
+
+
+def test_a_node_whose_only_device_is_distrusted_is_fenced_by_its_watchdog() -> None:
+    trial = Trial(f"{web()}property stonith-watchdog-timeout=-1", 3, WATCHDOG)
+    world = trial.world
+    dc, target = survive(world)
+    assert (distrusting(world), is_ready(world)) == (list(world.names), True)
+    began = world.timeline.now
+    world.isolate(target)
+    world.run(ENDED_MS + 5_000)
+    assert (shots(world, began), [one.by for one in confirmations(world, dc)]) == ([], ["watchdog"])
+    assert trial.places("web") not in ("", target)
 
 
 def test_only_a_change_of_what_is_switched_corrects_a_device() -> None:
