@@ -23,6 +23,8 @@ from hashelld.policy.incident_text import told
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.distrust import Distrusted
 from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
+from hashelld.wire.features import ACKNOWLEDGEMENTS
+from hashelld.wire.lacking import can_use
 
 
 _TOLD_MAX: Final = 10
@@ -57,7 +59,7 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
     if not session.client.has_cluster:
         raise Refused("acknowledge needs a running cluster, not a file")
     status, cib = session.status(), session.applied().cib
-    if not status.can_acknowledge:
+    if not can_use(status, ACKNOWLEDGEMENTS):
         raise Refused(_why_not(session))
     known = session.expect(GetHistory(limit=1, with_incidents=True), HistoryIs).incidents or ()
     recent = [

@@ -29,6 +29,7 @@ from hashell.grammar.words import join
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.session.intent import Foreseen
 from hashell.session.session import Session
+from hashell.settings import PACEMAKER
 from hashelld.cib.document import RSC_DEFAULTS
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
@@ -187,8 +188,8 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     refuse((*found, *more), origin)
     cluster = Cluster(before=cib, after=apply(cib, edits), status=status, nodes=nodes)
     checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
-    if " ocf:hashell:Url " in text and session.client.has_cluster and not has_unit_timeouts(session):
-        why = "a URL can only be monitored if all nodes run hashelld 0.3.0 or later"
+    if " ocf:hashell:Url " in text and session.client.software.lower() == PACEMAKER:
+        why = "a URL can only be monitored by hashelld, not by Pacemaker"
         checked.objections.append(Diagnostic(Severity.OBJECTION, "older-agent", why, hint="leave out url="))
     if recipe.preconditions and not checked.errors:
         if is_in_web:

@@ -12,21 +12,29 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.resources import effective_agent
 from hashelld.model.floating import ADDRESS, IPADDR2
-from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent, Primitive, pairs_of
 from hashelld.model.wording import listed
-from hashelld.wire.client import StatusIs
+from hashelld.wire.features import ADDRESS_AND_PROCESS, TRACKING_AGENTS, UNIT_TIMEOUTS, URL_AGENT
+from hashelld.wire.lacking import lacking
 
 
-_NEWEST_AGENTS: Final = frozenset({str(ADDRESS), "ocf:hashell:Process"})
-_NEW_AGENTS: Final = _NEWEST_AGENTS | {"ocf:hashell:Track", "ocf:hashell:Vrrp"}
 _CHECK: Final = "ocf:hashell:Check"
+_URL: Final = "ocf:hashell:Url"
+_FEATURES: Final = {
+    str(ADDRESS): ADDRESS_AND_PROCESS,
+    "ocf:hashell:Process": ADDRESS_AND_PROCESS,
+    "ocf:hashell:Track": TRACKING_AGENTS,
+    "ocf:hashell:Vrrp": TRACKING_AGENTS,
+    _CHECK: TRACKING_AGENTS,
+    _URL: URL_AGENT,
+}
+_OTHER_WAYS: Final = {str(ADDRESS): f", or use {IPADDR2}", _URL: ", or leave out url= if this is a recipe"}
 _USERS: Final = ("user", "default_user")
 _NEW_PARAMETERS: Final = (*_USERS, "timeout", "init_fail")
 
 
 def diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
-    """An objection for each such resource, while this node or one that it hears runs an older hashelld."""
+    """An objection for each such resource, while a node runs an older hashelld."""
     flaws = list(_flaws(cib))
     if not flaws:
         return []
@@ -34,44 +42,31 @@ def diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
         status = session.status()
     except Unreachable:  # A draft can be checked while the cluster is away.
         return []
-    return [
-        Diagnostic(
-            Severity.OBJECTION,
-            "older-agent",
-            f"{name}: hashelld 0.1 on {listed(older)} {flaw}",
-            hint=f"upgrade hashell there first{f', or use {IPADDR2}' if agent == str(ADDRESS) else ''}",
-            object=name,
-        )
-        for name, agent, flaw in flaws
-        if (older := _older(status, agent))
-    ]
+    found = []
+    for name, agent, flaw in flaws:
+        if older := lacking(status, _FEATURES[agent]):
+            daemon = "the older hashelld" if agent == _URL else "hashelld 0.1"
+            text = f"{name}: {daemon} on {listed(older)} {flaw}"
+            hint = f"upgrade hashell there first{_OTHER_WAYS.get(agent, '')}"
+            found.append(Diagnostic(Severity.OBJECTION, "older-agent", text, hint=hint, object=name))
+    return found
 
 
 def address_agent(session: Session) -> Agent:
     """The best agent for a new floating address. A CIB file does not say which software will run it."""
-    is_own = session.client.software == HASHELLD and not _older(session.status(), str(ADDRESS))
+    is_own = session.client.software == HASHELLD and not lacking(session.status(), ADDRESS_AND_PROCESS)
     return ADDRESS if is_own else IPADDR2
 
 
 def has_unit_timeouts(session: Session) -> bool:
     """Can a new unit do without timeouts? Pacemaker, and hashelld up to 0.2.0, would give it only 20 s."""
-    if session.client.software != HASHELLD:
-        return False
-    status = session.status()
-    checks = [status.checks.get(one.node) for one in status.nodes]
-    return bool(checks) and all(check is not None and check.has_unit_timeouts for check in checks)
-
-
-def _older(status: StatusIs, agent: str) -> tuple[NodeId, ...]:
-    """The nodes that lack this agent, or its present form. A daemon that does not tell is one of them."""
-    told = status.without_address if agent in _NEWEST_AGENTS else status.older_agents
-    return (status.node,) if told is None else told
+    return session.client.software == HASHELLD and not lacking(session.status(), UNIT_TIMEOUTS)
 
 
 def _flaws(cib: Cib) -> Iterator[tuple[str, str, str]]:
     for one in (one for one in cib.resources if isinstance(one, Primitive)):
         agent, given = str(effective_agent(cib, one)), {pair.name for pair in pairs_of(one.params)}
-        if agent in _NEW_AGENTS:
+        if agent in _FEATURES and agent != _CHECK:
             yield one.id, agent, f"does not have {agent}"
         elif agent == _CHECK and (ignored := [name for name in _NEW_PARAMETERS if name in given]):
             as_root = ", and runs the command as root" if any(name in _USERS for name in ignored) else ""

@@ -1,4 +1,4 @@
-"""Warns where a meta attribute is set in vain, because Pacemaker and daemons up to 0.2.0 ignore it."""
+"""Warns where a meta attribute is set in vain, because Pacemaker and older daemons ignore it."""
 
 from __future__ import annotations
 
@@ -8,28 +8,26 @@ from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.option import parse_boolean
+from hashelld.model.options import META_ATTRIBUTES
 from hashelld.model.resource import Resource, value_of
 from hashelld.model.wording import listed
-
-
-_CONSEQUENCES = {
-    "monitor-retries": "the first failure of a monitor counts",
-    "hold-lost-primary": "a lost primary can return with old data: do not start the cluster at boot, and replace that"
-    " data before you start it",
-    "sync-standbys": "a failover can lose the writes that only a stopped or restarted standby has",
-}
+from hashelld.wire.lacking import lacking
 
 
 def diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """A warning for each object that sets such an option, if this cluster does not carry it out."""
-    users = [(one, name) for name in _CONSEQUENCES for one in cib.objects if _is_on(one, name)]
-    if not users or not (who := _ignored_by(session)):
-        return []
-    texts = {name: f"{who} ignores {name}, so {text}" for name, text in _CONSEQUENCES.items()}
-    return [
-        Diagnostic(Severity.WARNING, "not-carried-out", f"{one.id}: {texts[name]}", object=key_of(one), word=name)
-        for one, name in users
-    ]
+    found = []
+    for option in META_ATTRIBUTES:
+        if option.needs is None:
+            continue
+        users = [one for one in cib.objects if _is_on(one, option.name)]
+        if users and (who := _ignored_by(session, option.needs.feature)):
+            for one in users:
+                text = f"{one.id}: {who} ignores {option.name}, so {option.needs.otherwise}"
+                found.append(
+                    Diagnostic(Severity.WARNING, "not-carried-out", text, object=key_of(one), word=option.name)
+                )
+    return found
 
 
 def _is_on(one: Object, name: str) -> bool:
@@ -38,12 +36,12 @@ def _is_on(one: Object, name: str) -> bool:
     return value is not None and parse_boolean(value) is not False
 
 
-def _ignored_by(session: Session) -> str:
+def _ignored_by(session: Session, feature: str) -> str:
     if session.client.software != HASHELLD or not session.client.has_cluster:
         return "Pacemaker" if session.client.software.lower() == PACEMAKER else ""
     try:
         status = session.status()
     except HashellError:
         return ""
-    older = (status.node,) if status.without_retries is None else status.without_retries
+    older = lacking(status, feature)
     return f"the older hashelld on {listed(older)}" if older else ""

@@ -32,6 +32,8 @@ from hashelld.model.secrecy.names import is_secret
 from hashelld.model.secrecy.texts import masked_command, secrets_of_command
 from hashelld.wire import client as wire
 from hashelld.wire.client import view_of
+from hashelld.wire.features import LARGE_COMMITS
+from hashelld.wire.lacking import can_use
 
 
 if TYPE_CHECKING:
@@ -510,7 +512,7 @@ class Session:
         if self.client.software != "hashelld" or not self.client.has_cluster:
             return
         size = len(msgspec.msgpack.encode(wire.Ask(wire.PROTOCOL, 1 << 32, request)))
-        if size > wire.OLDER_REQUEST_BYTES and not self.status().can_take_large_commits:
+        if size > wire.OLDER_REQUEST_BYTES and not can_use(self.status(), LARGE_COMMITS):
             raise Refused(
                 f"The change is too large for one commit ({size} bytes; the limit of this hashelld 0.1 is "
                 f"{wire.OLDER_REQUEST_BYTES}): commit it in parts."

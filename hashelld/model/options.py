@@ -9,7 +9,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.model.option import Ignored, Option, OptionKind
+from hashelld.model.option import Ignored, Needs, Option, OptionKind
 
 
 def _boolean(name: str, default: str | None, help_: str, deprecated: str = "") -> Option:
@@ -40,6 +40,12 @@ def _ignored(option: Option, why: str, instead: str = "", *values: str) -> Optio
     return replace(option, ignored=Ignored(why, instead, values))
 
 
+def _needs(feature: str, option: Option, otherwise: str) -> Option:
+    return replace(option, needs=Needs(feature, otherwise))
+
+
+_RETRIES: Final = "monitor-retries"
+"""The feature of daemons since 0.3.0."""
 _OWN_TIMERS: Final = "its timers are in hashelld.toml"
 _NO_INPUTS: Final = "it keeps no planning inputs"
 _NO_GUESTS: Final = "it has no guest nodes or bundles; use cluster add --remote"
@@ -283,11 +289,15 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "Number of failures after which the resource moves to another node; 0 means never.",
     ),
     _duration("failure-timeout", "0", "Forget failures that are older than this; 0 means never."),
-    _boolean(
-        "keep-trying",
-        "true",
-        "Keep trying, with pauses, when failures have banned the resource from all nodes. The default is false if "
-        "`migration-threshold` or `start-failure-is-fatal=true` is set.",
+    _needs(
+        _RETRIES,
+        _boolean(
+            "keep-trying",
+            "true",
+            "Keep trying, with pauses, when failures have banned the resource from all nodes. The default is false if "
+            "`migration-threshold` or `start-failure-is-fatal=true` is set.",
+        ),
+        "failures on all nodes can keep a resource stopped until they expire or are cleaned up",
     ),
     _boolean("allow-migrate", "false", "Use live migration to move the resource, if its agent supports it."),
     _boolean("allow-unhealthy-nodes", "false", "Allow the resource to run on unhealthy nodes."),
@@ -321,17 +331,25 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "For fencing devices: a node must be unfenced (the device's `on` action) before resources that require it may "
         "start there.",
     ),
-    _integer(
-        "monitor-retries",
-        "0",
-        "So many times in a row, a monitor may fail or time out before that counts. A resource that is not running is "
-        "recovered at once. Not with Pacemaker.",
+    _needs(
+        _RETRIES,
+        _integer(
+            "monitor-retries",
+            "0",
+            "So many times in a row, a monitor may fail or time out before that counts. A resource that is not "
+            "running is recovered at once. Not with Pacemaker.",
+        ),
+        "the first failure of a monitor counts",
     ),
-    _boolean(
-        "fence-hung-primary",
-        "false",
-        "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
-        "instance. After another failure, the first timeout counts. Not with Pacemaker.",
+    _needs(
+        _RETRIES,
+        _boolean(
+            "fence-hung-primary",
+            "false",
+            "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
+            "instance. After another failure, the first timeout counts. Not with Pacemaker.",
+        ),
+        "a failover waits until the demotion and the stop of a hung primary have ended or timed out",
     ),
     _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _text(
@@ -364,13 +382,22 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         help="How many copies may be promoted on one node.",
         aliases=("master-node-max",),
     ),
-    _boolean(
-        "hold-lost-primary",
-        "false",
-        "If the promoted copy of a clone is replaced without a clean demotion, keep the clone off that node until"
-        " resource release. Not with Pacemaker.",
+    _needs(
+        _RETRIES,
+        _boolean(
+            "hold-lost-primary",
+            "false",
+            "If the promoted copy of a clone is replaced without a clean demotion, keep the clone off that node until"
+            " resource release. Not with Pacemaker.",
+        ),
+        "a lost primary can return with old data: do not start the cluster at boot, and replace that data before you"
+        " start it",
     ),
-    _integer("sync-standbys", "0", "How many standbys of a promotable clone must confirm each write."),
+    _needs(
+        _RETRIES,
+        _integer("sync-standbys", "0", "How many standbys of a promotable clone must confirm each write."),
+        "a failover can lose the writes that only a stopped or restarted standby has",
+    ),
     _boolean("collocated", "true", "Keep the members of a group on one node.", deprecated="use constraints instead"),
     _text("container", None, "The resource inside which this one runs."),
     _ignored(

@@ -55,7 +55,7 @@ class MakeCommit(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, 
 
 
 class GetForecast(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="get-forecast"):
-    """Ask the DC what the cluster would do after these edits. Answer: `ForecastIs`. See `StatusIs.can_forecast`."""
+    """Ask the DC what the cluster would do after these edits. Answer: `ForecastIs`. It needs FORECASTS."""
 
     state: str
     """The `state_digest` of the shell's view. The DC answers only if its own view is the same."""
@@ -111,7 +111,7 @@ class FenceNode(msgspec.Struct, frozen=True, tag="fence"):
     node: NodeId
     confirm: bool = False
     operation: str = ""
-    """One of `FENCE_OPERATIONS`, in place of stonith-action. An older daemon drops this: see `can_choose_fencing`."""
+    """One of `FENCE_OPERATIONS`, in place of stonith-action. An older daemon drops this: it needs CHOSEN_FENCING."""
 
 
 class ChangeQuorum(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="change-quorum"):
@@ -211,7 +211,7 @@ class Isolate(msgspec.Struct, frozen=True, tag="isolate"):
 class Acknowledge(msgspec.Struct, frozen=True, tag="acknowledge"):
     """A user has taken note of these incidents, which are over. Answer: `Done`.
 
-    Send it only if `StatusIs.can_acknowledge`: an older daemon cannot decode it.
+    It needs the feature ACKNOWLEDGEMENTS: an older daemon cannot decode it.
     """
 
     ids: tuple[str, ...]

@@ -40,11 +40,23 @@ DEVICE_CALLS: Final = "device-calls"
 LARGE_PACKETS: Final = "large-packets"
 """It takes padded beats, and answers a padded `Pulse`."""
 RETRIES: Final = "monitor-retries"
-"""It carries out the meta attribute of this name."""
+"""It carries out the meta attribute of this name, and the others that came with 0.3.0."""
 ENDS_HOLDS: Final = "ends-holds"
 """It obeys `Action.ends_hold`."""
 WATCHDOG_LEVEL: Final = "watchdog-level"
 """As DC, it counts on the watchdog of a node whose devices have failed."""
+
+# These have no name of their own in heartbeats. Each came in the same release as the feature that stands for it.
+ACKNOWLEDGEMENTS: Final = ADDRESS_AND_PROCESS
+"""It takes `Acknowledge`, and says which outages were planned."""
+LARGE_COMMITS: Final = ADDRESS_AND_PROCESS
+"""It takes more than `OLDER_REQUEST_BYTES`. An older daemon would end the connection."""
+TRACKING_AGENTS: Final = CHOSEN_FENCING
+"""It has the agents ocf:hashell:Track and ocf:hashell:Vrrp, and all parameters of ocf:hashell:Check."""
+UNIT_TIMEOUTS: Final = RETRIES
+"""It gives a unit without a timeout the time that systemd gives it."""
+URL_AGENT: Final = RETRIES
+"""It has the agent ocf:hashell:Url."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",

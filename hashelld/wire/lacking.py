@@ -19,10 +19,16 @@ def lacking(status: StatusIs, feature: str) -> tuple[NodeId, ...]:
     A node that is away counts as what it was when it was last heard. One that the answering daemon has not heard since
     its start counts like that daemon, since a cluster nearly always runs one release. So safety must not rest on this.
 
-    A daemon that does not know the feature cannot tell of its peers, and is named alone. So is a node of Pacemaker.
+    A daemon that does not know the feature cannot tell of its peers, and is named alone. So is one up to 0.3.0 whose
+    status has no field for the feature.
     """
     nodes = status.lacked_by.get(feature) if status.lacked_by else _from_older_fields(status, feature)
     return (status.node,) if nodes is None else nodes
+
+
+def can_use(status: StatusIs, feature: str, *peers: NodeId) -> bool:
+    """Do the answering daemon and these peers have the feature?"""
+    return {status.node, *peers}.isdisjoint(lacking(status, feature))
 
 
 def _from_older_fields(status: StatusIs, feature: str) -> tuple[NodeId, ...] | None:
@@ -33,6 +39,10 @@ def _from_older_fields(status: StatusIs, feature: str) -> tuple[NodeId, ...] | N
         case features.ADDRESS_AND_PROCESS:
             return status.without_address
         case features.RETRIES | features.DEVICE_CALLS:
+            if status.is_restricted and status.daemon_version == "0.3.0":  # It may hide the field from this user.
+                return status.without_retries or ()
             return status.without_retries
+        case features.FORECASTS:
+            return () if status.can_forecast else None
         case _:
             return None

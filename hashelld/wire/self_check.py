@@ -89,6 +89,6 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     disk_flaw: str = ""
     """A sentence if the disk of its state directory is full or read-only."""
     has_unit_timeouts: bool = False
-    """Its daemon gives a unit without a timeout the time that systemd gives it."""
+    """Its daemon has the feature UNIT_TIMEOUTS. Only the shell of 0.3.0 reads this."""
     daemon_version: str = UNREPORTED_VERSION
     failed_alerts: tuple[FailedAlert, ...] = ()

@@ -32,7 +32,7 @@ from hashelld.policy import whatif
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.wire import client as wire
-from hashelld.wire.features import OF_ALL_NODES
+from hashelld.wire.features import FEATURES, FORECASTS, OF_ALL_NODES
 from hashelld.wire.log import Author
 from tests.shell.cluster.frames import in_frame, script_of
 from tests.shell.patience import Hasty
@@ -101,15 +101,17 @@ class MemoryClient:
             nodes=(),
             wall_ms=NOON_MS,
             daemon_version=__version__,
-            can_acknowledge=True,
-            can_choose_fencing=True,
-            older_agents=(),
-            without_address=(),
+            lacked_by=dict.fromkeys(sorted(FEATURES - {FORECASTS}), ()),
             refusals=dict.fromkeys(OF_ALL_NODES, ""),
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT
         self.settle()
+
+    def lack(self, feature: str, *nodes: str) -> None:
+        """The daemons of these nodes lack a feature."""
+        lacked_by = self.status.lacked_by | {feature: tuple(map(NodeId, nodes))}
+        self.status = replace(self.status, lacked_by=lacked_by)
 
     @property
     def name(self) -> str:

@@ -13,6 +13,8 @@ META: Final = {
     "keep-trying": "true",
 }
 """`keep-trying` is safe for databases, too: it sets aside only fail counts, never a promotion score or a ban."""
+NOT_FOR_PACEMAKER: Final = ("keep-trying=true", "fence-hung-primary=true")
+"""It would ignore these. Settings that protect data are not left out, so that the user is warned."""
 
 
 def postgresql_versions(root: str = "") -> list[str]:

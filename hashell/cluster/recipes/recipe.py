@@ -13,13 +13,13 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.distributions import how_to_install
-from hashell.cluster.recipes.defaults import META
+from hashell.cluster.recipes.defaults import META, NOT_FOR_PACEMAKER
 from hashell.cluster.recipes.setting_tests import Or
 from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.errors import Refused, Usage
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
-from hashell.settings import HASHELLD
+from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.resource import Agent
 from hashelld.model.units import UNIT_TIMEOUT
@@ -144,10 +144,13 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         """The statements with all values filled in, each but the timeouts and defaults as one word."""
         words = {name: value if name == _TIMEOUTS else quote(value) for name, value in values.items()}
         standbys = [node for node in values.get("cluster.nodes", "").split() if node != values.get("primary")]
-        shared = values.get(_DEFAULTS, "").split()
+        left_out = NOT_FOR_PACEMAKER if values.get("cluster.software", "").lower() == PACEMAKER else ()
+        shared = [one for one in values.get(_DEFAULTS, "").split() if one not in left_out]
         lines: list[str] = []
         for written in self.text.splitlines():
             line = _CONDITION.sub(lambda it: it[0].replace(f"{{if {it[1]}}} ", "") if values[it[1]] else "", written)
+            if f"{{{_DEFAULTS}}}" in line:
+                line = " ".join(word for word in line.split(" ") if word not in left_out)
             defaults = " ".join(one for one in shared if f" {one.partition('=')[0]}=" not in line)
             if not defaults:
                 line = line.removesuffix(f" meta {{{_DEFAULTS}}}")

@@ -14,6 +14,8 @@ from hashell.views.times import local_time
 from hashelld.cib.properties import properties
 from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import Done, FenceNode
+from hashelld.wire.features import CHOSEN_FENCING
+from hashelld.wire.lacking import can_use
 
 
 Confirm = Annotated[bool, flag("confirm that the node is powered off; no device is called")]
@@ -63,7 +65,7 @@ def node_fence(
 def _check_choice(session: Session, node: str, operation: str) -> None:
     """An older daemon would drop the operation, and do what stonith-action says."""
     usual = properties(session.applied().cib).fence_operation
-    if operation != usual and not session.status().can_choose_fencing:
+    if operation != usual and not can_use(session.status(), CHOSEN_FENCING):
         raise Refused(
             f"This is hashelld 0.1, which fences only by stonith-action ({usual}). Upgrade it, or call a device "
             f"yourself: node power {node} off"

@@ -153,7 +153,7 @@ class Cluster:
             return cover
 
         dcs = self.voters.possible_dcs(side)
-        callers = [one for one in self.status.device_callers if one in side and one != node]
+        callers = self.voters.calling_devices(side - {node})
         best = max(map(cover_by, callers), key=lambda one: len(one.levels), default=whole)
         covers = [best if dc in callers else cover_by(dc) for dc in [one for one in dcs if one != node] or dcs]
         worst = min(covers, key=lambda one: len(one.levels), default=whole)

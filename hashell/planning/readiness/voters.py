@@ -7,6 +7,8 @@ from collections.abc import Set as AbstractSet
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import NOBODY, Decision, Verdict, arbiter_of, holds_most, judge, needed
 from hashelld.wire.client import StatusIs
+from hashelld.wire.features import DEVICE_CALLS
+from hashelld.wire.lacking import can_use
 from hashelld.wire.log import DISK, Electorate
 from hashelld.wire.setup import Setup
 
@@ -51,6 +53,10 @@ class Voters:
             return [dc]
         required = 0 if holds_most(self.electorate, side) else self._pings_required
         return [node for node in able if len(self._pings_of(node) - {silent_ping}) >= required]
+
+    def calling_devices(self, side: AbstractSet[NodeId]) -> list[NodeId]:
+        """The full nodes among these that call fencing devices for each other. Older daemons do not."""
+        return [node for node in sorted(self._candidates & side) if can_use(self._status, DEVICE_CALLS, node)]
 
     def has_quorum(self, side: AbstractSet[NodeId]) -> bool:
         """Can these voters go on? One of a `two_node` pair can, once its peer is off."""

@@ -22,6 +22,8 @@ from hashelld.model.incident import FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
 from hashelld.wire.client import StatusIs
+from hashelld.wire.features import ACKNOWLEDGEMENTS
+from hashelld.wire.lacking import can_use
 from hashelld.wire.self_check import Lack
 
 
@@ -267,7 +269,7 @@ def some(names: Iterable[str]) -> str:
 
 def is_planned(outage: Incident, status: StatusIs) -> bool:
     """Did a user or the configuration ask for it? An older daemon does not say; then: did nothing else go wrong?"""
-    if outage.is_planned or status.can_acknowledge:
+    if outage.is_planned or can_use(status, ACKNOWLEDGEMENTS):
         return outage.is_planned
     return not any(one.kind != OUTAGE and _overlap(one, outage) for one in status.incidents)
 

@@ -16,6 +16,8 @@ from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, MOVE
 from hashelld.model.wording import by_count, counted, listed
 from hashelld.policy.incident_text import grouped
 from hashelld.wire.client import StatusIs
+from hashelld.wire.features import ACKNOWLEDGEMENTS
+from hashelld.wire.lacking import can_use
 
 
 WORDS: Final = {
@@ -49,7 +51,7 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     text += f"; {by_count(counts.total(), 'it is', 'all are')} over"
     look = "history events --since 24h"
     causes = _causes(facts, over)
-    if status.can_acknowledge:
+    if can_use(status, ACKNOWLEDGEMENTS):
         yield Finding(NOTE, "earlier", "EARLIER", f"{text} (details: {look})", command="acknowledge", causes=causes)
     else:
         yield Finding(NOTE, "earlier", "EARLIER", text, command=look, causes=causes)

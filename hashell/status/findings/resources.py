@@ -26,6 +26,8 @@ from hashelld.model.score import INFINITY
 from hashelld.model.unasked import HELD
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
+from hashelld.wire.features import ACKNOWLEDGEMENTS
+from hashelld.wire.lacking import can_use
 from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
 
 
@@ -74,7 +76,7 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
     often = counts_of(incidents, facts.status, facts.cib).total()
     span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
-    command = f"acknowledge double {service}" if facts.status.can_acknowledge else "history splits"
+    command = f"acknowledge double {service}" if can_use(facts.status, ACKNOWLEDGEMENTS) else "history splits"
     return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)
 
 

@@ -49,6 +49,7 @@ from hashelld.wire.client import (
     StatusIs,
     Subscribe,
 )
+from hashelld.wire.features import FORECASTS
 from hashelld.wire.log import Author
 
 
@@ -154,7 +155,8 @@ class AclCheck:
         """The answer, reduced to what this user may see."""
         rights = rights_for(self._state.log.cib, author)
         if isinstance(answer, StatusIs) and not rights.is_unlimited:
-            answer = msgspec.structs.replace(answer, may_change=rights.writes, can_forecast=False)
+            offered = {feature: peers for feature, peers in answer.lacked_by.items() if feature != FORECASTS}
+            answer = msgspec.structs.replace(answer, may_change=rights.writes, lacked_by=offered, can_forecast=False)
         if isinstance(answer, HistoryIs) and answer.user and not rights.is_unlimited:
             answer = msgspec.structs.replace(answer, groups=author.groups)
         if rights.reads_all:

@@ -27,6 +27,7 @@ from hashelld.wire.client import (
     HistoryIs,
     StatusIs,
 )
+from hashelld.wire.lacking import lacking
 from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, VERSIONS, Mixed, Visitor, fields_in
 from tests.labs.loopback import CALM_UPGRADE, PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
@@ -343,6 +344,21 @@ def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: M
     mixed.replace(first, ROOT)
     ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
     assert (ran.code, "hashelld 0.1 on" in ran.err) == (1, True)
+
+
+@pytest.mark.release
+def test_a_stopped_node_counts_as_the_release_that_it_ran(mixed: Mixed) -> None:
+    has_agent = (mixed.released / "hashelld/agents/ocf/hashell/Url").exists()
+    recipe = ("--force", "script", "verify", "service", "id=x", "unit=y", "ip=192.0.2.9", "url=http://localhost/")
+    mixed.replace("node1", ROOT)
+    assert mixed.cluster["node3"].end(signal.SIGTERM) == 0
+    for name, older in (("node1", "node2 and node3"), ("node2", "node2")):
+        shown = mixed.shell(name, *recipe).out
+        named = re.findall(r"older hashelld on (.*) does not have ocf:hashell:Url", shown)
+        assert named == ([] if has_agent else [older])
+        assert ("ignores keep-trying" in shown, "op stop timeout" in shown) == (not has_agent, not has_agent)
+        assert name in lacking(mixed.ask(name, GetStatus(), StatusIs), "of-a-later-release")
+    mixed.cluster["node3"].start()
 
 
 @EARLY_RELEASES_ONLY

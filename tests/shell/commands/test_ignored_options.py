@@ -6,8 +6,12 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.configuration import own_options
+from hashell.errors import Refused
+from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.cib.verify.ignored import ignored_settings
+from hashelld.model.options import META_ATTRIBUTES
+from hashelld.wire.features import FEATURES
 from tests.build import configuration
 from tests.shell.conftest import Run
 from tests.shell.memory import MemoryClient, Shell
@@ -66,18 +70,40 @@ def test_each_place_of_a_setting_is_looked_at(text: str, told: str) -> None:
     assert told in found.message
 
 
+OWN_OPTIONS = ("monitor-retries", "hold-lost-primary", "sync-standbys", "fence-hung-primary", "keep-trying")
+
+
+@pytest.mark.parametrize("name", OWN_OPTIONS)
 @pytest.mark.parametrize(("older", "named"), [((), ""), (("node2",), "node2"), (None, "node1")])
-def test_daemons_that_ignore_monitor_retries_are_named(older: tuple[str, ...] | None, named: str) -> None:
+def test_daemons_that_ignore_an_option_are_named(name: str, older: tuple[str, ...] | None, named: str) -> None:
     shell = Shell()
-    shell.client.status = replace(shell.client.status, without_retries=older)
-    warnings = shell.run("configure rsc_defaults monitor-retries=2").warnings
-    assert [f"hashelld on {named} ignores monitor-retries" in one for one in warnings] == [True] * bool(named)
+    shell.client.status = replace(shell.client.status, lacked_by={}, without_retries=older)
+    warnings = shell.run(f"configure rsc_defaults {name}=1").warnings
+    assert [f"hashelld on {named} ignores {name}" in one for one in warnings] == [True] * bool(named)
 
 
-@pytest.mark.parametrize("name", ["monitor-retries", "hold-lost-primary", "sync-standbys"])
+@pytest.mark.parametrize(("version", "warnings"), [("0.2.0", 1), ("0.3.0", 0)])
+def test_the_version_decides_if_a_released_daemon_hides_its_features(version: str, warnings: int) -> None:
+    client = MemoryClient()
+    client.status = replace(client.status, lacked_by={}, is_restricted=True, daemon_version=version)
+    assert len(own_options.diagnostics(Session(client), configuration("rsc_defaults keep-trying=true"))) == warnings
+
+
+class Pacemaker(MemoryClient):
+    software = "Pacemaker"
+
+
+@pytest.mark.parametrize("name", OWN_OPTIONS)
 def test_pacemaker_is_said_to_ignore_our_own_options(name: str) -> None:
-    class Pacemaker(MemoryClient):
-        software = "Pacemaker"
-
     (found,) = own_options.diagnostics(Session(Pacemaker()), configuration(f"rsc_defaults {name}=1"))
     assert f"Pacemaker ignores {name}" in found.message
+    assert not own_options.diagnostics(Session(Pacemaker()), configuration(f"rsc_defaults {name}=0"))
+
+
+def test_a_url_is_refused_on_pacemaker() -> None:
+    with pytest.raises(Refused, match="leave out url="):
+        run_line(Session(Pacemaker()), "script run service id=x unit=y ip=192.0.2.9 url=http://localhost/")
+
+
+def test_options_name_features_that_exist() -> None:
+    assert {row.needs.feature for row in META_ATTRIBUTES if row.needs} <= FEATURES

@@ -20,6 +20,7 @@ from hashelld.core.requests.forecasts import TRIED_MAX
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, ForecastIs, GetForecast, Refused, Request
 from hashelld.wire.features import FORECASTS
+from hashelld.wire.lacking import can_use
 from tests.sim.checks.witness import SimClient
 from tests.sim.faults.settings import NO_FAULTS
 from tests.sim.obstacles.site import NODES, Site
@@ -130,4 +131,5 @@ def test_an_older_dc_is_not_asked() -> None:
     world.run(10_000)
     for node in NODES:
         assert not Session(SimClient(world, NodeId(node))).status().can_forecast
+        assert not can_use(Session(SimClient(world, NodeId(node))).status(), FORECASTS)
         assert isinstance(world.answer(node, GetForecast(state="", now_ms=0, edits=())), Refused)

@@ -11,14 +11,17 @@ import pytest
 from hashell.cluster.recipes.catalog import web_recipes
 from hashell.cluster.recipes.recipe import read_recipe
 from hashell.grammar.words import join
+from hashell.session.session import Session
 from hashell.web import actions
 from hashell.web.forms.addresses import address_of
+from hashell.web.forms.operations import advised_operations
 from hashell.web.forms.recipes import secret_parameters
 from hashell.web.pages.markup import path
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, value_of
-from tests.shell.memory import WEB, TestAgents
+from hashelld.wire.features import UNIT_TIMEOUTS
+from tests.shell.memory import WEB, MemoryClient, TestAgents
 from tests.web.forms.filling import Filling
 from tests.web.pages.scene import Reader
 from tests.web.server.site import Cluster, Site
@@ -92,7 +95,7 @@ def lines_of(command: str) -> list[str]:
         (NEW_WEB, {"id": "shop", "params.port": "1", "container": "in the group apps"}, "modgroup apps add shop"),
         (NEW_WEB, {"id": "shop", "params.port": "1", "container": "as a clone"}, "clone shop-clone shop"),
         (NEW_WEB, {"id": "shop", "force": "yes"}, f"primitive shop ocf:test:Web {OPERATIONS} --force"),
-        ("/add/resource/systemd:nginx", {"id": "proxy"}, "op start timeout=100s op stop timeout=100s"),
+        ("/add/resource/systemd:nginx", {"id": "proxy"}, "systemd:nginx op monitor interval=20s"),
         ("/add/resource/stonith:fence_test", {"id": "ups", "params.ip": "ups"}, "ip=ups op monitor interval=60s"),
         (
             "/add/recipe/virtual-ip",
@@ -365,3 +368,11 @@ def test_emptied_rows_are_removed(site: Site) -> None:
         form.save()
     assert site.cluster.cib.find("fencing_topology") is None
     assert site.cluster.cib.find("web").operations == ()
+
+
+@pytest.mark.parametrize(("older", "timed"), [((), []), (("node2",), ["monitor", "start", "stop"])])
+def test_a_unit_gets_timeouts_only_for_older_daemons(older: tuple[str, ...], timed: list[str]) -> None:
+    client = MemoryClient()
+    client.lack(UNIT_TIMEOUTS, *older)
+    advised = advised_operations(Session(client), Agent("systemd", "", "nginx"))
+    assert [one.name for one in advised if "100s" in repr(one)] == timed

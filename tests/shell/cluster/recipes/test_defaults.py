@@ -11,9 +11,11 @@ from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.cluster.recipes.defaults import META, postgresql_versions
 from hashell.cluster.recipes.recipe import UNKNOWN_VERSION, Recipe, read_recipe
 from hashell.errors import Refused
+from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.view import ClusterView
 from hashelld.policy.plan import plan
 from hashelld.policy.state.expand import expand
+from hashelld.wire.features import URL_AGENT
 from tests.build import cluster
 from tests.shell.memory import Shell
 
@@ -79,8 +81,22 @@ def test_the_address_leaves_a_node_whose_url_fails_but_never_stops(name: str, se
 
 
 def test_a_url_is_refused_where_the_agent_is_missing() -> None:
+    shell = Shell()
+    shell.client.lack(URL_AGENT, "node2")
     with pytest.raises(Refused, match="leave out url="):
-        Shell().run("script run service id=x unit=y ip=192.0.2.9 url=http://localhost/")
+        shell.run("script run service id=x unit=y ip=192.0.2.9 url=http://localhost/")
+
+
+@pytest.mark.parametrize("name", RECIPES)
+@pytest.mark.parametrize("preset", [(), ("resource-stickiness", "migration-threshold", "failure-timeout")])
+def test_pacemaker_gets_no_defaults_that_it_would_ignore(name: str, preset: tuple[str, ...]) -> None:
+    recipe = RECIPES[name]
+    text = recipe.statements(recipe.values(given(recipe, ""), ("n1", "n2"), software="Pacemaker", preset=preset))
+    assert "keep-trying" not in text
+    assert "fence-hung-primary" not in text
+    statements, mistakes = parse_text(text)
+    usual, _ = parse_text(recipe.statements(recipe.values(given(recipe, ""), ("n1", "n2"))))
+    assert (len(statements), list(mistakes)) == (len(usual), [])
 
 
 @pytest.mark.parametrize("name", ["postgresql", "postgresql-pgsql", "galera", "redis"])

@@ -110,7 +110,7 @@ def test_a_wrong_word_is_refused() -> None:
 
 def test_an_older_daemon_is_not_sent_what_it_cannot_read() -> None:
     shell = Shell()
-    shell.client.status = replace(shell.client.status, can_acknowledge=False)
+    shell.client.status = replace(shell.client.status, lacked_by={})
     with pytest.raises(Refused, match="too old for acknowledge: run it on a node that has been updated"):
         shell.run("acknowledge")
 

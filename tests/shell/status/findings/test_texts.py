@@ -44,7 +44,14 @@ def as_released(status: StatusIs) -> StatusIs:
     """Without what daemons of earlier releases do not report."""
     incidents = tuple(replace(one, is_planned=False, service="") for one in status.incidents)
     return replace(
-        status, takeovers=(), under_way=(), replanning=None, can_acknowledge=False, setup=None, incidents=incidents
+        status,
+        takeovers=(),
+        under_way=(),
+        replanning=None,
+        lacked_by={},
+        without_address=None,
+        setup=None,
+        incidents=incidents,
     )
 
 
