@@ -43,6 +43,11 @@ class Fault(msgspec.Struct, frozen=True):
         return self.finding.brief
 
     @property
+    def is_breakdown(self) -> bool:
+        """Is it critical, or has a service or node failed? A warning about the configuration is neither."""
+        return self.finding.state is CRITICAL or bool(self.summary.subject)
+
+    @property
     def effects(self) -> str:
         """What else it affects: `Down: app. Unprotected: mail`."""
         return ". ".join(_effects(self.finding, self.folded))

@@ -31,7 +31,7 @@ def render_findings(findings: Sequence[Finding], theme: Theme, *, is_full: bool 
         return list(_in_full(findings, theme))
     lines: list[str] = []
     faults = faults_in(findings)
-    is_crowded = sum(one.finding.is_grave for one in faults) > 1
+    is_crowded = sum(one.is_breakdown for one in faults) > 1
     for _, grouped in groupby(faults, key=lambda one: one.finding.label):
         alike = list(grouped)
         shown = alike if len(alike) <= ALIKE_MAX else alike[: ALIKE_MAX - 1]

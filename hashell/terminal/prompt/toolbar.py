@@ -100,7 +100,7 @@ def _is_said_otherwise(one: Finding) -> bool:
 def _cause(fault: Fault, width: int) -> list[Piece]:
     """The first fault of the status, if something is broken. It leaves room for the quorum and for other faults."""
     finding = fault.finding
-    if _is_said_otherwise(finding) or not (finding.state is CRITICAL or fault.summary.subject):
+    if _is_said_otherwise(finding) or not fault.is_breakdown:
         return []
     text = _cut(one_line(f"{finding.label} {fault.gist}"), max(width - _BESIDE_CAUSE, len(finding.label) + 2))
     return [("class:bad" if finding.is_grave else "class:warning", text)]
