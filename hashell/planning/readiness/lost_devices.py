@@ -65,7 +65,7 @@ def _instead(cluster: Cluster, node: NodeId, lost: list[str]) -> str:
     if cover.levels:
         return f"it is then fenced by {listed(one.id for one in cover.levels[0])}"
     if cover.means is Means.WATCHDOG:
-        return f"its watchdog then counts, within about {about(cover.watchdog_ms)}"
+        return f"its watchdog then counts, after about {about(cover.watchdog_ms)}"
     return f"its services then stay down until you confirm that it is off. {_remedy(cluster, node)}"
 
 

@@ -8,7 +8,7 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
 - When all levels have failed on a DC, they are tried again from each member in turn (`delegates`). The wait for the
   target's watchdog begins then, too, and goes on beside later requests. The first success counts.
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
-  attempt has failed. After a repeated `reboot` that has timed out, the state "off" counts as a success.
+  attempt has failed. After a `reboot` that has timed out, the state "off" counts as a success.
 - A distrusted device comes last, and is called only for a target that is heard: only then would a mistake be noticed.
 - A poison pill has failed if its target said at any time during the call that it reads none.
 - A request is for one incarnation of the target, and its result names it. If `cancel` reports a later one, an agent

@@ -166,14 +166,11 @@ class Request:
 
     @property
     def may_hang_at_power_on(self) -> bool:
-        """Is the state asked for after a timeout? In a reboot, agents wait forever for a broken machine to start.
-
-        Not in the first request, where a silent device would hold up the next level.
-        """
+        """Is the state asked for after a timeout? In a reboot, agents wait forever for a broken machine to start."""
         device = self.device
         is_reboot = self.current.operation == "reboot" and not does_switch_off(device.parameters, "reboot")
         is_state = device.tells_status and "pcmk_status_action" not in device.parameters and not device.is_pill
-        return self.is_repeat and is_reboot and is_state
+        return is_reboot and is_state
 
     @property
     def key(self) -> Key:
@@ -224,7 +221,11 @@ class Request:
     def timeout_ms(self) -> Millis:
         """The timeout of its next agent."""
         timeout_ms = self.device.timeout_ms(self.doing)
-        return min(timeout_ms, VERIFY_TIMEOUT_MS) if self.stage is Stage.VERIFYING else timeout_ms
+        if self.stage is not Stage.VERIFYING:
+            return timeout_ms
+        if self.is_repeat and self.may_hang_at_power_on:
+            return timeout_ms // 2  # Nothing else has worked, and a slow device needs longer for its answer.
+        return min(timeout_ms, VERIFY_TIMEOUT_MS)
 
     def is_silent(self, now: Millis) -> bool:
         """Have the failed tries taken so long that another one like them would exceed the device's timeout?"""

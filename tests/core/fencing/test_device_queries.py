@@ -40,16 +40,15 @@ def test_a_target_that_is_still_on_is_fenced_again(rig):
 
 
 @pytest.mark.parametrize("status", [2, 0, 1, None])
-def test_a_reboot_that_times_out_again_counts_only_if_the_target_is_off(rig, status):
+@pytest.mark.parametrize(("is_repeat", "limit_ms"), [(False, 5_000), (True, 30_000)])
+def test_a_reboot_that_times_out_counts_only_if_the_target_is_off(rig, status, is_repeat, limit_ms):
     configured = cib(device("d1", pcmk_reboot_retries="1"))
-    rig.request(configured, operation="reboot")
+    rig.read(configured)
+    rig.take(rig.machine.request(rig.now, configured, TARGET, FIRST, "reboot", 0, is_repeat=is_repeat))
     rig.end(None)
-    rig.take(rig.machine.request(rig.now, configured, TARGET, FIRST, "reboot", 0, is_repeat=True))
-    rig.end(None)
-    assert rig.actions == ["reboot", "reboot", "status"]
+    assert (rig.actions, rig.called[-1].timeout_ms) == (["reboot", "status"], limit_ms)
     rig.end(status)
-    assert [d.ok for d in rig.done] == [False, status == 2]
-    assert rig.done[1].ok or rig.done[1].reason == rig.done[0].reason
+    assert rig.results == [(True, "") if status == 2 else (False, "d1: timed out after 1min")]
 
 
 @pytest.mark.parametrize("rc", [1, None, 3])

@@ -46,8 +46,8 @@ def test_how_a_lost_node_is_fenced(setting: str, expected: list[str]) -> None:
 @outcomes("property", {"stonith-timeout=60s": "n3", "stonith-timeout=2s": "", "fencing-timeout=2s": ""})
 def test_stonith_timeout(setting: str, expected: str) -> None:
     trial = Trial(f"property {setting}\n{web()}")
-    for node in trial.world.names:
-        trial.agents(node).slow_ms["n2", "reboot"] = 4_000
+    for action in ("reboot", "status"):
+        trial.slow("n2", action, 4_000)
     lose(trial, "n2")
     assert trial.places("web") == expected
 

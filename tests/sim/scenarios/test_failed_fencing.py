@@ -46,7 +46,7 @@ def shell(trial: Trial, line: str) -> object:
 @pytest.mark.parametrize("is_by_hand", [False, True])
 def test_the_only_member_that_can_use_the_device_fences_the_node(is_by_hand: bool) -> None:
     trial = Trial(web() + "property stonith-timeout=2s", nodes=4)
-    trial.agents("n1").slow_ms["n2", "reboot"] = 600_000
+    trial.agents("n1").slow_ms |= {("n2", "reboot"): 600_000, ("n2", "status"): 600_000}
     trial.agents("n3").slow_ms["n2", "reboot"] = 200
     refusing(trial, "n2", "n3")
     if is_by_hand:

@@ -10,6 +10,7 @@ from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.views.render import render
 from hashell.views.theme import Theme
+from hashelld.core.fencing.requests import VERIFY_TIMEOUT_MS
 from hashelld.model.ids import NodeId
 from hashelld.wire.features import FEATURES, WATCHDOG_LEVEL
 from tests.shell.status.findings.situations import Scene
@@ -19,7 +20,7 @@ from tests.sim.scenarios.watchdog_steps import ENDED_MS, resets
 
 
 pytestmark = pytest.mark.gate
-TIMEOUT_MS = 6_000
+TIMEOUT_MS = 6_000 + VERIFY_TIMEOUT_MS
 COUNTS = "property stonith-watchdog-timeout=-1 stonith-timeout=6s"
 SPARE_MS = 3_000
 
@@ -33,6 +34,7 @@ def made(text: str = COUNTS, nodes: int = 3) -> Trial:
 
 def silent(trial: Trial) -> Trial:
     trial.slow("n2", "reboot", 10**7)
+    trial.slow("n2", "status", 10**7)
     return trial
 
 
