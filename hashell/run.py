@@ -143,14 +143,10 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     session.running.gate = gate.admit
     if not is_dry:
         outcome = _carry_out(session, call)
-        _wait(session, gate)
-        if session.running.has_waited and session.running.touched and isinstance(outcome, Message):
-            from hashell.status.unmet_changes import awaited_tickets, fencings_since
-
-            before = session.running.before
-            fenced = () if before is None else fencings_since(session, before).values()
-            outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *fenced, *awaited_tickets(session)))
-        return gate.told(session, outcome)
+        if session.options.wait and session.running.stages:  # `cib commit` changes the cluster from inside a shadow.
+            with session.on_cluster():
+                return _with_effect(session, gate, outcome)
+        return _with_effect(session, gate, outcome)
     from hashell.configuration.gate.dry_run import rehearse
 
     session.options.wait = False
@@ -160,6 +156,17 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     tried = msgspec.structs.replace(call, options=options)
     outcome = rehearse(session, lambda: _carry_out(session, tried), has_own_preview=call.command.has_own_dry_run)
     return outcome if call.command.has_own_dry_run else gate.told(session, outcome)
+
+
+def _with_effect(session: Session, gate: Gate, outcome: Outcome | None) -> Outcome | None:
+    _wait(session, gate)
+    if session.running.has_waited and session.running.touched and isinstance(outcome, Message):
+        from hashell.status.unmet_changes import awaited_tickets, fencings_since
+
+        before = session.running.before
+        fenced = () if before is None else fencings_since(session, before).values()
+        outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *fenced, *awaited_tickets(session)))
+    return gate.told(session, outcome)
 
 
 def _takes_absent_file(session: Session, command: Command) -> bool:
