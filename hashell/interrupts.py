@@ -42,6 +42,11 @@ def raise_if_ending() -> None:
         raise KeyboardInterrupt
 
 
+def has_hung_up() -> bool:
+    """Has the terminal gone? Then nobody is there to continue an interrupted command."""
+    return signal.SIGHUP in _received
+
+
 @contextmanager
 def keeping_exit_code() -> Iterator[None]:
     """SIGHUP and SIGTERM end only this command, which has the same exit code as after Ctrl-C."""

@@ -15,7 +15,7 @@ from typing import Any, Final
 
 import msgspec
 
-from hashell.planning.activity import under_way
+from hashell.planning.activity import operation_of, under_way, with_inherited
 from hashell.planning.readiness.voters import Voters
 from hashell.planning.stale_copies import stale_copies
 from hashelld.cib.document import Cib
@@ -71,6 +71,8 @@ class Objection(msgspec.Struct, frozen=True):
     """The node that it is about, if any."""
     count: int = 0
     """How often a resource has failed: a further failure is a new objection."""
+    resources: tuple[str, ...] = ()
+    """The primitives that it is about; empty if it is also about something else."""
 
 
 class Snapshot:
@@ -109,10 +111,14 @@ class Snapshot:
         voters = Voters(self.status, self.members)
         return voters.goes_on_without({NodeId(node)})
 
-    def objections(self, bears: Collection[Concern] = ()) -> tuple[Objection, ...]:
-        """What speaks against disturbing the cluster, but for the concerns that a procedure `bears`."""
+    def objections(self, bears: Collection[Concern] = (), bystanders: Collection[str] = ()) -> tuple[Objection, ...]:
+        """What speaks against disturbing the cluster, but for the concerns that a procedure `bears`.
+
+        The failures and operations of `bystanders` do not count either.
+        """
         found = (*self._of_quorum(), *self._of_nodes(), *self._of_work(), *self._of_configuration())
-        return tuple(one for one in found if one.concern not in bears)
+        own = (one for one in found if not one.resources or {*one.resources}.difference(bystanders))
+        return tuple(one for one in own if one.concern not in bears)
 
     def objections_of_configuration(self, bears: Collection[Concern] = ()) -> tuple[Objection, ...]:
         """Those of them that no waiting ends, because they stand in the configuration."""
@@ -143,19 +149,20 @@ class Snapshot:
                 yield Objection(Concern.LEAVING, f"{node} is leaving", node)
         for (node, name), count in sorted(self.failures.items()):
             text = f"{name} has failed on {node}: fix that, then run resource cleanup {name}"
-            yield Objection(Concern.FAILURE, text, node, count)
+            yield Objection(Concern.FAILURE, text, node, count, (name,))
         for copy in stale_copies(self.cib, self.status.nodes):
             yield Objection(Concern.STALE_COPY, copy.text, copy.node)
 
     def _of_work(self) -> Iterator[Objection]:
-        status = self.status
+        status = with_inherited(self.status, self.cib)
         if status.unplanned is not None:
             yield Objection(Concern.UNPLANNED, f"the DC has no plan: {status.unplanned.text}")
         if status.phase != "idle" or status.in_flight or status.pending:
             doing = ", ".join(step.text for step in under_way(status)) or status.phase
-            yield Objection(Concern.BUSY, f"the cluster is not idle: {doing}")
+            yield Objection(Concern.BUSY, f"the cluster is not idle: {doing}", resources=_worked_on(status))
         yield from (Objection(Concern.FENCING, text) for text in status.fencing)
-        yield from (Objection(Concern.BLOCKED, text) for text in status.blocked)
+        for text in status.blocked:
+            yield Objection(Concern.BLOCKED, text, resources=(without_number(text.partition(": ")[0]),))
 
     def _of_configuration(self) -> Iterator[Objection]:
         records = records_in(self.cib)
@@ -166,6 +173,11 @@ class Snapshot:
         for one in records:
             concern = Concern.ROLLING if one.procedure is Procedure.ROLLING else Concern.PROCEDURE
             yield Objection(concern, f"{one.text}: first use {one.again}, or give it up with {one.way_out}")
+
+
+def _worked_on(status: StatusIs) -> tuple[str, ...]:
+    operations = [operation_of(label) for label in status.in_flight]
+    return () if None in operations else tuple(name for name, _node, _operation in filter(None, operations))
 
 
 def status_in(printed: Mapping[str, Any]) -> StatusIs:

@@ -6,10 +6,13 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.views.steps import Step, StepState
+from hashelld.cib.document import Cib
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import StatusIs, view_of
 from hashelld.wire.work import UnderWay
 
 
@@ -46,6 +49,22 @@ def under_way(status: StatusIs, seen_ms: Mapping[str, int] | None = None) -> tup
         began_ms = (seen_ms or {}).get(text)
         steps.setdefault(text, Step(text, elapsed_ms=None if began_ms is None else status.wall_ms - began_ms))
     return tuple(steps.values())
+
+
+def with_inherited(status: StatusIs, cib: Cib) -> StatusIs:
+    """A new DC of hashelld does not tell of the operations that the old one has ordered, and may even seem idle."""
+    known = set(map(operation_of, status.in_flight))
+    labels = tuple(
+        f"{one.resource}_{one.operation}_0@{view.node}"
+        for view in status.nodes
+        for one in view.status.operations
+        if view.online and one.is_under_way and one.operation in _VERBS
+    )
+    inherited = tuple(label for label in labels if operation_of(label) not in known)
+    if not inherited or not view_of(status, cib).is_of_hashelld:
+        return status
+    phase = "waiting" if status.phase == "idle" else status.phase
+    return replace(status, phase=phase, in_flight=(*status.in_flight, *inherited))
 
 
 def ended(before: StatusIs, status: StatusIs, ignored: Collection[str] = ()) -> tuple[Step, ...]:

@@ -8,7 +8,7 @@ from typing import Final, NoReturn
 from msgspec.structs import replace
 
 from hashell.errors import Failed, TimedOut
-from hashell.planning.activity import ended, operation_of, under_way
+from hashell.planning.activity import ended, operation_of, under_way, with_inherited
 from hashell.planning.engine import plan
 from hashell.planning.joins import held_by_joins, joining
 from hashell.planning.obstacles.find import missed_goals
@@ -68,6 +68,17 @@ def settle_resources(
 ) -> StatusIs:
     """The same for these resources and what depends on them, whatever the command has changed."""
     return _Wait(session, lambda: (replace(_stage_now(session), awaited=tuple(names)),), version).run(timeout_ms)
+
+
+def settle_stage(
+    session: Session,
+    stage: Stage,
+    version: Version | None = None,
+    timeout_ms: int | None = None,
+    clock: Clock | None = None,
+) -> StatusIs:
+    """The same for what a step of a procedure affects: see `disturbance`."""
+    return _Wait(session, lambda: (stage,), version, clock).run(timeout_ms)
 
 
 def _stage_now(session: Session) -> Stage:
@@ -133,7 +144,7 @@ class _Wait:
         self._show(status, reach, awaited)
         is_applied = self._version is None or status.version >= self._version
         may_end = is_applied and not awaited and self._shows_change(status)
-        if not (may_end and _is_idle(status)):
+        if not (may_end and _is_idle(with_inherited(status, session.applied().cib))):
             self._idle_since = None
         elif self._idle_since is None:
             self._idle_since = now
@@ -249,7 +260,7 @@ def _is_idle(status: StatusIs) -> bool:
 
 def _works_only_for_others(session: Session, reach: Reach) -> bool:
     """Is the DC busy, but has nothing left to do for the command, even after the actions under way?"""
-    status = session.status()
+    status = with_inherited(session.status(), session.applied().cib)
     if status.phase not in ("executing", "waiting") or not status.in_flight or status.fencing or status.takeovers:
         return False
     for label in status.in_flight:

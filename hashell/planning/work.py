@@ -103,7 +103,7 @@ def failing_in(view: ClusterView, planner: Planner) -> set[Place]:
         return set()
     failed: set[str] = {without_number(one.resource) for _node, one in counts}
     looping: set[Place] = {(without_number(one.resource), node) for node, one in counts if one.in_a_row}
-    down = failed - {name for name, _node in _working(view) - looping}
+    down = failed - {name for name, _node in working(view) - looping}
     if down:  # One that is stopped for another reason has only an old fail count.
         cleaned = changed(finished(view), Intent(requests=(Cleanup(),)))
         down &= {without_number(name) for name, _node, _role in active(until_idle(cleaned, planner=planner)[1])}
@@ -111,7 +111,8 @@ def failing_in(view: ClusterView, planner: Planner) -> set[Place]:
     return instances | {(name, node.node) for name in down for node in view.nodes}
 
 
-def _working(view: ClusterView) -> set[Place]:
+def working(view: ClusterView) -> set[Place]:
+    """Where primitives have started, and have not failed since."""
     situation = observed(view)
     healthy = (item for item in situation.primitives() if not item.is_failed and item.pending != "start")
     return {(item.base_id, situation.node_id(at)) for item in healthy for at in item.active}

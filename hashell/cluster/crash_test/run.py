@@ -8,18 +8,22 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.crash_test.scenarios import Scenario, Task, fence, kill_daemon, resource, split
-from hashell.cluster.crash_test.snapshot import CrashSnapshot, look
+from hashell.cluster.crash_test.snapshot import CrashSnapshot
 from hashell.cluster.crash_test.watch import NotSeen, Watch
+from hashell.cluster.fitness import Concern, Snapshot
 from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
-from hashell.planning.wait import settle_all
+from hashell.planning.disturbance import disturbing, keeps_failing
+from hashell.planning.wait import settle_stage
 from hashell.session.retry import Clock
+from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.cib.relations import with_dependents
 from hashelld.cib.resources import containers_of, fencing_devices, template_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
@@ -37,11 +41,12 @@ _TARGETS: Final = {"fence": "a node", "resource": "a primitive"}
 def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms: int, within_ms: int) -> Outcome:
     """Run a crash test. Raises `Refused` if nothing was done."""
     task = _task(session, test, target, for_ms)
-    _let_finish(session)
-    before = look(session)
+    watch = Watch(session, _let_finish(session, test, task, clock), clock, within_ms)
+    before = watch.look()
     status, cib = before.status, before.cib
     # A crash test bears no concern: afterwards, nobody could tell what it has caused and what was wrong before.
-    wrong = (*(one.text for one in before.objections()), *_objections_to(test, task, cib, before))
+    objections = before.objections(bystanders=watch.bystanders)
+    wrong = (*(one.text for one in objections), *_objections_to(test, task, cib, before))
     if wrong and not session.options.force:
         raise Refused(
             "\n  ".join(
@@ -49,7 +54,6 @@ def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms
             )
         )
     _intend(session, test, task, _question(test, task, status, cib, before))
-    watch = Watch(session, clock, within_ms)
     try:
         SCENARIOS[test](watch, task, before)
     except NotSeen as missing:
@@ -69,12 +73,21 @@ def _intend(session: Session, test: str, task: Task, question: str) -> None:
     session.options.tells_effects = False  # The test tells each step itself.
 
 
-def _let_finish(session: Session) -> None:
-    """Wait for actions in progress. If they do not finish, the checks report it."""
-    status = session.status()
-    if status.dc is not None and (status.phase != "idle" or status.in_flight or status.pending):
+def _let_finish(session: Session, test: str, task: Task, clock: Clock) -> Stage:
+    """Wait for the actions in progress that the test would affect. If they do not finish, the checks report it."""
+    session.forget()
+    status, view = session.status(), session.applied_view()
+    if test == "resource":
+        broken = with_dependents(view.cib, (task.target,))
+        stage = disturbing(status, view, keeps_failing(view) - {task.target}, resources=broken)
+    else:
+        is_duel = test == "split" and status.quorum.two_node  # Either node may be fenced.
+        nodes = session.node_names() if is_duel else (task.target or task.node,)
+        stage = disturbing(status, view, keeps_failing(view), nodes=nodes)
+    if status.dc is not None and any(one.concern is Concern.BUSY for one in Snapshot(status, view.cib).objections()):
         with suppress(TimedOut):
-            settle_all(session, timeout_ms=FINISH_MS)
+            settle_stage(session, stage, timeout_ms=FINISH_MS, clock=clock)
+    return stage
 
 
 def _task(session: Session, test: str, target: str, for_ms: int) -> Task:

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import msgspec
 
 from hashell.client.port import Programs
-from hashell.cluster.crash_test.snapshot import CrashSnapshot, changes, failures, fencings, is_member, look, losses
+from hashell.cluster.crash_test.snapshot import CrashSnapshot, changes, failures, fencings, is_member, losses
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of, perform
@@ -71,7 +71,7 @@ def split(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     watch.wait("all nodes are members of the cluster", _is_whole)
     watch.seen("all nodes are members of the cluster, with a DC and quorum")
     after = _settled(watch)
-    watch.seen("the cluster is idle")
+    watch.seen("the recovery is complete")
     _tell_moves(watch, before, after)
     for text in (*losses(before, after), *failures(before, after)):
         watch.miss(text)
@@ -120,7 +120,7 @@ def fence(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     watch.wait(f"{node} is back (does its hashelld start at boot?)", lambda status: is_member(status, node))
     watch.seen(f"{node} is a member of the cluster again")
     after = _settled(watch)
-    watch.seen("the cluster is idle")
+    watch.seen("the recovery is complete")
     for text in losses(before, after):
         watch.miss(text)
 
@@ -183,7 +183,7 @@ def _end(programs: Programs, task: Task, pid: int) -> str:
 
 def _settled(watch: Watch) -> CrashSnapshot:
     watch.settle()
-    return look(watch.session)
+    return watch.look()
 
 
 def _tell_moves(watch: Watch, before: CrashSnapshot, after: CrashSnapshot) -> None:

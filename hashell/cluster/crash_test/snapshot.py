@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Collection
 from typing import Final
 
 from hashell.cluster.fitness import Snapshot
@@ -10,10 +11,9 @@ from hashell.planning.lacks import Lacks
 from hashell.planning.preview import active
 from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.takeover import Cluster
-from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import ActionResult
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.wire.client import Fenced, StatusIs
 
 
@@ -30,12 +30,16 @@ Done = tuple[str, str, str, int]
 class CrashSnapshot(Snapshot):
     """The cluster at one moment, with what a crash test compares."""
 
-    def __init__(self, status: StatusIs, view: ClusterView) -> None:
+    def __init__(self, status: StatusIs, view: ClusterView, bystanders: Collection[str]) -> None:
         super().__init__(status, view.cib)
         self._view = view
-        self.places: tuple[Place, ...] = active(view)
+        self.bystanders = bystanders
+        self.places: tuple[Place, ...] = tuple(one for one in active(view) if without_number(one[0]) not in bystanders)
         self.done = frozenset(
-            _done(node.node, one) for node in status.nodes for one in node.status.operations if _is_done(one)
+            _done(node.node, one)
+            for node in status.nodes
+            for one in node.status.operations
+            if _is_done(one) and without_number(one.resource) not in bystanders
         )
         """Operations that changed where resources run: the latest of each kind for each resource and node."""
         self.incarnations = {link.node: link.incarnation for link in status.links}
@@ -59,12 +63,6 @@ class CrashSnapshot(Snapshot):
     def nodes_of(self, resource: str) -> tuple[str, ...]:
         """The nodes where a resource is active."""
         return tuple(node for name, node, _role in self.places if name == resource)
-
-
-def look(session: Session) -> CrashSnapshot:
-    """The present state of the cluster."""
-    session.forget()
-    return CrashSnapshot(session.status(), session.applied_view())
 
 
 def _is_done(one: ActionResult) -> bool:
@@ -110,5 +108,5 @@ def failures(before: CrashSnapshot, after: CrashSnapshot) -> tuple[str, ...]:
     return tuple(
         f"{resource} failed on {node}"
         for (node, resource), count in sorted(after.failures.items())
-        if count > before.failures[node, resource]
+        if count > before.failures[node, resource] and resource not in before.bystanders
     )

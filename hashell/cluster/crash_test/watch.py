@@ -7,9 +7,12 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.crash_test.snapshot import CrashSnapshot
 from hashell.errors import TimedOut, Unreachable
-from hashell.planning.wait import settle_all
+from hashell.planning.reach import reach_of
+from hashell.planning.wait import settle_stage
 from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import StatusIs
@@ -33,8 +36,11 @@ class NotSeen(Exception):
 class Watch:
     """The progress of one crash test."""
 
-    def __init__(self, session: Session, clock: Clock, within_ms: int) -> None:
+    def __init__(self, session: Session, stage: Stage, clock: Clock, within_ms: int) -> None:
         self.session = session
+        self._stage = stage
+        self.bystanders = reach_of(session, (stage,)).bystanders
+        """The resources that were busy or failing before, and that the test does not answer for."""
         self.within_ms = within_ms
         self.steps: list[Step] = []
         self.wrong: list[str] = []
@@ -88,10 +94,14 @@ class Watch:
             raise NotSeen(f"did not happen within {limit_s:g} s: {status.reason}")
         return status
 
+    def look(self) -> CrashSnapshot:
+        """The cluster as it was at the end of the last wait."""
+        return CrashSnapshot(self.session.status(), self.session.applied_view(), self.bystanders)
+
     def settle(self) -> None:
-        """Wait until the cluster is idle."""
+        """Wait until the cluster has finished all that the test affects."""
         try:
-            settle_all(self.session, timeout_ms=self.within_ms)
+            settle_stage(self.session, self._stage, timeout_ms=self.within_ms)
         except TimedOut as late:
             raise NotSeen(str(late)) from None
         except Unreachable as silence:

@@ -236,7 +236,10 @@ class Change:
             _wait(steady, within_s + PROBES_S)
 
     def _idle(self) -> NotYet | None:
-        return _unless(checks.unsettled(status_now(self._session)))
+        """Even the attempt of a failing service has to end: a daemon cannot hand an operation over to the next."""
+        if busy := checks.unsettled(status_now(self._session)):
+            self._tell(self._session.progress.update, f"waiting, because {busy}")
+        return _unless(busy)
 
     def _release(self) -> None:
         """If a resource has ended meanwhile, the cluster has to recover it. Otherwise it has no reason to act."""
@@ -244,7 +247,9 @@ class Change:
         session.forget()
         if lost := missing(self._before.places, places_of(session)):
             self.warnings.append(f"Meanwhile, {lost}.")
-        elif not session.options.force and (harm := interruptions(session, Intent(edits=self._ending()))):
+        elif not session.options.force and (
+            harm := interruptions(session, Intent(edits=self._ending()), self._before.failing)
+        ):
             raise Failed(f"at the end of the maintenance the cluster would {harm}")
         self._end_maintenance()
 

@@ -188,6 +188,6 @@ def unformed(status: StatusIs, members: Collection[str], online: Collection[str]
     return "; ".join(reasons)
 
 
-def unsettled(status: StatusIs) -> str:
-    """What the cluster is doing; empty if it is idle."""
-    return next((one.text for one in Snapshot(status, Cib()).objections() if one.concern in _WORK), "")
+def unsettled(status: StatusIs, failing: Collection[str] = ()) -> str:
+    """What the cluster is doing; empty if it is idle, or only retries what is `failing`."""
+    return next((one.text for one in Snapshot(status, Cib()).objections((), failing) if one.concern in _WORK), "")

@@ -24,6 +24,7 @@ from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import error_of
 from hashell.errors import HashellError, Refused
+from hashell.planning.disturbance import keeps_failing
 from hashell.refusals import refuse, refuse_missing
 from hashell.session.intent import Intent
 from hashell.session.retry import Clock, NotYet, wait_until
@@ -305,13 +306,17 @@ class Planner:
             status = status_now(session)
             if lacking := checks.unformed(status, old, online, Before()):
                 refuse(lacking)
-            return NotYet(busy) if (busy := checks.unsettled(status)) else None
+            if busy := checks.unsettled(status, keeps_failing(session.applied_view())):
+                session.progress.update(f"waiting, because {busy}")
+            return NotYet(busy) if busy else None
 
-        if busy := wait_until(look, IDLE_S, Clock()):
-            refuse(busy.reason)
+        with session.progress.waiting("waiting for the cluster"):
+            if busy := wait_until(look, IDLE_S, Clock()):
+                refuse(f"all daemons have to restart, but {busy.reason}")
+        failing = keeps_failing(session.applied_view())
         self._status, self._cib = session.status(), session.applied().cib
         has_failures = any(view.status.failures for view in session.status().nodes)
-        if has_failures and (harm := interruptions(session, Intent(requests=(Cleanup(),)))):
+        if has_failures and (harm := interruptions(session, Intent(requests=(Cleanup(),)), failing)):
             self._doubt(f"a restart forgets failures, and then the cluster would {harm}: use resource cleanup first")
 
     def _before(self, begun: ReconfigureRecord | None) -> Before:
@@ -321,13 +326,15 @@ class Planner:
             assert begun is not None
             return begun.before
         stays = self._request.third_vote is None  # The arbiter, or the disk.
+        failing = keeps_failing(self._session.applied_view())
         return Before(
             was_in_maintenance=properties(cib).is_in_maintenance,
             maintenance_value=properties(cib).values.given(MAINTENANCE),
             online=begun.before.online if begun else tuple(view.node for view in status.nodes if view.online),
             voters=tuple(node for node in status.quorum.voters if stays or node in self._surveys),
             hears_arbiter=stays and status.setup is not None and status.setup.is_arbiter_heard,
-            places=places_of(self._session),
+            places=places_of(self._session, failing),
+            failing=tuple(sorted(failing)),
             boots={node: one.boot for node, one in self._surveys.items()},
         )
 

@@ -19,6 +19,8 @@ class Before(msgspec.Struct, frozen=True, kw_only=True):
     voters: tuple[str, ...] = ()
     hears_arbiter: bool = False
     places: Placement = ()
+    failing: tuple[str, ...] = ()
+    """The resources that kept failing. They need not stay as they are."""
     boots: dict[str, str] = {}
     """The boot id of each node."""
 

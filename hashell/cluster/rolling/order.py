@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hashell.cluster.rolling.record import RollingRecord, Stage
 from hashell.cluster.rolling.snapshot import STANDBY, Obstacle, RollingSnapshot, has_lasting_standby
 from hashell.outcomes import Change
+from hashell.planning.disturbance import unproven
 from hashell.planning.failback.homes import PROMOTION_SCORE
 from hashell.planning.readiness.recovery import scored_by_agents
 from hashelld.cib.resources import copies_of
@@ -49,12 +50,14 @@ def next_node(record: RollingRecord, snapshot: RollingSnapshot, own: str) -> str
 
 def with_turn(record: RollingRecord, snapshot: RollingSnapshot, node: str) -> RollingRecord:
     """The record in which the turn of a node begins, with what has to be the same at its end."""
+    failing = unproven(snapshot.view, record.failing)
     return replace(
         record,
+        failing=tuple(sorted(failing)),
         node=node,
         keeps_standby=has_lasting_standby(snapshot.cib, node),
         passing_standby=truth(snapshot.transient(node).get(STANDBY), default=False),
-        down=snapshot.down,
+        down=snapshot.unsteady(failing),
         instances=snapshot.instances,
     )
 
@@ -68,7 +71,7 @@ def rehearse(record: RollingRecord, snapshot: RollingSnapshot, own: str) -> Iter
         obstacles: tuple[Obstacle, ...] = ()
         if record.stage in (Stage.COMMAND, Stage.REBOOT):
             leaving = snapshot.with_standby(node, is_on=True)
-            before, obstacles = leaving.planned.changes, tuple(snapshot.obstacles_to(node, leaving))
+            before, obstacles = leaving.planned.changes, tuple(snapshot.obstacles_to(node, leaving, record.failing))
             snapshot = _with_scores(RollingSnapshot(snapshot.status, leaving.after), node, scored)
         snapshot = RollingSnapshot(snapshot.status, whatif.node_up(snapshot.view, NodeId(node)))
         back = snapshot.with_standby(node, is_on=record.keeps_standby)

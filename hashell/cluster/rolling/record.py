@@ -60,6 +60,8 @@ class RollingRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=Tru
     changed_ms: int = 0
     failure: str = ""
     """Why the run has stopped."""
+    failing: tuple[str, ...] = ()
+    """The resources that kept failing before the run, and have not recovered. It does not answer for them."""
 
     runner: str = ""
     """The node on which a shell carries the run out; empty if none does."""
@@ -140,7 +142,7 @@ def as_object(record: RollingRecord) -> Properties:
 def _read(name: str, text: str) -> object:
     if name in _IN_JSON:
         return msgspec.json.decode(text)
-    return text.split() if name in ("nodes", "done", "down") else text
+    return text.split() if name in ("nodes", "done", "down", "failing") else text
 
 
 def _written(value: object) -> str:

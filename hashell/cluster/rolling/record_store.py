@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Final, TypeVar
 
 from msgspec.structs import replace
@@ -10,9 +10,11 @@ from msgspec.structs import replace
 from hashell.cluster.rolling.record import SET, RollingRecord, as_object, record_in
 from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.errors import Failed, Refused, TimedOut, Unreachable
-from hashell.planning.wait import settle_all
+from hashell.planning.disturbance import disturbing, unproven
+from hashell.planning.wait import settle_stage
 from hashell.session.draft import Conflicted
 from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put
@@ -41,6 +43,7 @@ class RecordStore:
         self.stored: RollingRecord | None = None
         """The record as this shell has read or written it last."""
         self._version: Version | None = None
+        self._stage: Stage | None = None
 
     @property
     def patience_ms(self) -> int:
@@ -76,12 +79,20 @@ class RecordStore:
             raise TimedOut(f"after {format_duration(limit_ms)} of {doing}: {found.reason}")
         return found
 
+    def disturb(self, record: RollingRecord, nodes: Collection[str] = (), resources: Collection[str] = ()) -> None:
+        """From now on, `wait_idle` waits for what concerns these, and for all work that has not begun yet."""
+        now = self.wait("waiting for the cluster", self.snapshot, self.patience_ms)
+        failing = unproven(now.view, record.failing)
+        self._stage = disturbing(now.status, now.view, failing, nodes=nodes, resources=resources)
+
     def wait_idle(self, doing: str, judge: Callable[[RollingSnapshot], str], limit_ms: int) -> RollingSnapshot:
-        """Wait until the cluster is idle and `judge` misses nothing."""
+        """Wait until the cluster has nothing left to do for the run, and `judge` misses nothing."""
+        stage = self._stage
+        assert stage is not None
         ends_s = self.clock.now() + limit_ms / 1000
 
         def look() -> RollingSnapshot | NotYet:
-            settle_all(self.session, self._version, max(round(ends_s - self.clock.now()), 1) * 1000)
+            settle_stage(self.session, stage, self._version, max(round(ends_s - self.clock.now()), 1) * 1000)
             snapshot = RollingSnapshot(self.session.status(), self.session.applied_view())
             self._check(snapshot.cib)
             return NotYet(missing) if (missing := judge(snapshot)) else snapshot

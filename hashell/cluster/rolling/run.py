@@ -22,13 +22,15 @@ from hashell.cluster.rolling.turn import Rebooting, Turns, counting
 from hashell.configuration.failback import fail_back
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.outcomes import Message
+from hashell.planning.disturbance import keeps_failing
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
-from hashell.status.findings.facts import DAY_MS
+from hashell.status.findings.facts import DAY_MS, some
 from hashell.views.layout import one_line
 from hashell.views.times import local_time
 from hashelld.cib.edit import Delete
 from hashelld.model.duration import format_duration
+from hashelld.model.ids import without_number
 from hashelld.model.wording import listed, stated
 from hashelld.wire.client import GetHistory, HistoryIs
 from hashelld.wire.undecodable import UNDECODABLE
@@ -90,12 +92,13 @@ class Run:
         store.stored = begun = record_in(snapshot.cib)
         if begun is not None and (busy := self._taken(begun, snapshot)):
             raise Refused(f"{busy} {position_of(begun)}\nTo follow it: cluster rolling --continue")
-        if begun is None or begun.stage is Stage.COMMAND:
+        record = self._new(snapshot) if begun is None else self._resumed(begun)
+        if record.stage is Stage.COMMAND:
+            store.disturb(record)
             try:
-                snapshot = store.wait_idle("waiting for an idle cluster", lambda _: "", min(BUSY_MS, store.within_ms))
+                snapshot = store.wait_idle("waiting for the cluster", lambda _: "", min(BUSY_MS, store.within_ms))
             except TimedOut as late:
                 raise Refused(f"Nothing was done, {late}. See: status") from None
-        record = self._new(snapshot) if begun is None else self._resumed(begun)
         turns, excused = self._checked(record, snapshot)
         return RollingPlan(
             record=record, turns=turns, excused=excused, warnings=self._warnings(record, snapshot, begun, excused)
@@ -131,6 +134,7 @@ class Run:
             command=request.digest,
             reboots=request.reboots,
             fails_back=request.fails_back,
+            failing=tuple(sorted(keeps_failing(snapshot.view))),
             homes={} if has_record and has_next_dc else places_of(snapshot),
         )
 
@@ -154,10 +158,11 @@ class Run:
     def _checked(
         self, record: RollingRecord, snapshot: RollingSnapshot
     ) -> tuple[tuple[Turn, ...], frozenset[Obstacle]]:
-        """The turns, and the damage that --force accepts. A node that is on its way back is never held up."""
+        """The turns, and the damage that is accepted. A node that is on its way back is never held up."""
         is_forced, own = self._session.options.force, self._hosts.own
-        found = list(snapshot.troubles(record.node))
-        excused = frozenset(one for one in snapshot.troubles() if one.kind is Kind.DAMAGE and is_forced)
+        found = list(snapshot.troubles(record.failing, record.node))
+        damage = (one for one in snapshot.troubles(record.failing) if one.kind is Kind.DAMAGE)
+        excused = frozenset(one for one in damage if is_forced or _is_past(one, record))
         turns = []
         with self._session.progress.waiting("planning the turn of each node"):
             for turn, obstacles in rehearse(record, snapshot, own):
@@ -182,6 +187,8 @@ class Run:
         excused: frozenset[Obstacle],
     ) -> tuple[str, ...]:
         found = sorted(one.text for one in excused)
+        if record.failing:
+            found.append(f"the run does not wait for {some(record.failing)}, which failures kept down before it")
         if begun is not None and begun.done and begun.command != record.command:
             found.append(f"{stated(begun.done, 'was')} patched with another command, which is not repeated")
         arbiter = snapshot.status.quorum.arbiter
@@ -327,6 +334,7 @@ class Run:
         incidents = tuple(incidents_of(with_gaps(record, snapshot)))
         if not record.homes:
             incidents += self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents or ()
+        incidents = tuple(one for one in incidents if without_number(one.resource) not in record.failing)
         fenced = (one for one in snapshot.status.fenced if one.ok and one.operation != "on")
         return Summary(
             began_ms=record.began_ms,
@@ -425,6 +433,11 @@ class Run:
         if record.node in summary.in_standby and not record.keeps_standby:
             return replace(said, text=f"{said.text}\n\nWhen {record.node} is ready: node online {record.node}")
         return said
+
+
+def _is_past(damage: Obstacle, record: RollingRecord) -> bool:
+    """Is it a crash from before the run, which was not repeated?"""
+    return 0 < damage.last_ms < record.began_ms and not damage.is_repeated
 
 
 def deed_of(plan: RollingPlan) -> str:

@@ -4,22 +4,24 @@ from __future__ import annotations
 
 import enum
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from functools import cached_property
 from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
-from hashell.cluster.fitness import Concern, Snapshot
+from hashell.cluster.fitness import Concern, Objection, Snapshot
 from hashell.configuration.lifetimes import without_timed
 from hashell.planning.consequences import forecast
+from hashell.planning.disturbance import unproven
 from hashell.planning.failback.homes import PROMOTION_SCORE
 from hashell.planning.forecasts import Forecast
 from hashell.planning.lacks import Lacks
 from hashell.planning.preview import active
 from hashell.planning.readiness.services import Running, running_in
 from hashell.planning.stale_copies import newly_blocked, stale_copies, unconfirmed
+from hashell.planning.work import begun, finished, tried_in_vain
 from hashell.session.intent import Intent
 from hashell.status.findings.facts import some
 from hashelld.cib.document import Cib
@@ -62,6 +64,10 @@ class Obstacle(msgspec.Struct, frozen=True):
     """The node on which a resource has failed."""
     count: int = 0
     """How often: a further failure is a new obstacle."""
+    last_ms: int = 0
+    """When it failed last. After a reboot, the count begins anew."""
+    is_repeated: bool = False
+    """It has not started or stopped there, or is in a crash loop. So that node may be unable to take it over."""
 
 
 BORNE: Final = frozenset(
@@ -69,7 +75,7 @@ BORNE: Final = frozenset(
         # The DC says which nodes are members. A silent arbiter counts where the quorum needs it.
         Concern.UNHEARD,
         Concern.SUSPECT,
-        # A run waits for an idle cluster before each look, and says what that waits for.
+        # A run waits for the work that it affects before each look, and says what that is.
         Concern.BUSY,
         Concern.FENCING,
         Concern.UNPLANNED,
@@ -81,7 +87,6 @@ BORNE: Final = frozenset(
 )
 _KINDS: Final = {
     Concern.OFFLINE: Kind.DAMAGE,
-    Concern.FAILURE: Kind.DAMAGE,
     Concern.PROCEDURE: Kind.DAMAGE,
     Concern.MAINTENANCE: Kind.FINAL,
 }
@@ -121,6 +126,12 @@ class RollingSnapshot(Snapshot):
         """The services that should work and do not. A promotable clone works where it is promoted."""
         return tuple(dict.fromkeys((*self.running.down, *self.running.unpromoted(self.cib))))
 
+    def unsteady(self, failing: Collection[str]) -> tuple[str, ...]:
+        """The services that are `down`, are still starting, or have a part that is `failing`."""
+        parts = {*failing, *(one.resource for one in begun(self.view) if one.operation == "start")}
+        found = (service for name, service in self.running.service_of.items() if without_number(name) in parts)
+        return tuple(dict.fromkeys((*self.down, *found)))
+
     @cached_property
     def instances(self) -> dict[str, int]:
         """For each primitive of a clone, how many instances are running, promoted, and promotable.
@@ -137,29 +148,36 @@ class RollingSnapshot(Snapshot):
                 counts[f"{_SCORED} {name}"] += score > 0
         return dict(+counts)
 
-    def lacking(self, before: Mapping[str, int]) -> Iterator[str]:
+    def lacking(self, before: Mapping[str, int], failing: Collection[str]) -> Iterator[str]:
         """The clones that have fewer instances than `before`. What a user has stopped or deleted since is left out."""
         for about, count in before.items():
             state, _, name = about.partition(" ")
             is_wanted = self.cib.find(name) is not None and not stopped_by(self.cib, name)
-            if is_wanted and (now := self.instances.get(about, 0)) < count:
+            if is_wanted and name not in failing and (now := self.instances.get(about, 0)) < count:
                 yield f"{name} has {now} of {count} {state} instances"
         yield from unconfirmed(self.view)
 
-    def troubles(self, away: str = "") -> Iterator[Obstacle]:
+    def troubles(self, failing: Collection[str], away: str = "") -> Iterator[Obstacle]:
         """What is wrong with the cluster. The node `away` has its turn: it may be offline, or have failures."""
         online = {view.node for view in self.view.nodes if view.online}
         # An unknown agent may give a negative score for ever, so --force has to get past it.
         guessed = {one.text for one in stale_copies(self.cib, self.view.nodes) if not one.agent}
-        for one in self.objections(BORNE):
+        for one in self.objections(BORNE, unproven(self.view, failing)):
             kind = Kind.LOSS if one.text in guessed else _KINDS.get(one.concern, Kind.PASSING)
             if one.concern is Concern.FAILURE:
                 if one.node in online and one.node != away and one.count:
-                    yield Obstacle(kind, one.text, one.node, one.count)
+                    yield self._failure(one)
             elif not one.node or (one.node in self.nodes and (one.concern, one.node) != (Concern.OFFLINE, away)):
                 yield Obstacle(kind, one.text)
 
-    def obstacles_to(self, node: str, moves: Forecast) -> Iterator[Obstacle]:
+    def _failure(self, objection: Objection) -> Obstacle:
+        (name,), node = objection.resources, objection.node
+        counts = (one for view in self.view.nodes if view.node == node for one in view.status.failures)
+        last_ms = max(one.last_ms for one in counts if without_number(one.resource) == name)
+        is_repeated = (name, node) in tried_in_vain(self.view.nodes)
+        return Obstacle(Kind.DAMAGE, objection.text, node, objection.count, last_ms, is_repeated)
+
+    def obstacles_to(self, node: str, moves: Forecast, failing: Collection[str] = ()) -> Iterator[Obstacle]:
         """What speaks against taking this node out. `moves` is the forecast of its standby."""
         if len(self.nodes) > 1 and not self.has_quorum_without(node):
             yield Obstacle(Kind.PASSING, f"the other nodes have no quorum without {node}: see cluster quorum")
@@ -167,19 +185,21 @@ class RollingSnapshot(Snapshot):
             yield Obstacle(Kind.FINAL, f"{node} is in maintenance: node ready {node}")
         elif staying := RollingSnapshot(self.status, moves.after).services_on(node):
             yield Obstacle(Kind.FINAL, f"{some(staying)} would not leave {node}: see resource why {staying[0]}")
-        for missing in Lacks(self.status).against_moves(active(self.view), moves.placement):
+        failing = unproven(self.view, failing)
+        placed = tuple(one for one in moves.placement if without_number(one[0]) not in failing)
+        for missing in Lacks(self.status).against_moves(active(self.view), placed):
             yield Obstacle(Kind.LOSS, f"{missing.text}; {missing.advice}")
-        if lost := moves.planned.nowhere:
+        if lost := [name for name in moves.planned.nowhere if name not in failing]:
             yield Obstacle(Kind.LOSS, f"without {node}, {some(lost)} would run nowhere: see resource why {lost[0]}")
-        if lost := moves.planned.unpromoted:
+        if lost := [name for name in moves.planned.unpromoted if name not in failing]:
             text = f"without {node}, {some(lost)} would have no promoted instance"
             yield Obstacle(Kind.LOSS, f"{text}: see resource why {lost[0]}")
         for blocked in newly_blocked(self.view, moves.after):
             yield Obstacle(Kind.LOSS, f"without {node}, {blocked.clone} would accept no writes: {blocked.why}")
 
     def with_standby(self, node: str, *, is_on: bool) -> Forecast:
-        """What the cluster does if a node's standby begins or ends."""
-        return forecast(self.view, Intent(edits=standby_edits(self.cib, node, is_on=is_on)))
+        """What the cluster does if a node's standby begins or ends, after the operations under way."""
+        return forecast(finished(self.view), Intent(edits=standby_edits(self.cib, node, is_on=is_on)))
 
 
 def has_lasting_standby(cib: Cib, node: str) -> bool:

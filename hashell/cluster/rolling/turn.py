@@ -21,9 +21,10 @@ from hashell.cluster.rolling.snapshot import (
     standby_edits,
 )
 from hashell.errors import Failed, Refused, TimedOut
+from hashell.planning.work import begun
 from hashell.session.retry import NotYet
 from hashell.status.findings.facts import some
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.wire.client import Done, SetAttribute
 
 
@@ -47,7 +48,7 @@ class Turns:
         self._hosts = hosts
         self._line = line
         self._excused = frozenset(excused)
-        """The damage that --force has accepted."""
+        """The damage that was accepted at the beginning."""
         self._is_forced = store.session.options.force
         self._progress = store.session.progress
 
@@ -61,6 +62,7 @@ class Turns:
         }
         if node := self._store.record.node:
             self._announce(node)
+            self._resume(node)
         while self._store.record.node or (self._store.record.waiting and self._take_out()):
             stages[self._store.record.stage](self._store.record.node)
 
@@ -68,7 +70,27 @@ class Turns:
         record = self._store.record
         self._progress.heading(f"{node} ({len(record.done) + 1} of {len(record.nodes)})")
 
+    def _resume(self, node: str) -> None:
+        """Any service that worked before the turn may still be on its way from the node."""
+        store = self._store
+        parts = store.snapshot().running.service_of.items()
+        worked = {without_number(name) for name, service in parts if service not in store.record.down}
+        store.disturb(store.record, (node,), worked)
+
     # Before anything is done to a node.
+
+    def _await_turn(self) -> tuple[str, RollingSnapshot]:
+        """The node whose turn it is, once the cluster can spare it. During the wait, another may become the next."""
+        store = self._store
+        node = store.record.node or next_node(store.record, store.snapshot(), self._hosts.own)
+        while True:
+            if not store.record.node:
+                store.disturb(store.record, (node,) if node else ())
+            store.wait_idle("waiting for the resources of the next node", lambda _: "", store.within_ms)
+            snapshot = store.wait_idle("waiting until the cluster can spare a node", self._against, store.patience_ms)
+            awaited, node = node, next_node(store.record, snapshot, self._hosts.own)
+            if node == awaited:
+                return node, snapshot
 
     def _take_out(self) -> bool:
         """Make sure that the cluster can do without the node whose turn it is, and that nothing runs there.
@@ -77,9 +99,8 @@ class Turns:
         no node is left.
         """
         store = self._store
-        snapshot = store.wait_idle("waiting until the cluster can spare a node", self._against, store.patience_ms)
+        node, snapshot = self._await_turn()
         record = with_gaps(store.record, snapshot)
-        node = next_node(record, snapshot, self._hosts.own)
         if not node:
             return False
         is_new, leaving = not record.node, snapshot.services_on(node)
@@ -124,15 +145,17 @@ class Turns:
 
     def _against(self, snapshot: RollingSnapshot) -> str:
         record = self._store.record
-        found = list(snapshot.troubles(record.node))
+        found = list(snapshot.troubles(record.failing, record.node))
         if node := next_node(record, snapshot, self._hosts.own):
-            found += snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True))
+            found += snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True), record.failing)
         return self._judged(found)
 
     def _undrained(self, snapshot: RollingSnapshot) -> str:
         record = self._store.record
-        if missing := self._judged(snapshot.troubles(record.node)):
+        if missing := self._judged(snapshot.troubles(record.failing, record.node)):
             return missing
+        if work := sorted(one for one in begun(snapshot.view) if one.node == record.node):
+            return f"the {work[0].operation} of {work[0].resource} has not ended there"
         staying = snapshot.services_on(record.node)
         return f"{some(staying)} should have left it: see resource why {staying[0]}" if staying else ""
 
@@ -276,7 +299,7 @@ class Turns:
 
         def unready(snapshot: RollingSnapshot) -> str:
             """What is wrong elsewhere is no reason to keep this node from helping."""
-            self._judged(one for one in snapshot.troubles() if one.node == node)
+            self._judged(one for one in snapshot.troubles(store.record.failing) if one.node == node)
             return "" if node in snapshot.members else "it is not in the cluster"
 
         self._await_member(node)
@@ -300,11 +323,11 @@ class Turns:
         store = self._store
 
         def unsettled(snapshot: RollingSnapshot) -> str:
-            found = counting(snapshot.troubles(), self._excused, is_forced=self._is_forced)
+            found = counting(snapshot.troubles(store.record.failing), self._excused, is_forced=self._is_forced)
             if any(one.node == node for one in found):
                 self._put_back(node, snapshot)
             missing = self._judged(found) or _down(snapshot, store.record.down)
-            return missing or "; ".join(snapshot.lacking(store.record.instances))
+            return missing or "; ".join(snapshot.lacking(store.record.instances, store.record.failing))
 
         snapshot = store.wait_idle(f"waiting for the instances on {node}", unsettled, store.within_ms)
         store.save(with_gaps(store.record, snapshot).after_turn())
@@ -314,7 +337,7 @@ class Turns:
 
     def _put_back(self, node: str, snapshot: RollingSnapshot) -> None:
         """A resource fails on the patched node: that goes back into standby, unless a service needs it."""
-        if not any(snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True))):
+        if not any(snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True), self._store.record.failing)):
             record = replace(
                 with_gaps(self._store.record, snapshot), stage=Stage.JOIN, moved_ms=snapshot.status.wall_ms
             )
@@ -322,7 +345,7 @@ class Turns:
 
 
 def counting(obstacles: Iterable[Obstacle], excused: frozenset[Obstacle], *, is_forced: bool) -> list[Obstacle]:
-    """The obstacles that --force has not accepted."""
+    """The obstacles that are not accepted."""
     return [one for one in obstacles if one not in excused and not (is_forced and one.kind is Kind.LOSS)]
 
 

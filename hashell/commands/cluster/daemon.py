@@ -18,10 +18,12 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.planning.disturbance import disturbing, keeps_failing, unproven
 from hashell.planning.preview import left_running
 from hashell.planning.readiness.voters import Voters
-from hashell.planning.wait import settle_all
+from hashell.planning.wait import settle_stage
 from hashell.session.retry import Clock, NotYet
+from hashell.session.running import Stage
 from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
 from hashelld.cib.properties import properties
@@ -83,9 +85,9 @@ def cluster_restart(session: Session, *nodes: Machine, all_: AllMachines = False
 
     Their resources move away or stop first.
 
-    Nodes restart one at a time. Each must rejoin within 2min (or the time given with --wait), and the cluster must be
-    idle, before the next restarts. The command stops at the first failure. With --force, it neither waits nor stops. To
-    patch or reboot nodes, use `cluster rolling`.
+    Nodes restart one at a time. Each must rejoin within 2min (or the time given with --wait), and the resources of
+    both nodes must have started, before the next restarts. The command stops at the first failure. With --force, it
+    neither waits nor stops. To patch or reboot nodes, use `cluster rolling`.
     """
     return _unit(session, "restart", nodes, is_all=all_)
 
@@ -186,18 +188,23 @@ def _service(session: Session, machines: Machines, verb: str, node: str) -> Ende
 def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ...]) -> Answers:
     """Restart one daemon after the other. Raises `Failed` at the first that fails, or does not join again."""
     answers: Answers = []
+    failing = frozenset[str]()
     for at, node in enumerate(names):
         session.forget()
         try:
-            before = session.status()
+            status, view = session.status(), session.applied_view()
         except HashellError:
             before = None  # No cluster is known that the node could join.
+        else:
+            failing = unproven(view, failing) if at else keeps_failing(view)
+            before = disturbing(status, view, failing, nodes=names[at : at + 2])
+            session.running.stages += (before,)
         ended = _service(session, machines, "restart", node)
         if ended.code != 0:
             trouble = f"{node}: {error_of(ended)}"
-        elif before is not None and (missing := await_rejoin(session, node, before, _rejoin_s(session))):
+        elif before is not None and (missing := await_rejoin(session, node, before.status, _rejoin_s(session))):
             trouble = f"{node} was restarted, but {missing}. On {node}, see: journalctl -u hashelld"
-        elif before is not None and is_member(before, node) and (busy := _busy(session)):
+        elif before is not None and is_member(before.status, node) and (busy := _busy(session, before)):
             trouble = f"{node} was restarted. {busy}"
         else:
             answers.append((node, ended))
@@ -209,10 +216,10 @@ def _restart_in_turns(session: Session, machines: Machines, names: tuple[str, ..
     return answers
 
 
-def _busy(session: Session) -> str:
-    """Wait until what the restart has stopped runs again. Returns what the cluster still does, if it takes too long."""
+def _busy(session: Session, stage: Stage) -> str:
+    """Wait for the resources of this node and the next. Returns what the cluster still does, if it takes too long."""
     try:
-        settle_all(session)
+        settle_stage(session, stage)
     except HashellError as error:
         return str(error)
     return ""

@@ -60,7 +60,8 @@ def cluster_rolling(
     brought back online. --dry-run shows the order and the resources that would move.
 
     The first failure stops the run and leaves that node in standby. To resume, repeat the command on any node,
-    corrected if necessary. --force accepts existing failures, offline nodes, and services that cannot move.
+    corrected if necessary. --force accepts existing failures, offline nodes, and services that cannot move. A service
+    that keeps failing on all nodes needs no --force, and neither does an earlier crash.
 
     Before the local node reboots, the shell exits with code 0. The run resumes after the boot, and --continue shows the
     result. In the demo, your command is only simulated. See hashell-maintenance(7).

@@ -151,16 +151,27 @@ class Nodes:
         return read_snapshot(self.hashell(stack, "--json", "status"))
 
     def await_snapshot(
-        self, stack: Stack, limit_s: float, places: dict[str, list[str]] | None = None, *, only_full: bool = False
+        self,
+        stack: Stack,
+        limit_s: float,
+        places: dict[str, list[str]] | None = None,
+        *,
+        only_full: bool = False,
+        is_acting: bool = False,
     ) -> MoveSnapshot:
-        """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
+        """Wait until all nodes are online, nothing is under way, and the resources run where they should.
+
+        A software that `is_acting` may recover failed resources for ever, so their operations are not waited for.
+        """
 
         def look() -> MoveSnapshot | NotYet:
             try:
                 seen = self.snapshot(stack)
             except Refused as refused:
                 return NotYet(str(refused))
-            lacking = missing(seen, self.full if only_full else self.workers, places)
+            lacking = missing(seen, self.full if only_full else self.workers, places, is_acting=is_acting)
+            if lacking:
+                self._session.progress.update(f"waiting for {stack.title}: {lacking}")
             return NotYet(lacking) if lacking else seen
 
         with self._session.progress.waiting(f"waiting until {stack.title} is idle, with all nodes online"):
@@ -204,13 +215,17 @@ def read_snapshot(text: str) -> MoveSnapshot:
     )
 
 
-def missing(seen: MoveSnapshot, names: tuple[str, ...], places: dict[str, list[str]] | None) -> str:
+def missing(
+    seen: MoveSnapshot, names: tuple[str, ...], places: dict[str, list[str]] | None, *, is_acting: bool = False
+) -> str:
     """What is not as it should be; empty if all is."""
     away = [name for name in names if name not in seen.online]
     if away:
         return stated(away, "is not online")
     judged = ("", *(name for name in names if name not in seen.connected))
-    if objections := [one.text for one in Snapshot(seen.status, Cib()).objections(BORNE) if one.node in judged]:
+    snapshot = Snapshot(seen.status, Cib())
+    failed = {name for _node, name in snapshot.failures} if is_acting else ()
+    if objections := [one.text for one in snapshot.objections(BORNE, failed) if one.node in judged]:
         return "; ".join(objections)
     if places is None:
         return ""

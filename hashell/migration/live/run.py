@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
+import signal
 
 import msgspec
 
 from hashell.cluster.machines import machines_of
 from hashell.configuration.connections import as_nodes, connections_in
 from hashell.errors import Refused
+from hashell.interrupts import handled, has_hung_up
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.record import MoveRecord
@@ -50,7 +52,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         "but until the end they are not monitored, and no node can be fenced."
     )
     try:
-        Move(session, nodes, record, old, target).carry_out()
+        _carry_out(Move(session, nodes, record, old, target), record)
     except Refused as refused:
         again = "cluster import pacemaker" if to == HASHELLD else "cluster export pacemaker"
         back = "cluster export pacemaker" if to == HASHELLD else "cluster import pacemaker"
@@ -61,6 +63,17 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     data: dict[str, object] = {"to": to, "nodes": list(nodes.workers), "places": record.places}
     text = f"\n{new.title} runs the cluster on {', '.join(nodes.workers)}. Look at it: hashell status"
     return Message(text=text, data=data, warnings=notices, notes=target.notes)
+
+
+def _carry_out(move: Move, record: MoveRecord) -> None:
+    """A hang-up must not leave the cluster without recovery and fencing. So the move goes on, if it has frozen that."""
+    try:
+        move.carry_out()
+    except KeyboardInterrupt:
+        if record.original and has_hung_up():
+            with handled((signal.SIGHUP,), None):
+                move.carry_out()
+        raise
 
 
 def _servers(cib: Cib | None, begun: MoveRecord | None) -> dict[str, str]:

@@ -83,7 +83,7 @@ class Move:
         records.forget()
 
     def _check(self) -> None:
-        seen = self._nodes.await_snapshot(self._old, IDLE_S)
+        seen = self._nodes.await_snapshot(self._old, IDLE_S, is_acting=True)
         refuse_booth(seen)
         self._refuse_remote_sbd()
         cib = self._read(self._nodes.saved(self._old))
@@ -216,7 +216,7 @@ class Move:
             told = "\n".join(("It would not leave everything as it is (--force accepts this):", *changes))
             raise Refused(f"{self._new.title}: {told}")
         self._load(self._record.original)
-        self._nodes.await_snapshot(self._new, START_S, self._wanted)
+        self._nodes.await_snapshot(self._new, START_S, self._wanted, is_acting=True)
         is_paused = is_frozen(self._read(self._record.original))
         now = "is in maintenance, as it was before" if is_paused else "manages the resources"
         self._progress.event(f"{self._new.title} {now}; fencing is as it was before")
