@@ -14,6 +14,7 @@ from tests.databases.postgresql import CONFIG, DATA, PROGRAMS, PSQL, Paf
 from tests.databases.steps import STEPS
 from tests.labs.loopback import Ran
 from tests.labs.stacks.servers import HashelldLab
+from tests.labs.stacks.troubles import FAILING, SLOW_START, Trouble
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, *Paf.needs)]
@@ -38,6 +39,13 @@ def rebuild(day: Day, *words: str) -> Ran:
     return hashell(day.stack, "resource", "rebuild", CLONE, *words)
 
 
+def interrupt_rebuild(day: Day, node: str, signal: str) -> None:
+    until_it_copies = f"while kill -0 $! && [ ! -e {DATA}.hashell-new ]; do sleep 0.05; done"
+    line = f"env --default-signal=HUP /usr/local/bin/hashell resource rebuild {CLONE} {node} --yes"
+    day.database.sh(node, f"{line} & {until_it_copies}; kill -{signal} $!; ! wait $!")
+    assert f"resource rebuild {CLONE} {node}" in hashell(day.stack, "status").out
+
+
 def test_the_primary_and_a_good_standby_are_left_alone(day: Day) -> None:
     assert "is the primary" in rebuild(day, day.primary, "--yes", "--force").err
     assert "already replicates" in rebuild(day, day.successors[0]).ok().out
@@ -53,17 +61,23 @@ def test_a_running_standby_that_cannot_follow_is_rebuilt_also_if_the_shell_is_ki
     assert f"stop {CLONE} on {node}" in rebuild(day, node, "--dry-run").ok().out
     assert "add --yes" in rebuild(day, node).err
 
-    until_it_copies = f"while kill -0 $! && [ ! -e {DATA}.hashell-new ]; do sleep 0.05; done"
-    day.database.sh(
-        node, f"/usr/local/bin/hashell resource rebuild {CLONE} {node} --yes & {until_it_copies}; kill -9 $!"
-    )
-    assert f"resource rebuild {CLONE} {node}" in hashell(day.stack, "status").out
+    interrupt_rebuild(day, node, "KILL")
     kept = json.loads(rebuild(day, node, "--yes", "--json").ok().out)["data"]["kept"][node]
     assert node in day.servers.look()[day.primary].feeds
     assert "BEHIND" not in hashell(day.stack, "status").out
     day.database.sh(node, f"test -e {kept[-1]}/precious")
     day.live("rebuild", Day.settle)
     assert not day.failures
+
+
+@pytest.mark.parametrize("trouble", [SLOW_START, FAILING])
+def test_a_rebuild_ends_beside_a_trouble_and_status_tells_of_a_hang_up(day: Day, trouble: str) -> None:
+    node = day.successors[0]
+    with Trouble(day.stack, node, trouble).lasting():
+        day.hashell("resource", "ban", CLONE, node, "--wait")
+        interrupt_rebuild(day, node, "HUP")
+        assert f"{node} now replicates" in rebuild(day, node, "--yes").ok().out
+    day.live("rebuild", Day.settle)
 
 
 def test_a_held_node_with_another_database_needs_force_and_gets_its_daemon_started(day: Day) -> None:

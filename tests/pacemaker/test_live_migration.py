@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 import threading
 from collections.abc import Iterator
 from itertools import pairwise
@@ -18,6 +19,7 @@ from tests.labs.loopback import Ran
 from tests.labs.stacks.processes import command_lines
 from tests.labs.stacks.servers import PacemakerLab
 from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.stacks.troubles import FAILING, SLOW_START, Trouble
 from tests.labs.waiting import wait_until
 
 
@@ -80,9 +82,9 @@ def managers(lab: PacemakerLab) -> set[str]:
     return found
 
 
-def move(lab: PacemakerLab, direction: str) -> Ran:
+def move(lab: PacemakerLab, direction: str, *options: str) -> Ran:
     """Run the import or the export. Its errors are in the output, too."""
-    ran = lab.shell("node1", "--yes", "cluster", direction, "pacemaker", limit_s=2 * LIMIT_S)
+    ran = lab.shell("node1", "--yes", "cluster", direction, "pacemaker", *options, limit_s=2 * LIMIT_S)
     return Ran(ran.code, ran.out + ran.err, "")
 
 
@@ -160,3 +162,22 @@ def test_back_to_pacemaker(lab: PacemakerLab):
     lab.run("node1", "crm_resource", "--delete", "--resource", "own", "--resource-type", "primitive").ok()
     old, new = lab.folder / "before.xml", configuration(lab, lab.folder / "after.xml")
     assert lab.run("node1", "crm_diff", "-o", str(old), "-n", new).out == "", "the configuration is the same"
+
+
+@pytest.mark.parametrize("direction", ["import", "export"])
+def test_a_move_names_a_trouble_and_goes_on_after_a_hang_up(lab: PacemakerLab, direction: str):
+    """The other software cannot take a start over. It would forget failures, so those need --force."""
+    before, slow = web_server(lab), Trouble(lab, "node1", SLOW_START)
+    with slow.lasting():
+        ran = move(lab, direction)
+        assert (ran.code, slow.named in ran.out) == (1, True), ran.out
+    with Trouble(lab, "node1", FAILING).lasting():
+        ran = move(lab, direction)
+        assert (ran.code, "(--force ignores it):\nother: " in ran.out) == (1, True), ran.out
+        line = f"env --default-signal=HUP {sys.executable} -m hashell --yes cluster {direction} pacemaker --force"
+        until_frozen = "while kill -0 $! && ! grep -q 'leaves everything as it is' /run/said; do sleep 0.05; done"
+        said = lab.run(
+            "node1", "sh", "-c", f"{line} >/run/said 2>&1 & {until_frozen}; kill -HUP $!; wait; cat /run/said"
+        )
+        assert "manages the resources" in said.out, said.out
+    assert web_server(lab) == before

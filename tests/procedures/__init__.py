@@ -9,4 +9,6 @@ been fenced. It needs root and `sbd`.
 - `python -m tests.procedures`: Runs the whole walk. The release tier has one case of each procedure.
 - `python -m tests.procedures 'replace/*' '*/sbd/kill'`: Runs these cases. One that fails leaves its commands and logs
   in a directory.
+- `pytest tests/procedures/test_beside_troubles.py`: Runs procedures beside a slow start, with SIGHUP, and beside a
+  service that keeps failing.
 """

@@ -78,6 +78,7 @@ def _file(_source: object, target: object) -> str:
 def main() -> None:
     os.setpgid(0, 0)
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
     trap = Trap(signal.Signals[sys.argv.pop(1)], Path(sys.argv.pop(1)))
     for name in ("replace", "link"):  # Before the shell's modules bind them.
         trap.follow(os, name, _file)

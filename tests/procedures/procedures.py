@@ -121,7 +121,9 @@ def back_up_and_restore(site: Site, cluster: Cluster) -> None:
     with site.undisturbed():
         site.carry_out("cluster", "backup", BACKUP, "--force")
         site.give("node", "attribute", HERE, "set", "after-the-backup", "1").ok()
+        site.end_slow_start()
         site.give("maintenance", "on").ok()
+        site.is_held = True
         site.await_whole()
         site.give("cluster", "stop", *site.daemons).ok()
         if cluster is Cluster.TICKET:
@@ -162,6 +164,7 @@ def _use_and_remove(site: Site) -> None:
 
 
 def _restart_in_maintenance(site: Site) -> None:
+    site.end_slow_start()
     site.give("maintenance", "on").ok()
     site.give("cluster", "restart", *site.daemons).ok()
     site.await_whole()

@@ -12,9 +12,11 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+from hashelld.wire.client import StatusIs
 from tests.labs.hosts.netns import Host
 from tests.labs.loopback import Ran
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.stacks.troubles import OTHER, Trouble
 from tests.labs.waiting import wait_until
 from tests.stacks.sbd import lab as sbd
 
@@ -59,6 +61,11 @@ class Site(sbd.NewMachines):
         """The nodes that can run resources."""
         self.arbiter = ""
         self.wiped = Counter[str]()
+        self.trouble: Trouble | None = None
+        self.is_held = False
+        """Has the administrator asked for the maintenance?"""
+        self.is_refusal_due = False
+        """Has the next command to be refused, because of the slow start?"""
 
     @property
     def daemons(self) -> list[str]:
@@ -93,6 +100,8 @@ class Site(sbd.NewMachines):
         After Ctrl-C, a command may go back instead. One that would begin anew after its last step
         is followed by `once_done` instead. `after` gets each step after which the command was interrupted.
         """
+        if self.is_refusal_due:
+            self._assert_refused(words, on)
         if self.interruption is None:
             return self.give(*words, on=on).ok()
         file = self.shared / "steps"
@@ -111,6 +120,7 @@ class Site(sbd.NewMachines):
             self.interruptions += 1
             self._note(f"{self.interruption.name} after {steps[-1]}")
             wait_until(lambda: not self._runs_scripts(), LIMIT_S, "the scripts of the command have ended", 0.1)
+            self._assert_nothing_left_untold()
             if once_done or (is_shown and self.interruption is signal.SIGKILL):
                 shown.append(self._shows_procedure())
                 if shown[-1] and shown.count(True) == 1:
@@ -144,8 +154,9 @@ class Site(sbd.NewMachines):
             return all(
                 one is not None
                 and one.dc is not None
-                and (one.phase, one.version) == ("idle", told[0].version)
-                and not (one.in_flight or one.pending or one.quorum.changing)
+                and one.version == told[0].version
+                and _is_at_rest(one)
+                and not one.quorum.changing
                 and one.quorum.votes == one.quorum.total
                 and {*one.quorum.voters, *one.quorum.remotes} >= {*self.members}
                 and {view.node for view in one.nodes if view.online and not view.pending} == {*self.members}
@@ -175,6 +186,18 @@ class Site(sbd.NewMachines):
         self.await_whole()
         assert (self.lines("starts"), self.serving()) == before, "the service was interrupted"
 
+    def end_slow_start(self) -> None:
+        """A daemon that is stopped waits for it."""
+        if self.trouble is not None:
+            self.trouble.end_slow_start()
+
+    def _assert_refused(self, words: tuple[str, ...], on: str) -> None:
+        ran = self.give(*words, on=on)
+        assert (ran.code, self.trouble.named in ran.err) == (1, True), ran
+        assert not any(one["kind"] == "maintenance" for one in self.findings())
+        self.is_refusal_due = False
+        self.end_slow_start()
+
     def _runs_scripts(self) -> bool:
         """A script on another node outlives its command for a moment. The job of `cluster rolling` is meant to."""
         for process in (one for name in self.names if self[name].pid for one in self[name].processes()):
@@ -187,6 +210,12 @@ class Site(sbd.NewMachines):
     def _shows_procedure(self) -> bool | None:
         found = self.findings()
         return None if found is None else any(one["kind"] == "procedure" for one in found)
+
+    def _assert_nothing_left_untold(self) -> None:
+        if self.interruption is not signal.SIGHUP:
+            return
+        kinds = {one["kind"] for one in self.findings() or ()}
+        assert "procedure" in kinds or kinds.isdisjoint({"maintenance", "standby"}) or self.is_held, kinds
 
     def _assert_crossing_refused(self) -> None:
         ran = self.give("cluster", "stop", HERE)
@@ -209,3 +238,10 @@ class Site(sbd.NewMachines):
             if self[HERE].pid:
                 self.give("status")
             (self.folder / "logs.txt").write_text(self.logs())
+
+
+def _is_at_rest(status: StatusIs) -> bool:
+    """Is the cluster idle, but for the service of a `Trouble`?"""
+    if status.in_flight:
+        return all(label.startswith(f"{OTHER}_") for label in status.in_flight)
+    return status.phase == "idle" and not status.pending

@@ -7,10 +7,11 @@ from pathlib import Path
 
 import msgspec
 
+from tests.labs.stacks.troubles import SLOW_START, Trouble
 from tests.labs.waiting import wait_until
 from tests.procedures.clusters import Cluster, found
 from tests.procedures.procedures import NEW, PROCEDURES, WITH_NEW_MACHINE
-from tests.procedures.site import DISKS, Site
+from tests.procedures.site import DISKS, HERE, Site
 from tests.stacks.sbd.lab import loop_devices
 
 
@@ -48,6 +49,21 @@ def walk(case: Case, folder: Path) -> int:
         PROCEDURES[case.procedure](site, case.cluster)
         _assert_ended_well(site)
         return site.interruptions
+
+
+def walk_beside(procedure: str, trouble: str, folder: Path, *, is_refused: bool) -> None:
+    """Run a procedure beside a trouble on the administrator's node. With the slow start, it also gets SIGHUP."""
+    cluster = Cluster.TICKET
+    names = (*cluster.hosts, *[NEW] * (procedure in WITH_NEW_MACHINE))
+    hang_up = signal.SIGHUP if trouble == SLOW_START else None
+    with loop_devices(folder, len(DISKS)) as devices, Site(folder, names, devices) as site:
+        site.interruption = hang_up if procedure == "init" else None
+        found(site, cluster)
+        site.interruption, site.trouble, site.is_refusal_due = hang_up, Trouble(site, HERE, trouble), is_refused
+        with site.trouble.lasting():
+            PROCEDURES[procedure](site, cluster)
+        assert bool(site.interruptions) == bool(hang_up)
+        _assert_ended_well(site)
 
 
 def _assert_ended_well(site: Site) -> None:

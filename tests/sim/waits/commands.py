@@ -1,4 +1,7 @@
-"""The commands that wait or have several steps, and the troubles beside which `test_walk.py` runs them."""
+"""The commands that wait or have several steps, and the troubles beside which they are run.
+
+`test_walk.py` runs them in the simulator, except for those that name a lab.
+"""
 
 from __future__ import annotations
 
@@ -12,13 +15,53 @@ from tests.sim.snapshots import built_once
 class Command(NamedTuple):
     line: str
     before: tuple[str, ...] = ()
-    is_for_whole_cluster: bool = False
-    """It is meant to wait for a slow start."""
+    on: str = "n1"
+    may_fail: bool = False
+    """Its `before` may put an obstacle in its way."""
+    waits: str = ""
+    """Why it has to wait for the slow start."""
+    refuses: str = ""
+    """Why it changes nothing during the slow start, and says so."""
+    attempts: int = 0
+    """So often it stops a failing service, or what that needs. An attempt under way has to end first."""
+    lag_ms: int = 0
+    """It waits only for a node. The resources of that node follow within this time."""
+    lab: str = ""
+    """The test that runs it on real machines."""
+    procedure: str = ""
+    """Its name in `tests/procedures/`, unless it has a test of its own."""
 
 
 _AWAY = ("resource move shop n2",)
+_APART = ("resource move store n2 --keep", "resource ban others n3")
+"""Then only n2 has anything to do with `other`."""
+_DEVICE = "configure primitive fencing stonith:fence_sim params pcmk_host_list=n1,n2,n3 --force"
+_FENCING = (_DEVICE, "configure property stonith-enabled=true")
+_MONITORED = ("configure monitor web 1s",)
+_HELD = (
+    *_FENCING,
+    "resource meta dbs set hold-lost-primary true",
+    "node status-attr n3 set master-db 5000",
+    "node fence n3 --wait",
+)
+SCORED = tuple(
+    f"node attribute {node} set master-db {score}; node status-attr {node} delete master-db"
+    for node, score in (("n1", 100), ("n2", 20), ("n3", 10))
+)
+"""The simulated agent does not set its score again after a restart of the daemon."""
+
+_WHOLE = "It is asked to wait for the whole cluster."
+_EMPTIES = "It empties the node of the start, and the cluster cuts no start short."
+_CRASHES = "It would crash the start, or what that needs."
+_RESTARTS = "It ends all daemons, and none can hand a start over to the next."
+
+SERVERS = "tests/procedures/test_beside_troubles.py"
+_PACEMAKER = "tests/pacemaker/test_live_migration.py"
 COMMANDS = (
-    *(Command(f"{row.line} --wait", tuple(one.format(part="web") for one in row.before)) for row in ROWS),
+    *(
+        Command(f"{row.line} --wait", tuple(one.format(part="web") for one in row.before), may_fail=True)
+        for row in ROWS
+    ),
     Command("resource restart web"),
     Command("resource restart web lone"),
     Command("resource restart dbs n2"),
@@ -44,23 +87,79 @@ COMMANDS = (
     Command("pcs resource restart web"),
     Command("pcs resource disable proxy --safe --wait"),
     Command("pcs resource delete lone"),
-    Command("pcs status wait", is_for_whole_cluster=True),
+    Command("pcs status wait", waits=_WHOLE),
+    Command("configure; primitive new ocf:test:Dummy; configure commit --wait"),
+    Command("configure rollback -2 --wait", ("resource stop web",)),
+    Command("configure rsctest fencing", (_DEVICE,)),
+    Command("cib new trial; resource stop web; cib commit --wait"),
+    Command("resource release dbs n3 --wait", _HELD),
+    Command("resource secret web stash port --wait"),
+    Command("maintenance action web monitor --wait"),
+    Command("node fence n1 --wait", _FENCING, on="n3", lag_ms=2_000),
+    Command("node power n1 off fencing; node clearstate n1 --wait", (_DEVICE,), on="n3", lag_ms=2_000),
+    Command("cluster stop n1; node delete n1 --cascade --wait", on="n3", lag_ms=2_000),
+    Command("cluster stop n1; cluster remove n1 --cascade --wait", on="n3", lag_ms=2_000),
+    Command("cluster stop n1 --wait", on="n3", lag_ms=2_000),
+    Command("cluster start n1; cluster wait_for_startup"),
+    Command("cluster disable --all; cluster enable --all; cluster run true"),
+    Command("cluster ticket grant site --wait", ("configure rsc_ticket needs-site site: lone",)),
+    Command("cluster stop n2", _APART, waits=_EMPTIES, attempts=1, lag_ms=3_000),
+    Command("cluster restart n1 n3", (*SCORED, *_APART)),
+    Command("cluster restart --all", SCORED, waits=_EMPTIES, attempts=3),
+    Command("cluster rolling true n1", SCORED),
+    Command("cluster rolling true n1 n3", (*SCORED, *_APART)),
+    Command("cluster rolling true", SCORED, waits=_EMPTIES, attempts=3),
+    Command("cluster crash-test kill"),
+    Command("cluster crash-test split"),
+    Command("cluster crash-test resource web", _MONITORED),
+    Command("cluster crash-test fence n1", _FENCING, on="n3"),
+    Command("cluster crash-test fence n2", _FENCING, refuses=_CRASHES),
+    Command("cluster crash-test fence n3", _FENCING, refuses=_CRASHES),
+    Command("cluster crash-test kill", on="n2", refuses=_CRASHES),
+    Command("cluster init", lab=SERVERS, procedure="init"),
+    Command("cluster add; cluster join; cluster copy", lab=SERVERS, procedure="add-remove"),
+    Command("cluster replace", lab=SERVERS, procedure="replace"),
+    Command("cluster backup; cluster restore", lab=SERVERS, procedure="backup-restore"),
+    Command("cluster restore --end-maintenance", lab=SERVERS, waits="It starts all services, and answers for each."),
+    Command("cluster add --remote", lab=SERVERS, procedure="remote", refuses=_RESTARTS),
+    Command("cluster reconfigure", lab=SERVERS, procedure="reconfigure", refuses=_RESTARTS),
+    Command("cluster quorum set arbiter", lab=SERVERS, procedure="arbiter", refuses=_RESTARTS),
+    Command("cluster sbd setup", lab=SERVERS, procedure="sbd", refuses=_RESTARTS),
+    Command("cluster import pacemaker; cluster export pacemaker", lab=_PACEMAKER, refuses=_RESTARTS),
+    Command("resource rebuild", lab="tests/databases/test_rebuild.py"),
 )
 
-LEFT_OUT = {
-    "configure": "Its commands wait only in `commit`, which has rows.",
-    "cib": "It works on shadows; `cib commit` waits as `configure commit` does.",
-    "cluster": "It works on the machines of nodes: see tests/procedures/.",
-    **dict.fromkeys(("resource rebuild", "resource release"), "It needs a database: see tests/databases/."),
-    **dict.fromkeys(("node fence", "node power", "node clearstate", "node delete"), "It waits for a node."),
-    **dict.fromkeys(("resource secret", "maintenance action"), "It runs programs on nodes."),
-    **dict.fromkeys(("acknowledge", "demo", "report", "simulate", "web", "tools", "options"), "It moves nothing."),
-}
-"""The other commands, or levels, that change something."""
 
-SLOW_MS = 300_000
+def _of(level: str, names: str) -> tuple[str, ...]:
+    return tuple(f"{level} {name}".strip() for name in names.split())
+
+
+LEFT_OUT = {
+    "It edits the draft or a shadow. Given alone, it is that edit and `configure commit`.": (
+        *_of("configure", "acl_group acl_target alert apply bundle clone default-timeouts edit erase fencing_topology"),
+        *_of(
+            "configure", "filter group load merge modgroup monitor ms node op_defaults order promotable property redo"
+        ),
+        *_of("configure", "refresh rename resume revert role rsc_defaults rsc_template rsc_ticket set tag undo"),
+        *_of("configure", "ungroup unset update upgrade xml"),
+        *_of("cib", "delete import reset use"),
+    ),
+    "It changes only files, settings or notes, and waits for nothing in the cluster.": (
+        *_of("", "acknowledge report simulate"),
+        *_of("configure", "graph save"),
+        *_of("cib", "export"),
+        *_of("cluster", "qdisk"),
+        *_of("tools", "install remove"),
+        *_of("options", "editor output pager reset save set sort-elements user wait"),
+    ),
+    "It runs other commands until it is ended.": ("demo", "web"),
+}
+"""The other commands that change something, by their reason."""
+
+SLOW_MS, ATTEMPT_MS = 300_000, 20_000
 QUIET, SLOW_START = "nothing", "a slow start"
-TROUBLES = (SLOW_START, "starts that fail slowly", "starts that fail at once", "a crash loop")
+SLOW_FAILURES, CRASH_LOOP = "starts that fail slowly", "a crash loop"
+TROUBLES = (SLOW_START, SLOW_FAILURES, "starts that fail at once", CRASH_LOOP)
 _OTHER = (
     "configure; primitive other-base ocf:test:Dummy; "
     "primitive other ocf:test:Dummy op start timeout=10min op monitor interval=1s; group others other-base other; "
@@ -73,13 +172,16 @@ _OTHER = (
 def site_beside(trouble: str, *lines: str) -> Site:
     """The cluster after these lines, and after `other` has crashed and got into a trouble."""
     site = site_after(_OTHER, *lines)
+    if len(site.world.running()) < len(site.world.names):
+        site.world.boot()
+        site.world.run(10_000)
     if trouble == QUIET:
         return site
     for host in site.world.hosts.values():
         if "slow" in trouble:
-            host.agents.slow_ms["other", "start"] = SLOW_MS if trouble == SLOW_START else 20_000
+            host.agents.slow_ms["other", "start"] = SLOW_MS if trouble == SLOW_START else ATTEMPT_MS
         if trouble != SLOW_START:
-            host.agents.broken.add(("other", "monitor" if trouble == "a crash loop" else "start"))
+            host.agents.broken.add(("other", "monitor" if trouble == CRASH_LOOP else "start"))
     site.world.host(site.nodes("other")[0]).agents.let_die("other")
-    site.world.run(45_000 if trouble == "starts that fail slowly" else 3_000)
+    site.world.run(45_000 if trouble == SLOW_FAILURES else 3_000)
     return site
