@@ -24,6 +24,10 @@ class Distribution(enum.Enum):
 OTHER_NAMES: Final = {
     "fence-agents-ipmilan": {Distribution.DEBIAN_12: "fence-agents", Distribution.UBUNTU: "fence-agents-base"},
     "fence-agents-sbd": {Distribution.DEBIAN_12: "fence-agents", Distribution.UBUNTU: "fence-agents-base"},
+    "fence-agents-pve": {Distribution.DEBIAN_12: "fence-agents", Distribution.UBUNTU: "fence-agents-extra"},
+    "fence-agents-redfish": {Distribution.DEBIAN_12: "fence-agents", Distribution.UBUNTU: "fence-agents-extra"},
+    "fence-agents-virsh": {Distribution.DEBIAN_12: "fence-agents", Distribution.UBUNTU: "fence-agents-base"},
+    "fence-agents-vmware-rest": {Distribution.DEBIAN_12: "fence-agents", Distribution.UBUNTU: "fence-agents-extra"},
     "resource-agents": {Distribution.UBUNTU: "resource-agents-base resource-agents-extra"},
     "booth-pacemaker": {Distribution.RED_HAT: "booth-site"},
     "drbd-utils": {Distribution.RED_HAT: "drbd9x-utils"},

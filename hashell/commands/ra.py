@@ -12,10 +12,14 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.grammar.topics import DEVICE_TOPICS
 from hashell.grammar.value_kinds import AgentParameter
+from hashell.grammar.values import SET_BY_CLUSTER, is_board
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
+from hashelld.cib.verify.agents import is_needed
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
+from hashelld.model.resource import Agent
 from hashelld.model.wording import counted
 
 
@@ -91,7 +95,7 @@ def ra_info(
 ) -> Outcome:
     """Describe an agent and its parameters.
 
-    * marks the required parameters. It also shows the timeouts that the agent recommends.
+    * marks the parameters that you must give. It also shows the timeouts that the agent recommends.
     """
     agent = ":".join(filter(None, (class_, provider, agent)))
     found = session.agents.resolve(agent)
@@ -99,7 +103,7 @@ def ra_info(
     if metadata is None and found is not None and found.standard in ("lsb", "systemd", "service"):
         title = agents_of(session, found.standard).get(found)
         metadata = None if title is None else Metadata(agent=found.type, shortdesc=title)
-    if metadata is None:
+    if found is None or metadata is None:
         if found is not None and found.standard in ("ocf", "stonith") and found in agents_of(session, found.standard):
             how = how_to_ask(found.standard, found.type)
             raise Refused(f"{found} is installed, but its metadata cannot be read. To see why, {how}.")
@@ -108,7 +112,7 @@ def ra_info(
         raise Refused(
             what or f"There is no agent '{agent}' here. {hint or 'ra classes and ra list show what there is.'}"
         )
-    return Listing(text=_described(str(found), metadata), language="text", has_prose=True)
+    return Listing(text=_described(found, metadata), language="text", has_prose=True)
 
 
 @command("ra", "validate", examples=("ra validate ocf:heartbeat:IPaddr2 ip=10.0.0.9",))
@@ -129,14 +133,17 @@ def ra_validate(session: Session, agent: AgentName, *parameters: AgentParameter)
     return Message(text=f"{found} accepts the parameters.", data={"agent": str(found), "objections": []})
 
 
-def _described(agent: str, metadata: Metadata) -> str:
-    lines = [f"{agent} - {metadata.shortdesc}" if metadata.shortdesc else agent, ""]
+def _described(agent: Agent, metadata: Metadata) -> str:
+    lines = [f"{agent} - {metadata.shortdesc}" if metadata.shortdesc else str(agent), ""]
     if metadata.longdesc and metadata.longdesc != metadata.shortdesc:
         lines += [*(line.strip() for line in metadata.longdesc.strip().splitlines()), ""]
+    if agent.standard == "stonith":
+        lines += [*_device_advice(agent, metadata), ""]
     if metadata.parameters:
         lines.append("Parameters (* required, [] default):")
-        for parameter in sorted((p for p in metadata.parameters if not p.deprecated), key=lambda p: not p.required):
-            lines += ["", *_parameter(parameter)]
+        current = (one for one in metadata.parameters if not one.deprecated)
+        for parameter in sorted(current, key=lambda one: not is_needed(agent, one)):
+            lines += ["", *_parameter(agent, parameter)]
     else:
         lines.append("It takes no parameters.")
     if metadata.actions:
@@ -148,9 +155,21 @@ def _described(agent: str, metadata: Metadata) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _parameter(parameter: Parameter) -> list[str]:
-    mark = "*" if parameter.required else ""
+def _device_advice(agent: Agent, metadata: Metadata) -> list[str]:
+    """How a device names its nodes. The cluster reads these parameters itself, so no agent describes them."""
+    if is_board(agent.type, metadata):
+        hosts = ["Add one device for each node, and name that node:", "    pcmk_host_list=node1"]
+    else:
+        hosts = ["Name the nodes, each with what the device calls it:", '    pcmk_host_map="node1:PLUG;node2:PLUG"']
+    topic = DEVICE_TOPICS.get(agent.type)
+    return [*hosts, f"For an example, see `help {topic.name if topic else 'fencing'}`."]
+
+
+def _parameter(agent: Agent, parameter: Parameter) -> list[str]:
+    mark = "*" if is_needed(agent, parameter) else ""
     default = f" [{parameter.default}]" if parameter.default is not None else ""
     kind = "|".join(parameter.values) if parameter.values else parameter.type
     help_lines = [line.strip() for line in (parameter.longdesc or parameter.shortdesc).splitlines() if line.strip()]
+    if agent.type.startswith("fence_") and parameter.name in SET_BY_CLUSTER:
+        help_lines.append(f"Leave it out: {SET_BY_CLUSTER[parameter.name]}.")
     return [f"{parameter.name}{mark} ({kind}){default}", *(f"    {line}" for line in help_lines)]

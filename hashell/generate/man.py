@@ -20,6 +20,7 @@ from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands
 from hashell.grammar.shells import GLOBAL_OPTIONS
 from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.syntax import WORDS, syntax_of, words_of
+from hashell.grammar.topics import DEVICE_TOPICS, Topic
 from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES
@@ -267,6 +268,9 @@ def shell_page() -> str:
         "except for these, which interrupt or delete something: "
         f"{', '.join(code(one.path) for one in all_commands() if one.is_exact)}.",
         *_commands(),
+        "## EXAMPLES OF FENCING DEVICES",
+        "[hashell-fencing(7)](hashell-fencing.7.md#hypervisors-and-redfish) has the details.",
+        *(part for topic in DEVICE_TOPICS.values() for part in _topic(topic)),
         "## ENVIRONMENT",
         table(("Variable", "Meaning"), _coded(_ENVIRONMENT)),
         "## FILES",
@@ -306,6 +310,14 @@ def _commands() -> Iterator[str]:
         for one in commands:
             if not is_statement(one):
                 yield from _explained(one)
+
+
+def _topic(topic: Topic) -> Iterator[str]:
+    yield f"### help {topic.name}"
+    yield text(f"{topic.summary} {topic.text}")
+    for step, *commands in topic.steps:
+        yield text(f"{step}:")
+        yield example(line for one in commands for line in continued(one, _LINE_WIDTH))
 
 
 def _explained(command: Command) -> Iterator[str]:

@@ -175,12 +175,13 @@ def _filled(words: Iterable[str], first: str, rest: str, width: int) -> str:
 def continued(line: str, width: int) -> list[str]:
     """A command in lines of at most `width` characters, with a backslash at the end of each but the last."""
     words = [line[word.start : word.end] for word in split(line)]
-    lines = []
+    lines: list[str] = []
     while len(" ".join(words)) > width:
         fitting = max((at for at in range(2, len(words)) if len(" ".join(words[:at])) + 2 <= width), default=0)
         if not fitting:
             break
-        clauses = (at for at in range(fitting, 2, -1) if words[at] in _CLAUSES or words[at].startswith("--"))
+        kept = 1 if lines else 2  # The first line has more than the command's name.
+        clauses = (at for at in range(fitting, kept, -1) if words[at] in _CLAUSES or words[at].startswith("--"))
         end = next(clauses, fitting)
         lines.append(f"{' '.join(words[:end])} \\")
         words = [f"    {words[end]}", *words[end + 1 :]]

@@ -19,7 +19,79 @@ class Topic(msgspec.Struct, frozen=True, kw_only=True):
     manual: str
 
 
+CA_FILE: Final = "/usr/local/share/ca-certificates/fence.crt"
+_INSTALL: Final = "Install the agent (on Debian 12, the package is fence-agents)"
+_OF_DEVICE: Final = (
+    "pcmk_delay_base=node1:15s pcmk_monitor_timeout=60s op monitor interval=60s timeout=60s meta failure-timeout=10min"
+)
+_RACE: Final = "The delay lets node1 win if two nodes fence each other"
+_TEST: Final = ("Test it; later, `cluster crash-test fence node2` really reboots a node", "cluster health --fencing")
+
 # fmt: off
+DEVICE_TOPICS: Final = {
+    "fence_pve": Topic(
+        name="proxmox",
+        summary="Fence nodes that are guests of Proxmox VE.",
+        synonyms="pve",
+        text="In Proxmox, give a user VM.Audit and VM.PowerMgmt on the guests. Copy its /etc/pve/pve-root-ca.pem to "
+        f"{CA_FILE} on each node.",
+        steps=(
+            (_INSTALL, "cluster run 'apt-get install -y fence-agents-pve && update-ca-certificates'"),
+            (f"Add the device, with the VMID of each node. {_RACE}",
+             "configure primitive fence-pve stonith:fence_pve params ip=pve.example.com username=hafence@pve "
+             f'password=PASSWORD pve_node_auto=true pcmk_host_map="node1:101;node2:102" {_OF_DEVICE}'),
+            _TEST,
+        ),
+        manual="hashell-fencing",
+    ),
+    "fence_vmware_rest": Topic(
+        name="vmware",
+        summary="Fence nodes that are guests of VMware vCenter.",
+        synonyms="vcenter vsphere esxi",
+        text="In vCenter, let a user power the guests off and on. Copy its root certificate, from "
+        f"https://VCENTER/certs/download.zip, to {CA_FILE} on each node.",
+        steps=(
+            (_INSTALL, "cluster run 'apt-get install -y fence-agents-vmware-rest && update-ca-certificates'"),
+            (f"Add the device, with the name of each node's guest. {_RACE}",
+             "configure primitive fence-vmware stonith:fence_vmware_rest params ip=vcenter.example.com ssl_secure=true "
+             f'username=hafence@vsphere.local password=PASSWORD pcmk_host_map="node1:vm1;node2:vm2" {_OF_DEVICE}'),
+            _TEST,
+        ),
+        manual="hashell-fencing",
+    ),
+    "fence_virsh": Topic(
+        name="libvirt",
+        summary="Fence nodes that are guests of libvirt (KVM).",
+        synonyms="kvm qemu virsh",
+        text="On each node, create the key /root/.ssh/fence with ssh-keygen, without a passphrase. Bring it to the "
+        "hypervisor with ssh-copy-id -i, and check the fingerprint that ssh shows. Do not migrate these guests.",
+        steps=(
+            (_INSTALL, "cluster run 'apt-get install -y fence-agents-virsh'"),
+            (f"Add a device for each hypervisor, with the names of its guests. {_RACE}",
+             "configure primitive fence-kvm stonith:fence_virsh params ip=kvm.example.com username=root "
+             'identity_file=/root/.ssh/fence ssh_path="ssh -o BatchMode=yes" pcmk_host_map="node1:vm1;node2:vm2" '
+             f"{_OF_DEVICE}"),
+            _TEST,
+        ),
+        manual="hashell-fencing",
+    ),
+    "fence_redfish": Topic(
+        name="redfish",
+        summary="Fence a server through its board, with Redfish.",
+        synonyms="idrac ilo",
+        text="Each board needs a user who may switch the power, and a certificate for its name. Copy the "
+        f"certificate of their CA to {CA_FILE} on each node.",
+        steps=(
+            (_INSTALL, "cluster run 'apt-get install -y fence-agents-redfish && update-ca-certificates'"),
+            (f"Add the device of node2, and likewise one for each other node. {_RACE}",
+             "configure primitive fence-node2 stonith:fence_redfish params ip=node2-bmc.example.com username=hafence "
+             f"password=PASSWORD pcmk_host_list=node2 pcmk_reboot_timeout=120s {_OF_DEVICE}"),
+            _TEST,
+        ),
+        manual="hashell-fencing",
+    ),
+}
+"""The topic that has the example for a fence agent. hashell(1) prints these, too."""
 TOPICS: Final = (
     Topic(
         name="services",
@@ -84,12 +156,14 @@ TOPICS: Final = (
     Topic(
         name="fencing",
         summary="Add a fencing device, test it, and fence a node.",
-        synonyms="stonith fence ipmi sbd watchdog split-brain unsafe",
+        synonyms="stonith fence ipmi sbd watchdog split-brain unsafe hypervisor",
         text="Fencing (STONITH) powers a lost node off before others take over, so that nothing runs twice. "
         "In the demo, `demo fencing on` adds a device.",
         steps=(
-            ("Add a device for each node (other kinds: ra list stonith, help cluster sbd)",
+            ("With IPMI, add a device for each node",
              "script run ipmi-fencing node=node2 ip=192.0.2.102 user=ha password=PASSWORD"),
+            ("For a hypervisor or another board (with neither: `help cluster sbd`), see",
+             *(f"help {one.name}" for one in DEVICE_TOPICS.values())),
             ("Test the devices; this powers nothing off", "cluster health --fencing"),
             ("Switch fencing on", "configure property stonith-enabled=true"),
             ("Fence a node, and see how that went", "node fence node2", "history fencings"),
@@ -97,6 +171,7 @@ TOPICS: Final = (
         ),
         manual="hashell-fencing",
     ),
+    *DEVICE_TOPICS.values(),
     Topic(
         name="quorum",
         summary="See which nodes may act when others are lost.",

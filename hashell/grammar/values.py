@@ -17,7 +17,7 @@ from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, OfNode, Past, S
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.resources import effective_agent, fencing_devices
-from hashelld.model.abilities import ASSUMED, Abilities, abilities_of, is_for_one_machine
+from hashelld.model.abilities import ASSUMED, abilities_of, is_for_one_machine
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.option import Option, OptionKind
@@ -54,11 +54,16 @@ _USUAL: Final = {
     "fstype": words("ext4", "xfs", "btrfs", "nfs", "gfs2", "ocfs2"),
 }
 OF_CLONES: Final = re.compile(r"clone-|promot|notify|globally-|ordered|interleave")
-FIRST_OF_DEVICES: Final = ("ip", "username", "password", "pcmk_host_list", "pcmk_host_map")
+_LOGIN: Final = ("ip", "username", "password")
+FIRST_OF_DEVICES: Final = (*_LOGIN, "pcmk_host_map", "pcmk_host_list")
+_FIRST_OF_BOARDS: Final = (*_LOGIN, "pcmk_host_list")
 USUAL_PARAMETERS: Final = ("cidr_netmask", "nic", "port", "config", "configfile")
 """Optional parameters that most users of an agent set."""
-SET_BY_CLUSTER: Final = frozenset({"action", "option", "plug", "port", "nodename"})
-"""Parameters of fencing agents that the cluster sets for every call."""
+SET_BY_CLUSTER: Final = {
+    **dict.fromkeys(("action", "option", "nodename"), "the cluster sets it"),
+    **dict.fromkeys(("plug", "port"), "the cluster sets it from pcmk_host_map"),
+}
+"""Parameters of fencing agents that the cluster sets for every call, with what the user is told of them."""
 _NODE_LISTS: Final = re.compile(r"(pcmk_host_list|hostlist|node_?list|nodes)\Z")
 _NODES: Final = re.compile(r"(node|nodename|node_name|hostname)\Z")
 _INTERFACES: Final = re.compile(r"(.*_)?(nic|interface|iface|ifname)\Z")
@@ -97,24 +102,43 @@ def agent_name(scope: Scope, resource: str) -> str:
     return str((found.agent if isinstance(found, Template) else effective_agent(cib, found)) or "")
 
 
+def is_fence_agent(agent: str) -> bool:
+    """Is this the full or short name of a fencing agent?"""
+    return agent.startswith(("stonith:", "fence_", "external/"))
+
+
+def is_board(agent: str, metadata: Metadata | None) -> bool:
+    """Does a device with this fencing agent usually switch one machine, so that it needs no plug?"""
+    abilities = ASSUMED if metadata is None else abilities_of(metadata)
+    return is_for_one_machine(agent.removeprefix("stonith:"), abilities, {})
+
+
 def parameters(scope: Scope, agent: str) -> list[Candidate]:
     """The parameters of an agent: first those that must be given; of a fencing device, first how to reach it."""
     metadata = scope.agents.metadata(agent) if agent else None
-    is_device = agent.startswith(("stonith:", "fence_", "external/"))
+    is_device, is_for_one = is_fence_agent(agent), is_board(agent, metadata)
     own = () if metadata is None else metadata.parameters
-    common = _of_devices(scope, agent, ASSUMED if metadata is None else abilities_of(metadata)) if is_device else []
+    common = _of_devices(scope, is_for_one=is_for_one) if is_device else []
     found = [*(_parameter(scope, one, is_device=is_device) for one in own), *common]
     needed = [one.name for one in own if one.required and not one.default]
-    first = [*FIRST_OF_DEVICES, *(name for name in needed if name not in SET_BY_CLUSTER)] if is_device else needed
+    usual = _FIRST_OF_BOARDS if is_for_one else FIRST_OF_DEVICES
+    first = [*usual, *(name for name in needed if name not in SET_BY_CLUSTER)] if is_device else needed
     ranks = {f"{name}=": first.index(name) - len(first) for name in first}
     ranks |= {f"{name}=": 1 for name in SET_BY_CLUSTER if is_device}
     return sorted(found, key=lambda one: ranks.get(one.text, 0))
 
 
-def _parameter(scope: Scope, parameter: Parameter, *, is_device: bool) -> Stem:
-    mark = f"default {parameter.default}" if parameter.default else "required" if parameter.required else ""
+def mark_of(parameter: Parameter, *, is_device: bool) -> str:
+    """Where the value of a parameter comes from: the cluster, a default, or the user. Empty if it needs none."""
     if is_device and parameter.name in SET_BY_CLUSTER:
-        mark = "the cluster sets it"
+        return SET_BY_CLUSTER[parameter.name]
+    if parameter.default:
+        return f"default {parameter.default}"
+    return "required" if parameter.required else ""
+
+
+def _parameter(scope: Scope, parameter: Parameter, *, is_device: bool) -> Stem:
+    mark = mark_of(parameter, is_device=is_device)
     about = ": ".join(part for part in (mark, parameter.shortdesc) if part)
     rest = partial(_parameter_values, scope, parameter)
     return Stem(f"{parameter.name}=", about, rest=rest, is_listed=not parameter.deprecated)
@@ -170,7 +194,7 @@ def _host_map(names: tuple[str, ...]) -> list[Candidate]:
     return [*found] or [Hint("NODE:OUTLET", "a node, and what the device calls it")]
 
 
-def _of_devices(scope: Scope, agent: str, abilities: Abilities) -> list[Stem]:
+def _of_devices(scope: Scope, *, is_for_one: bool) -> list[Stem]:
     """The parameters of every fencing device, which the cluster reads itself."""
     checks = words(
         "static-list:: the nodes of pcmk_host_list or pcmk_host_map",
@@ -180,12 +204,12 @@ def _of_devices(scope: Scope, agent: str, abilities: Abilities) -> list[Stem]:
     )
     actions = ("reboot", "off", "on", "monitor", "status", "list")
     verbs = words(*actions)
-    hosts = nodes if is_for_one_machine(agent.removeprefix("stonith:"), abilities, {}) else _node_list
+    hosts = nodes if is_for_one else _node_list
     return [
         Stem("pcmk_host_list=", "the nodes that the device can fence", rest=partial(hosts, scope)),
         Stem(
             "pcmk_host_map=",
-            "the nodes, each with its outlet: node1:1;node2:2",
+            "each node with its outlet or guest: node1:1;node2:2",
             rest=lambda: _host_map(tuple(one.text for one in nodes(scope))),
         ),
         pair("pcmk_host_check", "how the cluster finds out which nodes it can fence", checks),

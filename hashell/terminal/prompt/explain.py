@@ -11,6 +11,7 @@ from hashell.grammar.complete import choice_on_line, word_start
 from hashell.grammar.helptext import level_help
 from hashell.grammar.scope import Scope
 from hashell.grammar.statements import STATEMENTS
+from hashell.grammar.values import is_fence_agent, mark_of
 from hashell.grammar.words import Word, split
 from hashell.outcomes import Candidate
 from hashell.views.layout import Cell, columns, paragraph
@@ -66,12 +67,12 @@ def _parameter(line: str, words: list[Word], scope: Scope, theme: Theme) -> Iter
         metadata = scope.agents.metadata(word.text) if word.text[:1].isalpha() else None
         found = None if metadata is None else metadata.parameter(name)
         if found is not None:
-            yield theme.paint(f"{name} ({_facts(found)})", Style.HEADING)
+            yield theme.paint(f"{name} ({_facts(word.text, found)})", Style.HEADING)
             for text in (found.shortdesc, found.longdesc):
                 yield from paragraph(theme, clean(text), indent="  ") if text else ()
             return
 
 
-def _facts(parameter: Parameter) -> str:
-    facts = [parameter.type, *(["required"] if parameter.required else []), *(["unique"] if parameter.unique else [])]
-    return ", ".join([*facts, *([f"default {parameter.default}"] if parameter.default else [])])
+def _facts(agent: str, parameter: Parameter) -> str:
+    mark = mark_of(parameter, is_device=is_fence_agent(agent))
+    return ", ".join(filter(None, (parameter.type, mark, "unique" if parameter.unique else "")))

@@ -61,7 +61,7 @@ def ask_parameters(form: Form, session: Session, agent: Agent, sets: Sets, inher
             first.add(name)
             field = replace(field, is_required=inherited is None and not form.is_answered(FORCE))
         if is_device and name in values.SET_BY_CLUSTER:
-            field = replace(field, help=f"{field.help} Leave it empty: the cluster sets it for each call.")
+            field = replace(field, help=f"{field.help} Leave it empty: {values.SET_BY_CLUSTER[name]}.")
         fields[name] = replace(field, default=defaults.get(name, field.default))
     first.update(fields if len(fields) <= FEW else () if first & fields.keys() else list(fields)[: FEW // 2])
     answers: dict[str, str] = {}

@@ -27,7 +27,7 @@ group apps db
 location web-home web 50: node1
 property stonith-enabled=false
 """
-NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "node fence")
+NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "cluster run", "node fence")
 """These examples are only parsed."""
 each_topic = pytest.mark.parametrize("topic", TOPICS, ids=lambda topic: topic.name)
 
@@ -66,7 +66,7 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
             run_line(
                 shell.session,
                 line.replace("ocf:hashell:", "ocf:test:")
-                + " --force" * line.startswith(("script run", "resource param")),
+                + " --force" * line.startswith(("script run", "resource param", "configure primitive fence-")),
             )
 
 
@@ -74,6 +74,11 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
     ("words", "told"),
     [
         ("fencing", "script run ipmi-fencing"),
+        ("fencing", "help proxmox"),
+        ("Proxmox", "stonith:fence_pve"),
+        ("vCenter", "stonith:fence_vmware_rest"),
+        ("kvm", "stonith:fence_virsh"),
+        ("redfish", "stonith:fence_redfish"),
         ("STONITH", "cluster health --fencing"),
         ("split brain", "node fence node2"),
         ("rule", "rack eq b"),
