@@ -26,7 +26,6 @@ from tests.web.access.certificates import make_certificate
 
 ADDRESS = f"{NET}.210"
 PASSWORD = "PASSWORD"
-CA_FILE = "/usr/local/share/ca-certificates/fence.crt"
 Answer = tuple[int, object]
 """The status and the value of the body."""
 
@@ -71,13 +70,13 @@ class Api(ABC):
     def __enter__(self) -> Self:
         ca, ca_key = make_certificate(self.lab.folder, "test-ca", "ca")
         self.ca = Path(ca).read_text()
-        files = str(self.lab.folder / "api.pem"), str(self.lab.folder / "api.key")
-        command(*shlex.split(making(*files, "*.example.com")), "-CA", ca, "-CAkey", ca_key)
-        secured = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        secured.load_cert_chain(*files)
+        self._files = str(self.lab.folder / "api.pem"), str(self.lab.folder / "api.key")
+        command(*shlex.split(making(*self._files, "*.example.com")), "-CA", ca, "-CAkey", ca_key)
+        self._secured = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self._secured.load_cert_chain(*self._files)
         ip(self.lab.network.switch, f"address add {ADDRESS}/24 dev br0")
         with in_network(self.lab.network.switch):
-            self._server = _Server(self, secured)
+            self._server = _Server(self, self._secured)
         threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
         names = {self.host_name.format(at + 1) for at in range(len(self.lab.names))}
         self.append_on_nodes("/etc/hosts", f"{self.address} {' '.join(names)}\n")
@@ -93,6 +92,24 @@ class Api(ABC):
     def trust(self) -> None:
         """Let all nodes accept its identity."""
         self.append_on_nodes("/etc/ssl/certs/ca-certificates.crt", self.ca)
+
+    @contextmanager
+    def untrusted(self) -> Iterator[None]:
+        """The nodes do not know its identity for the time."""
+        self._secured.load_cert_chain(*make_certificate(self.lab.folder, "*.example.com", "impostor"))
+        try:
+            yield
+        finally:
+            self._secured.load_cert_chain(*self._files)
+
+    @contextmanager
+    def refusing(self) -> Iterator[None]:
+        """The nodes' password or key is wrong for the time."""
+        self.password = "changed"
+        try:
+            yield
+        finally:
+            self.password = PASSWORD
 
     @contextmanager
     def away(self) -> Iterator[None]:

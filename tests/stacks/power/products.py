@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Self
 from urllib.parse import parse_qsl
 
@@ -12,6 +14,7 @@ from tests.stacks.power.api import ADDRESS, Answer, Api, Request
 
 SESSION = "0123abcd"
 IDENTITY_FILE = "/root/.ssh/fence"
+AUTHORIZED = "/root/.ssh/authorized_keys"
 CURL = f"curl -sS --cacert /etc/libvirtd.crt --resolve libvirtd.example.com:443:{ADDRESS} https://libvirtd.example.com"
 
 
@@ -116,7 +119,7 @@ class Libvirt(Api):
         host.write("/usr/local/bin/virsh", f'#!/bin/sh\nexec {CURL}/"$1/$2"\n', 0o755)
         host.write("/root/.ssh/rc", f"{CURL}/login\n")
         host.run("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", IDENTITY_FILE).ok()
-        host.run("cp", f"{IDENTITY_FILE}.pub", "/root/.ssh/authorized_keys").ok()
+        self._authorize()
         for name in self.lab.names:
             self.lab[name].write(IDENTITY_FILE, host.path(IDENTITY_FILE).read_text(), 0o600)
         return self
@@ -124,6 +127,23 @@ class Libvirt(Api):
     def trust(self) -> None:
         key = self.lab.laptop.path("/etc/ssh/ssh_host_ecdsa_key.pub").read_text()
         self.append_on_nodes("/root/.ssh/known_hosts", f"{self.host_name} {key}")
+
+    @contextmanager
+    def untrusted(self) -> Iterator[None]:
+        for name in self.lab.names:
+            self.lab.run(name, "ssh-keygen", "-R", self.host_name).ok()
+        try:
+            yield
+        finally:
+            self.trust()
+
+    @contextmanager
+    def refusing(self) -> Iterator[None]:
+        self.lab.laptop.write(AUTHORIZED, "")
+        try:
+            yield
+        finally:
+            self._authorize()
 
     def answer(self, request: Request) -> Answer:
         match request.path:
@@ -139,6 +159,9 @@ class Libvirt(Api):
                 self.switch(plug, to_on=verb == "start")
                 return 200, f"Domain '{plug}' {verb}ed\n\n"
         return 200, f"error: failed to get domain '{request.path[-1]}'\n\n"
+
+    def _authorize(self) -> None:
+        self.lab.laptop.run("cp", f"{IDENTITY_FILE}.pub", AUTHORIZED).ok()
 
     def _state(self, plug: str) -> str:
         return "running" if self.is_on(plug) else "shut off"
