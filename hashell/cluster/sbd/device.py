@@ -13,8 +13,10 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, WATCHDOG_TIMEOUT, properties
+from hashelld.cib.renaming import with_names
 from hashelld.cib.setting import set_param, set_property, unset_property
-from hashelld.model.device import SBD_AGENT, disks_parameter, disks_text
+from hashelld.model.administration import Topology
+from hashelld.model.device import SBD_AGENT, WATCHDOG, disks_parameter, disks_text
 from hashelld.model.duration import parse_duration
 from hashelld.takeover import pills
 from hashelld.takeover.devices import Configured
@@ -76,7 +78,15 @@ def fencing_edits(cib: Cib, agent: str, disks: Sequence[str], timeouts: Timeouts
         after = apply(after, set_property(after, FENCING, "true"))
     if properties(after).watchdog_timeout_ms:
         after = apply(after, unset_property(after, WATCHDOG_TIMEOUT))
-    return difference(cib, after)
+    return difference(cib, _in_place_of_watchdog(after))
+
+
+def _in_place_of_watchdog(cib: Cib) -> Cib:
+    """sbd takes the watchdog over, so its device gets the levels that have named the watchdog."""
+    if cib.find(WATCHDOG) is not None:
+        return cib
+    device = pill_devices(cib)[0].id
+    return apply(cib, tuple(Put(with_names(one, WATCHDOG, device)) for one in cib.objects if isinstance(one, Topology)))
 
 
 def _with_timeouts(cib: Cib, timeouts: Timeouts) -> Cib:

@@ -186,3 +186,9 @@ def test_a_cluster_without_sbd_says_so_and_asks_no_machine():
     assert (said.data["is_used"], said.is_bad) == (False, False)
     shell.run("cluster health")
     assert not shell.programs.ran
+
+
+def test_the_new_device_takes_the_level_of_the_watchdog():
+    cib = cib_of("primitive a stonith:fence_x\nfencing_topology n1: a watchdog\nproperty stonith-watchdog-timeout=-1")
+    after = apply(cib, fencing_edits(cib, "fence_sbd", PATHS, Timeouts(watchdog=5, msgwait=10), ""))
+    assert "n1: a stonith-sbd" in format_cib(after)
