@@ -50,7 +50,7 @@ contradiction order-loop self-reference mixed-operators: Constraints or conditio
 ambiguous.
 bad-member cloned-address instance-in-set no-instance node-attribute not-ocf not-promotable remote-resource: A \
 resource cannot be used in this way.
-fencing-disabled no-device no-fencing-device no-nodes: Fencing cannot work as it is configured.
+fencing-disabled no-device no-fencing-device no-nodes watchdog-level: Fencing cannot work as it is configured.
 secret: A reference to a secret is not valid.
 too-deep too-large too-long large-pattern: A limit is exceeded.
 """

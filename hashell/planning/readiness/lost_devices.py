@@ -18,16 +18,7 @@ from hashelld.takeover.topology import has_watchdog_level
 
 
 _OF_HYPERVISORS: Final = (
-    *(
-        "fence_pve",
-        "fence_virsh",
-        "fence_virt",
-        "fence_xvm",
-        "fence_vbox",
-        "fence_xenapi",
-        "fence_ldom",
-        "fence_docker",
-    ),
+    *("fence_pve", "fence_virsh", "fence_virt", "fence_xvm", "fence_vbox", "fence_xenapi", "fence_ldom"),
     *("fence_vmware", "fence_vmware_rest", "fence_vmware_soap", "fence_rhevm", "fence_zvm", "fence_zvmip"),
     *("external/libvirt", "external/vcenter", "external/vmware", "external/xen0"),
 )

@@ -47,8 +47,7 @@ def examine(
     """The readiness of a cluster for the loss of each of its parts, or of those with these `names`.
 
     With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named, and
-    some notes are left out.
-    `more_lacks` count like those that the nodes tell themselves.
+    some notes are left out. `more_lacks` count like those that the nodes tell themselves.
     """
     if status.quorum == HIDDEN_QUORUM:
         raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be determined.")
