@@ -248,7 +248,7 @@ class Change:
         if lost := missing(self._before.places, places_of(session)):
             self.warnings.append(f"Meanwhile, {lost}.")
         elif not session.options.force and (
-            harm := interruptions(session, Intent(edits=self._ending()), self._before.failing)
+            harm := interruptions(session, Intent(edits=self._ending()), self._before.failing or ())
         ):
             raise Failed(f"at the end of the maintenance the cluster would {harm}")
         self._end_maintenance()

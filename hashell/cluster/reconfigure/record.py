@@ -19,8 +19,8 @@ class Before(msgspec.Struct, frozen=True, kw_only=True):
     voters: tuple[str, ...] = ()
     hears_arbiter: bool = False
     places: Placement = ()
-    failing: tuple[str, ...] = ()
-    """The resources that kept failing. They need not stay as they are."""
+    failing: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
+    """The resources that kept failing. They need not stay as they are. Older shells leave this out."""
     boots: dict[str, str] = {}
     """The boot id of each node."""
 
