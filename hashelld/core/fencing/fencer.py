@@ -49,7 +49,7 @@ from hashelld.core.fencing.watchdog import NO_DEVICE, WatchdogFencing
 from hashelld.core.settings import Settings
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.devices import Device, Level, levels_for, steps_of, why_none
+from hashelld.takeover.devices import Device, Level, Step, levels_for, steps_of, why_none
 from hashelld.wire.work import FENCING, FENCING_DELAY, WATCHDOG
 
 
@@ -434,8 +434,11 @@ class Fencer:
         Only "on" contradicts the report. Silence does not, or a device with a broken `status` could never fence.
         """
         request.stage = Stage.ACTING
-        if request.may_hang_at_power_on:  # There was no report, so only "off" counts.
-            return self._step_done(now, request) if event.rc == STATUS_OFF else self._try_again(now, request)
+        if request.may_hang_at_power_on:
+            if event.rc != STATUS_OFF:  # There was no report, so only "off" counts.
+                return self._try_again(now, request)
+            if request.device.can("on") and not request.device.is_fabric:  # The reboot may not have come so far.
+                request.steps += (Step(request.device, "on", is_afterwards=True),)
         if event.rc != STATUS_ON:
             return self._step_done(now, request)
         failed = self._device_failed(request, f"reported success, but {request.target} is still on")

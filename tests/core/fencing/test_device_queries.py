@@ -49,6 +49,7 @@ def test_a_reboot_that_times_out_counts_only_if_the_target_is_off(rig, status, i
     assert (rig.actions, rig.called[-1].timeout_ms) == (["reboot", "status"], limit_ms)
     rig.end(status)
     assert rig.results == [(True, "") if status == 2 else (False, "d1: timed out after 1min")]
+    assert rig.actions[2:] == (["on"] if status == 2 else [])
 
 
 @pytest.mark.parametrize("rc", [1, None, 3])
