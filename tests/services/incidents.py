@@ -23,6 +23,8 @@ class Incident(NamedTuple):
     """The hosts that lose their power in the end."""
     second: str = ""
     """The cause of an independent fault."""
+    further: str = ""
+    """A finding that has to be there, but not in the first five lines."""
 
 
 INSTALL = """\
@@ -150,7 +152,8 @@ INCIDENTS = {
         "node fence node1 --confirm",
         typed=WRONG_PASSWORD + "configure fencing_topology node1: ipmi1",
         lost=("node1",),
-        second="(DOWN|FAILED) +ipmi1",
+        second=LOGIN_TOLD,
+        further="(DOWN|FAILED) +ipmi1",
     ),
     "two-power-cuts": Incident(
         SHOP, "no quorum.*node1 and node2", "cluster start node1 node2", lost=("node1", "node2")

@@ -49,6 +49,8 @@ def is_told(incident: Incident, screen: str) -> bool:
     first = " ".join(" ".join(top.splitlines()[:5]).split())
     faults = re.findall(r"(?m)^(?!EARLIER|STANDBY|MOVED|AWAY)[A-Z]{3}", top)
     is_once = len(faults) == (2 if incident.second else 1) and re.search(incident.second, first)
+    if not re.search(incident.further, top):
+        return False
     return bool(is_once and re.search(incident.cause, first) and re.search(incident.step, first))
 
 
