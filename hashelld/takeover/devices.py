@@ -98,6 +98,11 @@ class Device(msgspec.Struct, frozen=True, kw_only=True):
         return can_do(self.abilities, self.parameters, operation)
 
     @property
+    def restores_power(self) -> bool:
+        """Does it switch its target on again in a reboot? A fabric device must not give the access back."""
+        return not self.is_fabric and self.can("on")
+
+    @property
     def is_pill(self) -> bool:
         """Does it only write a poison pill, which the target has to read?"""
         return bool(disks_parameter(self.agent.type, self.parameters))
@@ -132,7 +137,7 @@ def steps_of(level: Level, operation: str) -> tuple[Step, ...]:
     if len(level) == 1 and level[0].can("reboot"):
         return (Step(level[0], "reboot"),)
     off = tuple(Step(device, "off") for device in level)
-    restoring = (device for device in level if not device.is_fabric and device.can("on"))
+    restoring = (device for device in level if device.restores_power)
     return (*off, *(Step(device, "on", is_afterwards=True) for device in restoring))
 
 

@@ -437,7 +437,7 @@ class Fencer:
         if request.may_hang_at_power_on:
             if event.rc != STATUS_OFF:  # There was no report, so only "off" counts.
                 return self._try_again(now, request)
-            if request.device.can("on") and not request.device.is_fabric:  # The reboot may not have come so far.
+            if request.device.restores_power:  # The reboot may not have come so far.
                 request.steps += (Step(request.device, "on", is_afterwards=True),)
         if event.rc != STATUS_ON:
             return self._step_done(now, request)
@@ -464,9 +464,8 @@ class Fencer:
         if self._watchdog_fencing is not None:
             self._watchdog_fencing.follow(now, request)
         delegate = None if self._delegates is None else self._delegates.next_for(request)
-        if delegate is None or (
-            request.path is not None and request.moves_on(now)
-        ):  # After a path, the node is fenced.
+        is_silent_path = request.path is not None and request.moves_on(now)  # Then the node itself is fenced next.
+        if delegate is None or is_silent_path:
             return self._stop(now, request, request.told_failures)
         request.delegate, request.level = delegate, 0
         return self._enter(now, request)
