@@ -113,7 +113,7 @@ TOPICS: Final = (
         synonyms="ip vip floating-ip floating-address ip-address",
         text="A floating address is a resource. It is on one node at a time, and clients use it to reach the service.",
         steps=(
-            ("Add the address", "script run virtual-ip id=web-ip ip=192.0.2.10 netmask=24"),
+            ("Add the address", "script run virtual-ip id=web-ip ip=192.0.2.10"),
             ("Keep it on the node of the service", "configure colocation ip-with-web inf: web-ip web"),
             ("Change it", "resource param web-ip set ip 192.0.2.11"),
             ("To change the addresses of the nodes themselves, see", "help cluster reconfigure"),

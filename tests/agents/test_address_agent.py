@@ -333,6 +333,12 @@ def test_a_start_says_that_ipv6_is_disabled(cable: Cable, given: str):
     assert cable.call("stop", given) == (0, "")
 
 
+def test_a_start_says_that_only_the_route_is_missing(cable: Cable):
+    ip(cable.host, "route delete 10.9.0.0/24")
+    code, said = cable.call("start", "ip=10.9.0.9")
+    assert (code, "eth0 is in the network of 10.9.0.9, but has no route to it" in said) == (1, True)
+
+
 def test_a_start_says_that_the_mtu_is_too_small_for_ipv6(cable: Cable):
     ip(cable.host, "link set eth0 mtu 1000")
     code, said = cable.call("start", "ip=fd09::9 nic=eth0 cidr_netmask=64")
@@ -391,6 +397,8 @@ def test_an_interface_that_is_down_is_set_up_only_if_the_link_is_not_watched(cab
         ("ip=10.9.0.256", 6, "is not an IPv4 or IPv6 address"),
         ("ip=10.9.0.9 nic=eth7", 5, "no interface eth7"),
         ("ip=10.6.0.9", 1, "give nic and cidr_netmask"),
+        ("ip=10.9.0.9 cidr_netmask=22", 1, "cidr_netmask=22 does not fit 10.9.0.0/24 on eth0: remove cidr_netmask"),
+        ("ip=fd09::9 cidr_netmask=24", 1, "cidr_netmask=24 does not fit fd09::/64 on eth0"),
         ("ip=10.9.0.9 iflabel=twelve-chars", 5, "longer than 15"),
         ("ip=10.9.0.9 CRM_meta_clone_max=2", 6, "several nodes"),
     ],

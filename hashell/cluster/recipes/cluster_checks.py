@@ -48,10 +48,10 @@ def nodes(cluster: Cluster, least: str) -> None:
         raise Unmet(f"the cluster has {counted(len(cluster.nodes), 'node')}, not {least} or more")
 
 
-def address(cluster: Cluster, ip: str, bits: str) -> None:
-    """It is an address with the length of a netmask, and no resource has it."""
+def address(cluster: Cluster, ip: str, bits: str = "") -> None:
+    """It is an address that no resource has. `bits` is the length of a netmask, or empty."""
     wanted = address_of(ip)
-    if bits not in map(str, range(1, wanted.max_prefixlen + 1)):
+    if bits and bits not in map(str, range(1, wanted.max_prefixlen + 1)):
         raise Unmet(f"'{bits}' is not the length of a netmask, from 1 to {wanted.max_prefixlen}")
     for name, value in given(cluster.before, "ip", "ipv6addr"):
         other = None

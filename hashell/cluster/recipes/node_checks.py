@@ -105,7 +105,7 @@ def interfaces_of(facts: Facts) -> list[IPv4Interface | IPv6Interface]:
     return [ip_interface(one[1]) for one in found if one]
 
 
-def address(facts: Facts, ip: str, bits: str) -> None:
+def address(facts: Facts, ip: str, bits: str = "") -> None:
     """The node does not have the address, but one in its network: the agent finds the interface by that."""
     wanted, own = address_of(ip), interfaces_of(facts)
     if any(one.ip == wanted for one in own):
@@ -113,7 +113,7 @@ def address(facts: Facts, ip: str, bits: str) -> None:
     around = [one.network for one in own if wanted in one.network]
     if not around:
         raise Unmet(f"no interface is in the network of {ip}")
-    if all(network.prefixlen > int(bits) for network in around):
+    if bits and all(network.prefixlen > int(bits) for network in around):
         raise Unmet(f"the network of {ip} is {around[0]}, which is smaller than /{bits}")
 
 

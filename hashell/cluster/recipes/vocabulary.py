@@ -46,11 +46,12 @@ TERMS: Final = {
     ),
     "nodes": Term("COUNT", "the cluster has at least {0} nodes", "add nodes first", in_cluster=cluster_checks.nodes),
     "address": Term(
-        "IP BITS",
-        "{0}/{1} is in a network of every node, and no resource or node has it",
-        "choose a free address in a network of all nodes, with the netmask of that network",
+        "IP [BITS]",
+        lambda words: f"{'/'.join(filter(None, words))} is in a network of every node, and no resource or node has it",
+        "choose a free address in a network of all nodes, and give no netmask but that network's",
         in_cluster=cluster_checks.address,
         on_node=node_checks.address,
+        takes=lambda words: len(words) in (1, 2),
     ),
     "agent": Term("AGENT", "the agent {0} is installed", "install it on every node", on_node=node_checks.agent),
     "program": Term(

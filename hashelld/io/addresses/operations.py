@@ -10,7 +10,7 @@ import errno
 import socket
 from collections.abc import Collection, Generator, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Address, IPv4Network, ip_network
 from pathlib import Path
 from typing import Final
 
@@ -349,6 +349,12 @@ def _why_unrouted(wanted: Floating, named: Link | None) -> str:
         return flaw
     if wanted.protocol is not None and routed_networks(wanted.identity):
         return f"no route with proto={protocol_name(wanted.protocol)} leads to the network of {ip}"
+    if smaller := routed_networks(msgspec.structs.replace(wanted.identity, prefix=None)):
+        network = f"{ip_network((ip, smaller[0].prefix), strict=False)} on {smaller[0].link.name}"
+        return f"cidr_netmask={wanted.identity.prefix} does not fit {network}: remove cidr_netmask"
+    for _, link in own_networks(wanted.identity):
+        if link.is_up:
+            return f"{link.name} is in the network of {ip}, but has no route to it: give nic and cidr_netmask"
     where = f"{named.name} is not" if named else "no interface of this node is up and"
     return f"{where} in the network of {ip}: set it up, or give nic and cidr_netmask"
 

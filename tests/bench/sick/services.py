@@ -148,7 +148,7 @@ def _recipe_for_paf() -> str:
     values |= {"ip": FLOATING, "bindir": PROGRAMS, "datadir": DATA, "confdir": CONFIG}
     values |= {"cluster.defaults": "", "cluster.address-agent": "ocf:heartbeat:IPaddr2"}
     lines = "".join(line for line in recipe.splitlines(keepends=True) if not line.startswith(("#", "{if primary}")))
-    return re.sub(r"\{(.+?)\}", lambda place: values[place[1]], lines) + DEFAULTS
+    return re.sub(r"\{(.+?)\}", lambda place: values[place[1]], lines.replace("{if netmask} ", "")) + DEFAULTS
 
 
 PSQL = f"{PROGRAMS}/psql -XqAt --username=root --dbname=postgres"

@@ -56,6 +56,13 @@ def test_every_resource_has_the_shared_defaults(name: str) -> None:
             assert {key: item.meta.get(key) for key in META} == wanted, item.id
 
 
+@pytest.mark.parametrize("name", [name for name, recipe in RECIPES.items() if "cidr_netmask" in recipe.text])
+def test_an_address_has_a_netmask_only_if_the_user_gives_one(name: str) -> None:
+    recipe = RECIPES[name]
+    assert "cidr_netmask" not in recipe.statements(recipe.values(given(recipe), ("n1", "n2")))
+    assert " cidr_netmask=27 " in recipe.statements(recipe.values(given(recipe) | {"netmask": "27"}, ("n1", "n2")))
+
+
 @pytest.mark.parametrize("preset", [["resource-stickiness"], list(META)])
 def test_rsc_defaults_come_first(preset: list[str]) -> None:
     shell = Shell()

@@ -74,6 +74,9 @@ def test_nodes_are_counted(nodes: Nodes) -> None:
     [
         ("10.0.0.9 24", ""),
         ("10.0.0.9 32", ""),
+        ("10.0.0.9", ""),
+        ("10.0.0.9 ''", ""),
+        ("10.0.1.9", "on node1: no interface is in the network of 10.0.1.9"),
         ("10.0.0.8 24", "taken has the address 10.0.0.8 already"),
         ("10.0.0.1 24", "on node1: an interface has the address 10.0.0.1 already"),
         ("10.0.1.9 24", "on node1: no interface is in the network of 10.0.1.9"),
