@@ -8,7 +8,7 @@ from typing import Final
 from hashell.migration.account import Account
 from hashell.migration.corosync_quorum import read_quorum
 from hashell.migration.corosync_syntax import Section, parse
-from hashell.migration.membership import Membership, Peer, keep_port, keep_token
+from hashell.migration.membership import Membership, Peer, keep_pause, keep_port
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
 from hashelld.config.limits import LINKS_MAX
 from hashelld.model.address import is_address
@@ -19,7 +19,7 @@ CIB: Final = (
     " hashell configure load replace cib.xml"
 )
 _RINGS: Final = tuple(f"ring{ring}_addr" for ring in range(8))
-_TOKEN_MS, _TOKEN_COEFFICIENT_MS = 3_000, 650
+_TOKEN_MS, _TOKEN_COEFFICIENT_MS, _CONSENSUS_FACTOR = 3_000, 650, 1.2
 """The defaults of corosync 3."""
 _ALL_LINKS: Final = "all links are used at the same time"
 _TRANSPORT: Final = (
@@ -121,19 +121,15 @@ def _peer(
 
 
 def _token(totem: Section, membership: Membership, nodes: int, account: Account) -> None:
-    token, coefficient = totem.number("token"), totem.number("token_coefficient")
-    if token:
-        totem.take("token")
-    more_ms = max(0, nodes - 2) * (_TOKEN_COEFFICIENT_MS if coefficient is None else coefficient)
-    keep_token(membership, token or None, _TOKEN_MS, totem.at("token"), account, more_ms)
-    if not more_ms:
+    """A node that answers after the token is lost, but before consensus has run out, stays a member."""
+    token_ms = totem.take_number("token") or _TOKEN_MS
+    if nodes > 2:
+        coefficient_ms = totem.take_number("token_coefficient")
+        token_ms += (nodes - 2) * (_TOKEN_COEFFICIENT_MS if coefficient_ms is None else coefficient_ms)
+    else:
         totem.ignore("it adds nothing to token in this cluster", "token_coefficient")
-        return
-    text = (
-        f"token_coefficient: for {nodes} nodes, corosync waited {more_ms} ms longer than token; deadtime does not grow"
-    )
-    account.notice(totem.at("token_coefficient"), text, warns=False)
-    totem.notice("token_coefficient", text, warns=False)
+    consensus_ms = totem.take_number("consensus") or round(_CONSENSUS_FACTOR * token_ms)
+    keep_pause(membership, token_ms + consensus_ms, "token and consensus", totem.at("token"), account)
 
 
 def _links(totem: Section, membership: Membership, account: Account) -> None:

@@ -49,6 +49,10 @@ class Section(msgspec.Struct):
         """A whole number; None if it is missing, or something else."""
         return int(self.get(key)) if is_number(self.get(key)) else None
 
+    def take_number(self, key: str) -> int | None:
+        """A whole number that is carried over."""
+        return None if self.number(key) is None else int(self.take(key))
+
     def ignore(self, reason: str, *keys: str) -> None:
         """Those of these values and sections that exist have no effect."""
         for key in keys:

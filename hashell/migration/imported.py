@@ -7,16 +7,19 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in
-from hashell.migration.account import Account, Line
+from hashell.migration.account import Account, Fate, Line
 from hashell.migration.notices import Remark
 from hashell.migration.result_checks import DOES_NOT_RUN, check_result
+from hashell.migration.timers import timers_line
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError
 from hashelld.model.address import is_address
+from hashelld.model.wording import shortened
 
 
 _URGENT: Final = (DOES_NOT_RUN, "UNSAFE", "never run both", "can never move", "is a guess", "is left out")
 """Notices with these words come first, in this order."""
+_NAMED_MAX: Final = 6
 
 
 class Imported(msgspec.Struct, frozen=True, kw_only=True):
@@ -45,6 +48,20 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
         """The notices that need a decision."""
         others = set(map(str, self.remarks))
         return tuple(one for one in self.notices if one not in others)
+
+    @property
+    def brief(self) -> tuple[str, ...]:
+        """What stands for the rest of the account: a line on the timers, and one that says where to read it all."""
+        return timers_line(self.toml), self.pointer("--dry-run")
+
+    def pointer(self, dry_run: str) -> str:
+        """The line that refers to this dry run. It names the statements with remarks, then those without effect."""
+        places = {remark.where for remark in self.remarks}
+        lines = [line for line in self.lines if line.reason and not line.is_inherited]
+        words = [line.word for line in lines if line.fate is Fate.NOTICE and f"{line.file}:{line.line}" in places]
+        words += [line.word for line in lines if line.fate is Fate.NO_EFFECT]
+        topics = shortened(dict.fromkeys(("timers", *words)), _NAMED_MAX)
+        return f"What needs no decision ({topics}) is explained by {dry_run}."
 
 
 def imported(toml: str, configuration: str, account: Account) -> Imported:

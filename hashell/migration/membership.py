@@ -11,14 +11,11 @@ import msgspec
 from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, config_text
 from hashell.migration.account import Account, Entry
 from hashell.migration.notices import Gaps
+from hashell.migration.timers import tolerating
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
 from hashelld.model.number import is_number
 
-
-_INITDEAD_MS: Final = 10_000
-_DEADTIME_FACTOR: Final = 6
-"""By default, deadtime is six times keepalive and twice warntime."""
 
 PINGS: Final = (
     "becomes a ping node: a node that has lost the others and cannot reach it does not take over. As long as the nodes"
@@ -56,7 +53,8 @@ class Membership(msgspec.Struct, kw_only=True):
     cluster: str = "hashell"
     peers: list[Peer] = []
     port: int = DEFAULT_PORT
-    deadtime_ms: int | None = None
+    pause_ms: int = 0
+    """The old cluster gave a node up after so long a silence."""
     watchdog: dict[str, object] = {}
     """The table of that name."""
     two_node: bool = False
@@ -70,20 +68,11 @@ class Membership(msgspec.Struct, kw_only=True):
     disk: Disk | None = None
 
 
-def keep_token(
-    membership: Membership, token_ms: int | None, default_ms: int, where: str, account: Account, more_ms: int = 0
-) -> None:
-    """The token becomes deadtime. hashelld's own default would fence a node for a pause that was harmless.
-
-    The old cluster waited `more_ms` longer than its token.
-    """
-    membership.deadtime_ms = token_ms or default_ms
-    whose = "as before" if token_ms else "the default of the old cluster, as the file has no token"
-    if more_ms:
-        sooner = f"sooner than the {membership.deadtime_ms + more_ms} ms that corosync waited"
-        whose = sooner if token_ms else f"the default of token, and {sooner}"
-    text = f"token: a node counts as lost after {membership.deadtime_ms} ms (deadtime), {whose}"
-    account.notice(where, f"{text}; on a good network, hashelld's own 600 ms are enough", warns=False)
+def keep_pause(membership: Membership, pause_ms: int, words: str, where: str, account: Account) -> None:
+    """Keep the pause that the old cluster tolerated. It follows from the settings `words`, or from their defaults."""
+    membership.pause_ms = pause_ms
+    text = f"{words}: the old cluster waited up to {pause_ms} ms for a silent node, and deadtime allows for that"
+    account.notice(where, text, warns=False)
 
 
 def keep_port(membership: Membership, port: int, word: str, where: str, account: Account) -> None:
@@ -191,24 +180,12 @@ def toml_of(membership: Membership, own: str) -> str:
         folder=Path(DEFAULT_DIR),
         own=own,
         settings={
-            "cluster": _timers(membership.deadtime_ms),
+            "cluster": tolerating(membership.pause_ms).settings,
             "quorum": _quorum(membership),
             "watchdog": membership.watchdog,
         },
         imported_from=membership.source,
     )
-
-
-def _timers(deadtime_ms: int | None) -> dict[str, str]:
-    if deadtime_ms is None:
-        return {}
-    spans = {
-        "keepalive": deadtime_ms // _DEADTIME_FACTOR,
-        "warntime": deadtime_ms // 2,
-        "deadtime": deadtime_ms,
-        **({"initdead": 2 * deadtime_ms} if 2 * deadtime_ms > _INITDEAD_MS else {}),
-    }
-    return {name: format_duration(span) for name, span in spans.items()}
 
 
 def _quorum(membership: Membership) -> dict[str, object]:

@@ -10,7 +10,7 @@ NEW_KEY: Final = "all messages are encrypted with a new key"
 UNICAST: Final = "hashelld uses unicast on all links at once"
 TUNING: Final = "this tunes corosync's own protocol"
 TOTEM_TUNING: Final = (
-    *("consensus", "join", "send_join", "hold", "merge", "downcheck", "fail_recv_const", "seqno_unchanged_const"),
+    *("join", "send_join", "hold", "merge", "downcheck", "fail_recv_const", "seqno_unchanged_const"),
     *("token_retransmit", "token_retransmits_before_loss_const", "token_warning", "max_messages", "window_size"),
     *("heartbeat_failures_allowed", "max_network_delay", "miss_count_const", "vsftype", "threads"),
     "cancel_token_hold_on_retransmit",

@@ -10,9 +10,8 @@ from hashell.cluster.sbd.settings import NO_WATCHDOG, WATCHDOG, Settings, settin
 from hashell.files import read_file
 from hashell.migration.account import Account
 from hashell.migration.membership import Membership
+from hashell.migration.timers import tolerating
 from hashelld.config.sbd_file import SBD_FILES
-from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
-from hashelld.model.duration import parse_duration
 from hashelld.model.text import LINES
 from hashelld.model.wording import listed
 
@@ -30,7 +29,7 @@ def keep_sbd(membership: Membership, settings: Settings) -> Iterator[str]:
         )
         yield f"sbd no longer asks Pacemaker: a node that loses {lost} resets itself, even if it has quorum"
     elif settings.watchdog != NO_WATCHDOG:
-        deadtime_ms = membership.deadtime_ms or parse_duration(TIMER_SETS[DEFAULT_TIMERS].deadtime) or 0
+        deadtime_ms = tolerating(membership.pause_ms).deadtime_ms
         seconds = -(-max(settings.watchdog_timeout_ms, 2 * deadtime_ms) // 1000)
         device = None if settings.watchdog == WATCHDOG else settings.watchdog
         membership.watchdog = {"mode": "device", "device": device, "timeout": f"{seconds}s"}

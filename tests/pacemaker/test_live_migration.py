@@ -13,6 +13,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from hashell.cluster.config_files import timer_set_in
 from tests.labs.hosts.client import Probe
 from tests.labs.hosts.netns import FLOATING, NET
 from tests.labs.loopback import Ran
@@ -133,8 +134,11 @@ def test_to_hashelld_and_on_after_a_failure(lab: PacemakerLab):
         lab.run("node2", "sh", "-ec", f"rm {OUT_OF_ORDER}; systemctl daemon-reload").ok()
         ran = move(lab, "import")
         assert ran.code == 0, ran.out
-        assert "Without effect here:" in ran.out
-        assert "token: a node counts as lost after" in ran.out
+        assert "Without effect here:" not in ran.out
+        assert "hashell cluster import /etc/corosync/corosync.conf --dry-run" in ran.out
+        assert "hashell cluster reconfigure --timers standard" in ran.out
+        toml = lab.run("node2", "cat", "/etc/hashell/hashelld.toml").ok().out
+        assert timer_set_in(toml).pause_ms == 2_200 * lab.setup.deadtime_s, "token and consensus"
         assert answer(lab, "version")["data"]["cluster"] == "hashelld"
         assert web_server(lab) == before
     assert guard.seen == [(True, False), (False, False), (False, True)]

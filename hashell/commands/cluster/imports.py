@@ -24,10 +24,11 @@ from hashell.grammar.scope import Scope
 from hashell.migration.account import without_effect
 from hashell.migration.imported import Imported
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
+from hashell.migration.timers import timers_line
 from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
-from hashell.views.layout import one_line, pad, width_of, wrap
+from hashell.views.layout import one_line, pad, width_of
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.address import is_address
@@ -118,7 +119,8 @@ def cluster_import(
     )
     made = convert(kind, order)
     if made.errors:
-        raise Refused("\n".join((*made.errors, *made.notices)))
+        notices = made.notices if dry_run or session.options.json else ()
+        raise Refused("\n".join((*made.errors, *notices)))
     if dry_run:
         why = _why_refused(session, made, FilePath(dir_ or config_files.DEFAULT_DIR), is_partial=partial)
         return _shown(made if session.options.asks_for_secrets else _masked(made), kind, why)
@@ -151,7 +153,8 @@ def _why_refused(session: Session, made: Imported, out: FilePath, *, is_partial:
 def _shown(made: Imported, kind: str, why_refused: str) -> Listing:
     """The account as comments, what matters most first, and then the files."""
     stops = (f"Without --dry-run, this ends with an error: {why_refused}",) if why_refused else ()
-    comments = (*map(one_line, (*_losses(made), *stops, *made.warnings)), *_remarks(made), *without_effect(made.lines))
+    urgent = map(one_line, (*_losses(made), *stops, *made.warnings))
+    comments = (*urgent, timers_line(made.toml), *_remarks(made), *without_effect(made.lines))
     text = "".join(f"# {comment}\n" for comment in comments) + f"# {config_files.CONFIG_NAME}\n{made.toml}"
     text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
     return Listing(text=text, language="text", data=_account(made), exit_code=int(bool(why_refused)))
@@ -161,8 +164,8 @@ def _losses(made: Imported) -> tuple[str, ...]:
     return tuple(f"LOST: {loss}" for loss in made.losses)
 
 
-def _remarks(made: Imported, width: int | None = None) -> Iterator[str]:
-    """The notices that need no decision, as a table by file. Without a `width`, each is one line."""
+def _remarks(made: Imported) -> Iterator[str]:
+    """The notices that need no decision, as a table by file."""
     if not made.remarks:
         return
     yield "For your information:"
@@ -170,8 +173,7 @@ def _remarks(made: Imported, width: int | None = None) -> Iterator[str]:
     rows = [(f"  {one_line(one.where)}  ", one_line(one.text)) for one in by_file]
     left = max(width_of(where) for where, _text in rows)
     for where, text in rows:
-        first, *more = [text] if width is None else wrap(text, max(width - left, width // 2))
-        yield from (pad(where, left) + first, *(" " * left + part for part in more))
+        yield pad(where, left) + text
 
 
 def _account(made: Imported) -> dict[str, object]:
@@ -195,11 +197,8 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     if made.stopped:
         text += "\n\nSolve this before you start with step 1:" + "".join(f"\n  {one}" for one in made.stopped)
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
-    if session.options.json:  # Programs find every notice among the warnings.
-        made = msgspec.structs.replace(made, remarks=())
-    warnings = (*_losses(made), *made.warnings)
-    notes = (*_remarks(made, session.options.width if session.is_interactive else None), *without_effect(made.lines))
-    return Message(text=text, data=data | _account(made), warnings=warnings, notes=notes)
+    notices = made.notices if session.options.json else made.warnings  # Programs find every notice among the warnings.
+    return Message(text=text, data=data | _account(made), warnings=(*_losses(made), *notices), notes=made.brief)
 
 
 def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:
@@ -213,7 +212,8 @@ def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> It
         yield f"On {listed(others)}, join with the token that {token} prints here", "hashell cluster join TOKEN"
     by_hand = (f"hashelld run --config {shlex.quote(str(out / config_files.CONFIG_NAME))}",)
     service = ("hashell cluster enable", "hashell cluster start")
-    yield "On every node, start hashelld", *(service if is_usual else by_hand)
+    port = config_files.port_in(toml)
+    yield f"On every node, open port {port} for UDP and TCP, and start hashelld", *(service if is_usual else by_hand)
     if crm is not None:
         yield "Here, load the resources", f"hashell configure load update {shlex.quote(str(crm))}", "hashell status"
     if is_usual and has_mode(toml):

@@ -9,7 +9,7 @@ from hashell.migration.account import Account
 from hashell.migration.cman.fencing import fencing_of
 from hashell.migration.cman.quorum_disk import read_disk
 from hashell.migration.cman.services import services_of
-from hashell.migration.membership import Membership, Peer, keep_port, keep_token, settle_votes
+from hashell.migration.membership import Membership, Peer, keep_pause, keep_port, settle_votes
 from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
 from hashell.migration.tags import Tag, read_tags
@@ -90,12 +90,20 @@ def _peers(nodes: list[Tag], given: Mapping[str, tuple[str, ...]], account: Acco
 
 
 def _timing(top: Tag, membership: Membership, account: Account) -> None:
-    totem = next((totem for totem in top.all("totem") if totem.get("token")), top)
-    token_ms = totem.take_number("token")
-    keep_token(membership, token_ms, _TOKEN_MS, totem.entry.where if token_ms else membership.source, account)
+    totem = next((totem for totem in top.all("totem") if totem.get("token") or totem.get("consensus")), top)
+    token_ms = totem.take_number("token") or _TOKEN_MS
+    consensus_ms = totem.take_number("consensus") or _usual_consensus_ms(token_ms, len(membership.peers))
+    keep_pause(membership, token_ms + consensus_ms, "token and consensus", totem.entry.where, account)
     for cman in top.all("cman")[:1]:
         if port := cman.take_number("port"):
             keep_port(membership, port, "port", cman.attributes["port"].entry.where, account)
+
+
+def _usual_consensus_ms(token_ms: int, nodes: int) -> int:
+    """What cman tells corosync if the file has no consensus."""
+    if nodes > 2:
+        return token_ms + 2_000
+    return min(max(token_ms // 5, 200), 2_000)
 
 
 def _quorum(top: Tag, nodes: list[Tag], membership: Membership, account: Account) -> None:

@@ -21,7 +21,6 @@ from hashelld.wire.log import HIGHEST, LOWEST
 
 TOKEN_MS_MIN: Final = 1_000
 _DEADTIME_MS: Final = parse_duration(TIMER_SETS[DEFAULT_TIMERS].deadtime)
-_DERIVED: Final = "corosync derives it from token"
 _SBD: Final = "install sbd on the nodes instead (see sbd(8)), and set stonith-watchdog-timeout"
 _KNOWN: Final = {
     **HASHELLD_ALONE,
@@ -29,6 +28,7 @@ _KNOWN: Final = {
     **dict.fromkeys(("nodes.name", "nodes.addresses", "nodes.votes", "nodes.arbiter", "nodes.remote"), ""),
     **dict.fromkeys(("quorum.two_node", "quorum.wait_for_all", "quorum.auto_tie_breaker"), ""),
     **dict.fromkeys(("quorum.last_man_standing", "quorum.last_man_standing_window"), ""),
+    **dict.fromkeys(("cluster.keepalive", "cluster.warntime"), "corosync derives it from token"),
     "cluster.key": "corosync has a key of its own: authkey",
     "cluster.initdead": "corosync waits for other nodes only with wait_for_all",
     "nodes.port": "corosync uses the port of [cluster] on all nodes",
@@ -42,13 +42,6 @@ _KNOWN: Final = {
 def corosync_conf(origin: Origin, ids: Mapping[NodeId, int], messages: Messages) -> str:
     """The text of corosync.conf. `ids` are the nodes' numbers."""
     known = _KNOWN | ({"watchdog": FOR_PACEMAKER} if origin.config.uses_sbd else {})
-    proportions = {
-        "cluster.keepalive": origin.config.keepalive_ms * 6,
-        "cluster.warntime": origin.config.warntime_ms * 2,
-    }
-    for key, usual_ms in proportions.items():
-        is_usual = abs(usual_ms - origin.config.deadtime_ms) <= _ROUNDED_MS
-        known[key] = "" if is_usual else _DERIVED
     origin.file.name_others(known, messages)
     sections = (
         _section("totem", (*_totem(origin, messages), *_ports(origin))),
@@ -57,10 +50,6 @@ def corosync_conf(origin: Origin, ids: Mapping[NodeId, int], messages: Messages)
         _section("logging", ("to_syslog: yes",)),
     )
     return "\n".join(("# Exported from hashelld.toml.", *(line for lines in sections for line in lines), ""))
-
-
-_ROUNDED_MS: Final = 6
-"""The import divides deadtime into whole milliseconds."""
 
 
 def numbers_of(origin: Origin) -> dict[NodeId, int]:

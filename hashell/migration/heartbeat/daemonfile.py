@@ -44,12 +44,6 @@ def addresses_of(ha: HaCf, known: Mapping[str, str], account: Account) -> dict[s
 def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], account: Account) -> str:
     """The content of hashelld.toml for `host`. On other nodes, only the name in [node] differs."""
     _tell_changes(ha, addresses, account)
-    timers = {
-        "keepalive": format_duration(ha.timers.keepalive_ms),
-        "warntime": format_duration(ha.timers.warntime_ms),
-        "deadtime": format_duration(ha.timers.deadtime_ms),
-        "initdead": format_duration(ha.timers.initdead_ms),
-    }
     return config_text(
         cluster=ha.cluster,
         members=tuple(Member(node, links) for node, links in addresses.items()),
@@ -57,7 +51,7 @@ def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]]
         folder=Path(DEFAULT_DIR),
         own=host,
         settings={
-            "cluster": timers,
+            "cluster": ha.timers.settings,
             "quorum": {"ping": _pings(ha, addresses, account)},
             "watchdog": _watchdog(ha),
             "log": {"file": ha.log_file or None},

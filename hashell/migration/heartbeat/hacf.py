@@ -23,7 +23,8 @@ from hashell.migration.heartbeat.directives import (
     WITHOUT_EFFECT,
 )
 from hashell.migration.heartbeat.lexer import HA_CF, Statement, parse_boolean, parse_time, statements_of
-from hashell.migration.heartbeat.timers import Timers, timers_of
+from hashell.migration.heartbeat.timers import timers_of
+from hashell.migration.timers import Timers
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.address import is_address, without_domain
 from hashelld.model.ids import is_node_name

@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-import msgspec
-
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashell.migration.notices import Messages
+from hashell.migration.timers import Timers, deadtime_for
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import listed
 
@@ -21,26 +20,10 @@ DEADTIME_MIN_MS: Final = 5 * KEEPALIVE_MIN_MS
 INITDEAD_ADVISED_MS: Final = 10_000
 
 
-class Timers(msgspec.Struct, frozen=True, kw_only=True):
-    """The timers in milliseconds. Without errors, 2 * keepalive < warntime < deadtime <= initdead."""
-
-    keepalive_ms: int
-    warntime_ms: int
-    deadtime_ms: int
-    initdead_ms: int
-
-
 def timers_of(given: Mapping[str, int | None], messages: Messages) -> Timers:
     """The timers to use. In `given`, a timer is None if it is not in ha.cf."""
     keepalive = _or_default(given["keepalive"], KEEPALIVE_DEFAULT_MS)
-    deadtime = given["deadtime"]
-    if deadtime is None:
-        deadtime = DEADTIME_DEFAULT_MS
-        messages.notice(
-            HA_CF,
-            "deadtime is not set, so heartbeat's default of 30s is used; hashelld's own default is 600ms",
-            warns=False,
-        )
+    deadtime = _or_default(given["deadtime"], DEADTIME_DEFAULT_MS)
     initdead = _or_default(given["initdead"], _default_initdead(deadtime))
     deadping = given["deadping"]
     _check_limits(keepalive, deadtime, initdead, messages)
@@ -49,13 +32,16 @@ def timers_of(given: Mapping[str, int | None], messages: Messages) -> Timers:
     if messages.errors:
         return Timers(keepalive_ms=keepalive, warntime_ms=deadtime // 2, deadtime_ms=deadtime, initdead_ms=initdead)
     warntime = _or_default(given["warntime"], deadtime // 2)
-    usual = {"keepalive": keepalive, "warntime": warntime, "initdead": initdead}
+    usual = {"keepalive": keepalive, "warntime": warntime, "deadtime": deadtime, "initdead": initdead}
     if missing := [f"{name} {format_duration(span)}" for name, span in usual.items() if given[name] is None]:
         messages.notice(
             HA_CF, f"{listed(missing)}: heartbeat's defaults are used for what the file does not set", warns=False
         )
     keepalive, warntime = _fitted(keepalive, warntime, deadtime, messages)
-    return Timers(keepalive_ms=keepalive, warntime_ms=warntime, deadtime_ms=deadtime, initdead_ms=initdead)
+    longer = deadtime_for(deadtime, keepalive)
+    text = f"deadtime {format_duration(deadtime)} becomes {format_duration(longer)}, to tolerate the same pause"
+    messages.notice(HA_CF, text, warns=False)
+    return Timers(keepalive_ms=keepalive, warntime_ms=warntime, deadtime_ms=longer, initdead_ms=max(initdead, longer))
 
 
 def _or_default(given: int | None, default_ms: int) -> int:

@@ -10,11 +10,11 @@ from hashell.migration.account import Account
 from hashell.migration.keepalived.configuration import objects_of
 from hashell.migration.keepalived.files import read_files
 from hashell.migration.keepalived.meddling import tell_of_meddling
-from hashell.migration.keepalived.routers import routers_of
+from hashell.migration.keepalived.routers import master_down_ms, routers_of
 from hashell.migration.keepalived.services import services_of
 from hashell.migration.keepalived.syntax import Statement
 from hashell.migration.keepalived.vocabulary import account_for_the_rest
-from hashell.migration.membership import Membership, Peer
+from hashell.migration.membership import Membership, Peer, keep_pause
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId
@@ -39,6 +39,8 @@ def read_keepalived(
     if not any(top.all("vrrp_instance") for top in files.values()):
         _refuse_empty(files[own], account)
     found = Membership(source=source, peers=_peers(files, nodes, given), two_node=len(nodes) == 2)
+    pause_ms = max((wait_ms for top in files.values() for wait_ms in master_down_ms(top)), default=0)
+    keep_pause(found, pause_ms, "advert_int", source, account)
     addresses = {peer.name: next(iter(peer.addresses), "") for peer in found.peers}
     services = services_of({node: routers_of(top, addresses[node]) for node, top in files.items()}, nodes)
     made = (*(Node(id=NodeId(node)) for node in nodes), *objects_of(services, nodes))

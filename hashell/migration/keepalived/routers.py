@@ -19,6 +19,9 @@ from hashelld.model.address import is_address
 
 PRIORITY: Final = 100
 OWNER: Final = 255
+_ADVERT_MS: Final = 1_000
+_ADVERTS, _ADVERTS_HIGHEST = 3, 100
+"""So many adverts may be missed."""
 INSTANCE, GROUP = "INSTANCE", "GROUP"
 
 
@@ -52,7 +55,7 @@ class Router(msgspec.Struct, frozen=True, kw_only=True):
 
 def routers_of(top: Statement, address: str) -> list[Router]:
     """The routers in the file of the node with this address, in their order; sync groups come first."""
-    user = user_of(_setting(top, "script_user"))
+    user = user_of(_settings(top).one("script_user"))
     checks = Checks(top, user)
     instances = {name: _instance(block, top, checks, user) for name, block in _named(top, "vrrp_instance").items()}
     groups = [_group(block, instances, checks, user) for block in _named(top, "vrrp_sync_group").values()]
@@ -66,6 +69,14 @@ def routers_of(top: Statement, address: str) -> list[Router]:
     ]
 
 
+def master_down_ms(top: Statement) -> Iterator[int]:
+    """How long each instance waits for a silent master: some adverts, and up to one more with a low priority."""
+    usual = _settings(top).number("vrrp_down_timer_adverts", 1, _ADVERTS_HIGHEST) or _ADVERTS
+    for block in top.all("vrrp_instance"):
+        adverts = block.number("down_timer_adverts", 1, _ADVERTS_HIGHEST) or usual
+        yield (adverts + 1) * (block.span_ms("advert_int") or _ADVERT_MS)
+
+
 def _once(members: tuple[Member, ...]) -> tuple[Member, ...]:
     found: list[Member] = []
     for member in members:
@@ -76,8 +87,8 @@ def _once(members: tuple[Member, ...]) -> tuple[Member, ...]:
     return tuple(found)
 
 
-def _setting(top: Statement, key: str) -> Statement | None:
-    return Statement((), top.entry, inner=top.items("global_defs")).one(key)
+def _settings(top: Statement) -> Statement:
+    return Statement((), top.entry, inner=top.items("global_defs"))
 
 
 def _named(top: Statement, key: str) -> dict[str, Statement]:
@@ -115,7 +126,7 @@ def _instance(block: Statement, top: Statement, checks: Checks, user: str) -> Ro
 
 def _members(block: Statement, top: Statement, interface: str) -> Iterator[Member]:
     lines = block.items("virtual_ipaddress", "virtual_ipaddress_excluded")
-    default = None if interface else _setting(top, "default_interface")
+    default = None if interface else _settings(top).one("default_interface")
     if default is not None:
         default.take()
     below = interfaces_below(top)

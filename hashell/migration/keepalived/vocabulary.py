@@ -23,8 +23,8 @@ _BALANCING: Final = (
 _NOT_CALLED: Final = "the script is not called; an alert is notified of every change"
 
 _NO_EFFECT: Final = {
-    "hashelld sends no VRRP packets, and notices a lost node after its own deadtime": (
-        "virtual_router_id|advert_int|(vrrp_)?(version|down_timer_adverts|skip_check_adv_addr|check_unicast_src)"
+    "hashelld sends no VRRP packets": (
+        "virtual_router_id|(vrrp_)?(version|skip_check_adv_addr|check_unicast_src)"
         "|vrrp_strict|strict_mode|(vrrp_)?(lower_prio_no|higher_prio_send)_advert|native_ipv6|vrrp_mcast_group[46]"
         "|mcast_dst_ip|unicast_(ttl|fault_no_peer)|old_unicast_checksum|v3_checksum_as_v2|vmac_xmit_base|accept"
         "|kernel_rx_buf_size|vrrp_rx_bufs_\\w+|log_unknown_vrids|disable_local_igmp|vmac_(addr_)?prefix"

@@ -20,6 +20,7 @@ from hashell.migration.live.targets import ToHashelld, ToPacemaker
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
+from hashell.views.layout import one_line
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.model.address import without_domain
@@ -31,7 +32,11 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     begun = records.load()
     old, new = (PACEMAKER_STACK, HASHELLD_STACK) if to == HASHELLD else (HASHELLD_STACK, PACEMAKER_STACK)
     cib = Nodes(session, (), "").configuration(old)
-    target = ToHashelld(session, _servers(cib, begun)) if to == HASHELLD else ToPacemaker(session, _named(cib, begun))
+    target: ToHashelld | ToPacemaker
+    if to == HASHELLD:
+        target = ToHashelld(session, _servers(cib, begun), is_trial=is_trial)
+    else:
+        target = ToPacemaker(session, _named(cib, begun))
     members = target.members
     here = own or _own(tuple(member.name for member in members))
     nodes = Nodes(session, members, here)
@@ -47,6 +52,10 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         return msgspec.structs.replace(_plan(old, new, nodes, record, notices), notes=target.notes)
     if os.geteuid() != 0:
         raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
+    if not session.options.json:  # A person needs the warnings before the question.
+        for notice in notices:
+            session.progress.warn(one_line(notice))
+        notices = ()
     session.confirm(
         f"Move {', '.join(nodes.workers)} from {old.title} to {new.title}? The resources keep running, "
         "but until the end they are not monitored, and no node can be fenced."

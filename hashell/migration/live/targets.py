@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, with_values
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, timer_set_in, with_values
 from hashell.cluster.distributions import how_to_install
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
@@ -29,12 +29,14 @@ from hashell.migration.export.addresses import name_watched_links
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, name_holding_clones, own_agents
+from hashell.migration.imported import Imported
 from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack, systemctl
 from hashell.migration.membership import Membership, add_remotes, complete, members_of, toml_of
 from hashell.migration.notices import Messages
 from hashell.migration.sbd import keep_sbd
+from hashell.migration.timers import timers_line
 from hashell.session.session import Session
 from hashelld.agents.shims import ASKED, SHOWN
 from hashelld.agents.shims.scripts import MARK
@@ -96,7 +98,7 @@ def bound_resources(cib: Cib) -> Iterator[str]:
 class ToHashelld:
     """Nodes, links and quorum come from corosync.conf."""
 
-    def __init__(self, session: Session, servers: Mapping[str, str]) -> None:
+    def __init__(self, session: Session, servers: Mapping[str, str], *, is_trial: bool) -> None:
         """`servers` are the remote nodes, each with its host name or address."""
         if not COROSYNC.exists():
             raise Refused(f"There is no cluster of Pacemaker on this node: {COROSYNC} is missing.")
@@ -113,8 +115,14 @@ class ToHashelld:
         self._found: Membership = found
         lines = account.close()
         self._sbd = sbd.own_machine(session)
-        self.notices = (*account.notices, *(keep_sbd(found, self._sbd.settings) if self._sbd.is_running else ()))
-        self.notes = without_effect(lines)
+        notices = (*account.notices, *(keep_sbd(found, self._sbd.settings) if self._sbd.is_running else ()))
+        toml, quicker = lasting_toml(toml_of(found, found.peers[0].name), sbd.own_toml())
+        made = Imported(notices=(*quicker, *notices), remarks=account.remarks, lines=lines)
+        if session.options.json or is_trial:
+            self.notices, self.notes = made.notices, (timers_line(toml), *without_effect(lines))
+        else:
+            self.notices = made.warnings
+            self.notes = (timers_line(toml), made.pointer(f"hashell cluster import {COROSYNC} --dry-run"))
 
     @property
     def stack(self) -> Stack:
@@ -172,6 +180,17 @@ class ToHashelld:
         cib = from_xml(text, "the configuration")[0]
         fitted = sbd.fitted(as_nodes(cib, remotes)[0] if remotes else cib, self._sbd)
         return text if fitted == cib else as_xml(fitted)
+
+
+def lasting_toml(new: str, present: str) -> tuple[str, tuple[str, ...]]:
+    """The hashelld.toml that counts after the move: one from an earlier time is kept. Warns if that tolerates less."""
+    if not is_same_cluster(present, new):
+        return new, ()
+    pause_ms = timer_set_in(new).pause_ms
+    if timer_set_in(present).pause_ms >= pause_ms:
+        return present, ()
+    text = f"{CONFIG_NAME} is kept from an earlier time, and tolerates a shorter pause than corosync ({pause_ms} ms)"
+    return present, (f"{text}; afterwards, see: hashell cluster reconfigure --timers NAME",)
 
 
 def _address(name: str, server: str) -> str:

@@ -19,7 +19,7 @@ node node1 node2
 auto_failback on
 {timers}
 """
-FAST = "keepalive 100ms\nwarntime 300ms\ndeadtime 600ms\ninitdead 10\n"
+FAST = "keepalive 100ms\nwarntime 300ms\ndeadtime 400ms\ninitdead 10\n"
 AUTHKEYS = "auth 2\n1 crc\n2 sha1 HI!@@@\n3 md5 Hello!\n"
 HARESOURCES = "node1 10.211.55.24/24/eth0/10.211.55.255 httpd\n"
 START_LIMIT_S = 40.0

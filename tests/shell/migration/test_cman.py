@@ -131,16 +131,16 @@ def pair(tmp_path: Path, elements: str, fencing: str = "") -> Made:
 
 def test_a_pair_gets_two_node_and_the_default_token_and_is_told_so(tmp_path: Path):
     made = pair(tmp_path, "")
-    assert (made.toml["quorum"], made.toml["cluster"]["deadtime"]) == ({"two_node": True}, "10s")
+    assert (made.toml["quorum"], made.toml["cluster"]["deadtime"]) == ({"two_node": True}, "12400ms")
     assert "two_node is set, although the file does not have it" in made.notices
-    assert "token: a node counts as lost after 10000 ms (deadtime), the default" in made.notices
+    assert "token and consensus: the old cluster waited up to 12000 ms" in made.notices
 
 
 def test_name_port_token_votes_and_links(tmp_path: Path):
     nodes = '<clusternode name="n1" votes="2"/><clusternode name="n2"><altname name="10.1.0.2"/></clusternode>'
     text = f'<cluster name="c"><cman port="7"/><totem token="30000"/><clusternodes>{nodes}</clusternodes></cluster>'
     made = convert(tmp_path, "cman", f'\n  <?xml version="1.0"?>{text}', *TWO)
-    assert {"name": "c", "port": 7, "deadtime": "30s"}.items() <= made.toml["cluster"].items()
+    assert {"name": "c", "port": 7, "deadtime": "32400ms"}.items() <= made.toml["cluster"].items()
     assert made.toml["nodes"][0]["votes"] == 2
     assert "n1 has the majority" in made.notices
     assert "old.conf:2: name: this link (altname) is left out" in made.notices

@@ -39,14 +39,14 @@ def quorum(lines: str) -> str:
 def test_a_colon_may_follow_the_name_of_a_section(tmp_path: Path, opening: str):
     text = quorum("two_node: 1").replace("token: 6000", "token: 6000\ninterface {\nbindnetaddr: 10.0.0.0\n}")
     made = convert(tmp_path, "corosync", text.replace(" {", opening))
-    assert (made.toml["cluster"]["deadtime"], made.toml["quorum"]) == ("6s", {"two_node": True})
+    assert (made.toml["cluster"]["deadtime"], made.toml["quorum"]) == ("13600ms", {"two_node": True})
     assert [node["name"] for node in made.toml["nodes"]] == ["n1", "n2"]
 
 
 def test_nodes_links_votes_and_timers(tmp_path: Path):
     made = convert(tmp_path, "corosync", quorum("two_node: 1"))
     assert made.toml["cluster"]["name"] == "web"
-    assert made.toml["cluster"]["deadtime"] == "6s"
+    assert made.toml["cluster"]["deadtime"] == "13600ms"
     assert made.toml["nodes"] == [
         {"name": "n1", "addresses": ["10.0.0.1", "10.1.0.1"]},
         {"name": "n2", "addresses": ["10.0.0.2", "10.1.0.2"]},
@@ -154,23 +154,8 @@ def nodes(count: int, more: str = "") -> str:
 
 def test_without_token_the_default_of_corosync_is_kept_and_told(tmp_path: Path):
     made = convert(tmp_path, "corosync", f"totem {{\nversion: 2\n}}\n{nodes(4)}")
-    assert made.toml["cluster"]["deadtime"] == "3s"
-    assert "old.conf:1: token: a node counts as lost after 3000 ms (deadtime), the default" in made.notices
-    assert "for 4 nodes, corosync waited 1300 ms longer" in made.notices
-
-
-@pytest.mark.parametrize(
-    ("count", "more", "told"),
-    [
-        (2, "", "as before"),
-        (3, "", "sooner than the 2650 ms that corosync waited"),
-        (16, "", "sooner than the 11100 ms that corosync waited"),
-        (3, "token_coefficient: 0", "as before"),
-    ],
-)
-def test_the_notice_of_the_token_counts_its_coefficient(tmp_path: Path, count: int, more: str, told: str):
-    made = convert(tmp_path, "corosync", f"totem {{\ntoken: 2000\n{more}\n}}\n{nodes(count)}")
-    assert f"a node counts as lost after 2000 ms (deadtime), {told};" in made.notices
+    assert made.toml["cluster"]["deadtime"] == "9860ms"
+    assert "old.conf:1: token and consensus: the old cluster waited up to 9460 ms" in made.notices
 
 
 def test_a_pair_gets_two_node_and_is_told_so(tmp_path: Path):
@@ -252,7 +237,7 @@ def test_equal_ids_and_too_many_links_are_notices(tmp_path: Path):
 
 def test_what_hashelld_would_refuse_is_not_written(tmp_path: Path):
     with pytest.raises(Refused, match="hashelld would refuse this"):
-        convert(tmp_path, "corosync", f"totem {{\ntoken: 20\n}}\n{nodes(3)}")
+        convert(tmp_path, "corosync", f"totem {{\ninterface {{\nmcastport: 70000\n}}\n}}\n{nodes(3)}")
 
 
 def test_another_file_is_not_taken_for_one_without_nodes(tmp_path: Path):

@@ -21,13 +21,13 @@ LOSSY = "vrrp_instance a {\ninterface eth0\nvirtual_router_id 1\nvirtual_ipaddre
     [
         (SOUND, "", False, 0),
         (SOUND, "", True, 1),
-        (SOUND.replace("2000", "20"), "", False, 1),
+        (SOUND.replace("token: 2000", "interface {\nmcastport: 70000\n}"), "", False, 1),
         (SOUND.replace("name: b", "name: b/c"), "", False, 1),
         (SOUND.replace("ring0_addr: 10.0.0.2", "ring0_addr: 2"), "", False, 1),
         (LOSSY, "a=10.0.0.1 b=10.0.0.2", False, 1),
         (LOSSY, "a=10.0.0.1 b=10.0.0.2 --partial", False, 0),
     ],
-    ids=["sound", "files-exist", "timer", "name", "address", "loss", "partial"],
+    ids=["sound", "files-exist", "port", "name", "address", "loss", "partial"],
 )
 def test_both_end_alike(tmp_path: Path, text: str, words: str, is_there: bool, code: int):
     (tmp_path / "old.conf").write_text(text)

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hashell.cluster.config_files import timer_set_in
 from hashell.errors import Refused
 from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashelld.config.file import parse
@@ -61,7 +62,9 @@ def test_corosync_conf_is_imported_again_without_loss(tmp_path: Path, toml: str)
     assert after.founding == before.founding
     assert after.nodes == before.nodes
     assert after.cluster_name == before.cluster_name
-    assert after.deadtime_ms == (before.deadtime_ms if "deadtime" in toml else 3_000)  # Corosync's own default.
+    token_ms = before.deadtime_ms if "deadtime" in toml else 3_000  # Corosync's own default.
+    token_ms += 650 if "votes" in toml else 0  # For a third node.
+    assert timer_set_in(text).pause_ms == round(2.2 * token_ms), "corosync also waited for consensus"
 
 
 @pytest.mark.needs("root", "ip", "corosync")
@@ -167,7 +170,10 @@ def test_heartbeats_files_are_imported_again_without_loss(tmp_path: Path, files:
     toml, text = imported_again(tmp_path, "heartbeat", "", "node1=10.0.0.1", "node2=10.0.0.2", own="node1")
     assert text == before.configuration
     old, new = tomllib.loads(before.toml), tomllib.loads(toml)
-    assert {**new, "cluster": {**new["cluster"], "key": ""}} == {**old, "cluster": {**old["cluster"], "key": ""}}
+    assert timer_set_in(toml).pause_ms == timer_set_in(before.toml).deadtime_ms
+    assert new["cluster"]["initdead"] in (old["cluster"]["initdead"], new["cluster"]["deadtime"])
+    apart = dict.fromkeys(("key", "deadtime", "initdead"))
+    assert {**new, "cluster": new["cluster"] | apart} == {**old, "cluster": old["cluster"] | apart}
     assert (tmp_path / "left" / "authkeys").stat().st_mode & 0o777 == 0o600
 
 

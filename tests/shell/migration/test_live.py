@@ -16,7 +16,8 @@ from hashell.migration.live.record import MoveRecord
 from hashell.migration.live.run import acts, turned
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.live.steps import Move, steps_of, unwanted
-from hashell.migration.live.targets import bound_resources
+from hashell.migration.live.targets import bound_resources, lasting_toml
+from hashell.migration.membership import Membership, Peer, toml_of
 from hashell.views.as_json import to_json
 from hashelld.cib.lang.lower import read_cib
 from tests.shell.memory import Shell
@@ -165,3 +166,12 @@ def test_files_are_not_taken_for_running_clusters():
         Shell().run("cluster import pacemaker cib.xml")
     with pytest.raises(Usage, match="cluster export keepalived DIR"):
         Shell().run("cluster export keepalived")
+
+
+def test_a_file_from_an_earlier_time_keeps_its_timers_and_quicker_ones_are_warned_of():
+    peers = [Peer(name="node1", addresses=("10.0.0.1",))]
+    quick, slow = (toml_of(Membership(source="", peers=peers, pause_ms=span), "node1") for span in (400, 6_600))
+    assert lasting_toml(slow, "") == lasting_toml(slow, slow) == lasting_toml(quick, slow) == (slow, ())
+    kept, (warning,) = lasting_toml(slow, quick)
+    assert kept == quick
+    assert "a shorter pause than corosync (6600 ms)" in warning

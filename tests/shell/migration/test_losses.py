@@ -46,7 +46,7 @@ def test_partial_writes_the_rest_and_keeps_the_service_stopped(line: str, tmp_pa
     assert said.warnings[0].startswith(f"LOST: {LOSS}")
     assert "UNSAFE" in said.warnings[1]
     assert said.warnings[-1].startswith("cluster.conf:6: colour (in service) is not carried over")
-    assert "  cluster.conf:3: fencedevice: no node names this device" in said.notes
+    assert "fencedevice" in said.notes[-1]
     assert "target-role=Stopped" in (tmp_path / "out" / "cman.crm").read_text()
 
 

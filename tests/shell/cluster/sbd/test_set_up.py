@@ -162,7 +162,7 @@ def test_a_device_that_fits_is_left_alone(text: str):
     ("text", "runs", "expected"),
     [
         ('SBD_DEVICE="/dev/a"', False, (True, None)),
-        ("SBD_WATCHDOG_DEV=/dev/watchdog1", True, (False, ("device", "/dev/watchdog1", 8_000))),
+        ("SBD_WATCHDOG_DEV=/dev/watchdog1", True, (False, ("device", "/dev/watchdog1", 19_000))),
         ("SBD_WATCHDOG_TIMEOUT=30", True, (False, ("device", "/dev/watchdog", 30_000))),
         ("SBD_WATCHDOG_TIMEOUT=30", False, (False, None)),
     ],

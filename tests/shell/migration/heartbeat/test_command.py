@@ -74,7 +74,7 @@ def test_the_import_ends_with_the_steps_of_the_manual(old):
     assert re.search(r"heartbeat stop.*On node2.*cluster join TOKEN.*start hashelld.*load update", said.text, re.DOTALL)
     assert "copy it" not in "".join((said.text, *said.warnings))
     steps = _next_steps("heartbeat", imported(SHARED_FOLDER).toml, Path("/etc/hashell"), None)
-    assert [*steps][-1] == ("On every node, start hashelld", "hashell cluster enable", "hashell cluster start")
+    assert [*steps][-1][1:] == ("hashell cluster enable", "hashell cluster start")
 
 
 @pytest.mark.parametrize(
@@ -102,9 +102,9 @@ def test_a_logfile_that_is_not_imported_is_named(lines):
 def test_only_what_needs_a_decision_is_a_warning(old):
     said, _ = written(old, f"{NODES} --own node1")
     assert ["UNSAFE" in one for one in said.warnings] == [True]
-    rows = [": ".join(line.split(maxsplit=1)) for line in said.notes]
     assert len(said.data["notices"]) > 5
-    assert set(said.data["notices"]) <= {*said.warnings, *rows}
+    assert len(said.notes) == 2
+    assert "ping" in said.notes[1]
 
 
 def test_programs_find_every_notice_among_the_warnings(old):

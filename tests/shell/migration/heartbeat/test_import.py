@@ -63,8 +63,8 @@ def test_hashelld_toml_of_two_nodes():
             "port": 5409,
             "keepalive": "1s",
             "warntime": "15s",
-            "deadtime": "30s",
-            "initdead": "30s",
+            "deadtime": "32s",
+            "initdead": "32s",
         },
         "nodes": [
             {"name": "node1", "addresses": ["10.211.55.45"]},
@@ -122,7 +122,7 @@ def test_timers_and_port_are_imported():
     assert [table[name] for name in ("keepalive", "warntime", "deadtime", "initdead")] == [
         "250ms",
         "1500ms",
-        "3s",
+        "3500ms",
         "30s",
     ]
 
@@ -208,13 +208,13 @@ def test_the_watchdog_is_kept():
     assert tomllib.loads(small("watchdog /dev/watchdog1\ndeadtime 8\n").toml)["watchdog"] == {
         "mode": "device",
         "device": "/dev/watchdog1",
-        "timeout": "16s",
+        "timeout": "20s",
     }
 
 
 def test_defaults_and_changed_quorum_are_told():
     told = "\n".join(small().notices)
-    assert "keepalive 1s, warntime 15s and initdead 30s: heartbeat's defaults" in told
+    assert "keepalive 1s, warntime 15s, deadtime 30s and initdead 30s: heartbeat's defaults" in told
     assert "udpport: hashelld uses port 5409, not 694" in told
     assert "two_node is set" in told
     files = msgspec.structs.replace(SHARED_FOLDER, ha_cf=f"{SHARED_FOLDER.ha_cf}node node3\n")

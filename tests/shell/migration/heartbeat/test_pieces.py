@@ -41,14 +41,14 @@ def cluster_of(lines):
 
 @pytest.mark.parametrize(
     ("lines", "initdead"),
-    [("deadtime 30", "30s"), ("deadtime 5", "12s"), ("deadtime 8", "16s"), ("deadtime 10\ninitdead 10", "10s")],
+    [("deadtime 30", "32s"), ("deadtime 5", "12s"), ("deadtime 8", "16s"), ("deadtime 10\ninitdead 13", "13s")],
 )
 def test_initdead_follows_deadtime(lines, initdead):
     assert cluster_of(lines)[0]["initdead"] == initdead
 
 
 def test_the_last_of_several_values_is_used():
-    assert cluster_of("deadtime 10 20")[0]["deadtime"] == "20s"
+    assert cluster_of("deadtime 10 20")[0]["deadtime"] == "22s"
 
 
 @pytest.mark.parametrize(
