@@ -26,7 +26,7 @@ DROPPED: Final = (
     *("HASHELL_*", "CIB_*", "PCMK_*", "OCF_*", "HA_*", "CRM_*", "XDG_*", "BASH_ENV", "ENV"),
     *("EDITOR", "VISUAL", "PAGER", "LESS*", "NO_COLOR", "FORCE_COLOR", "COLORTERM", "COLUMNS", "LINES"),
     *("TMUX*", "PROMPT_TOOLKIT_*", "TTY_*", "INPUTRC", "ZDOTDIR", "LANGUAGE", "LC_*"),
-    *("NOTIFY_SOCKET", "JOURNAL_STREAM", "LISTEN_*", "RUNTIME_DIRECTORY"),
+    *("NOTIFY_SOCKET", "JOURNAL_STREAM", "LISTEN_*", "RUNTIME_DIRECTORY", "SUDO_*"),
 )
 """Variables that change what the product does, or a program that tests compare it with."""
 KEPT: Final = ("HASHELL_FAULT_*", "HASHELL_HOSTILE_*", "HASHELL_KILL_*")

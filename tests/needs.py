@@ -65,6 +65,8 @@ PACKAGES = {
     "strace": "strace",
     "spin": "spin",
     "keepalived": "keepalived",
+    "cl_status": "heartbeat",
+    "setpriv": "util-linux",
     "killall": "psmisc",
     "ha_cluster_exporter": "prometheus-hacluster-exporter",
     "crm_verify": "pacemaker-cli-utils",

@@ -171,9 +171,10 @@ def with_third_vote(toml: str, arbiter: Member | None = None, disk: Mapping[str,
     return with_values(toml, values)
 
 
-def with_remote(toml: str, member: Member) -> str:
-    """The text of hashelld.toml with this remote node. If the file names it already, it gets these addresses."""
-    if member.name not in remotes_in(toml):
+def with_node(toml: str, member: Member) -> str:
+    """The text of hashelld.toml with this node. If the file names it already as that kind, it gets these addresses."""
+    alike = (one.name for one in members_in(toml) if one.is_remote == member.is_remote and not one.is_arbiter)
+    if member.name not in alike:
         return with_member(toml, member)
     document = _parsed(toml)
     entry = next(one for one in document.get("nodes", []) if one.get("name") == member.name)

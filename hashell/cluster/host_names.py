@@ -30,6 +30,16 @@ def reachable_address_of(name: str, limit_s: float = LIMIT_S) -> str:
     return "" if found.startswith("127.") or found == "::1" else found
 
 
+def address_towards(peer: str) -> str:
+    """The address of this machine from which it reaches another; empty if it has no route. Nothing is sent."""
+    try:
+        with socket.socket(socket.AF_INET6 if ":" in peer else socket.AF_INET, socket.SOCK_DGRAM) as unused:
+            unused.connect((peer, 9))
+            return str(unused.getsockname()[0])
+    except OSError:
+        return ""
+
+
 def _look_up(name: str, addresses: list[str]) -> None:
     try:
         addresses.append(str(socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)[0][4][0]))

@@ -7,9 +7,12 @@ calls systemctl or ssh for it, or decides which hashelld.toml is meant.
 from __future__ import annotations
 
 import os
+from collections.abc import Iterable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Final
+from weakref import WeakKeyDictionary
 
 from hashell.client.demo_client import DemoClient
 from hashell.client.demo_control import order
@@ -18,7 +21,9 @@ from hashell.client.device_calls import DeviceCaller, hashelld_caller, pacemaker
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
 from hashell.cluster.service import PLAIN, UNIT, Service, service_script
+from hashell.cluster.ssh.logins import Logins
 from hashell.cluster.ssh.runner import NO_LIMIT, Runner
+from hashell.cluster.ssh.users import ssh_users
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session.session import Session
@@ -29,6 +34,7 @@ from hashelld.model.text import TOML
 
 
 _USUAL: Final = Path(config_files.DEFAULT_DIR)
+_LOGINS: Final[WeakKeyDictionary[Session, Logins]] = WeakKeyDictionary()
 
 
 def machines_of(session: Session) -> Machines:
@@ -170,15 +176,26 @@ class Machines:
         client = self._session.client
         return self._session.programs.kill(pid, lambda: client.daemon_pid() == pid)
 
-    def runner(self, own: str | None = None) -> Runner:
-        """What runs scripts on the nodes. `own` is the name of this node, for a cluster that does not run yet."""
+    def runner(self, own: str | None = None, new: Iterable[config_files.Member] = ()) -> Runner:
+        """What runs scripts on the nodes. `own` names this node, and `new` are nodes that hashelld.toml lacks yet."""
+        if self._session not in _LOGINS:
+            _LOGINS[self._session] = Logins(ssh_users(os.environ))
         return Runner(
             own=self.own_node() if own is None else own,
             probes=self._session.probes,
             programs=self._programs,
             unread_here=self._why_unread(is_own=True),
             unread_there=self._why_unread(is_own=False),
+            is_root=os.geteuid() == 0,
+            logins=_LOGINS[self._session],
+            addresses=partial(self._addresses, tuple(new)),
         )
+
+    def _addresses(self, new: tuple[config_files.Member, ...]) -> dict[str, str]:
+        members = new
+        with suppress(Refused):
+            members = (*config_files.members_in(self.toml()), *new)
+        return {member.name: member.addresses[0] for member in members if member.addresses}
 
     def _programs(self) -> Programs:
         self.require_login("This")

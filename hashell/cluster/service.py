@@ -7,6 +7,8 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.ssh.script import Script
+from hashelld.config.instances import state_path
+from hashelld.config.tables import SYSTEM_STATE
 
 
 UNIT: Final = "hashelld.service"
@@ -35,6 +37,11 @@ class Service(msgspec.Struct, frozen=True):
     def config(self) -> str:
         """The file that the daemon reads."""
         return f"/etc/hashell/{self.instance or 'hashelld'}.toml"
+
+    @property
+    def state(self) -> str:
+        """The usual directory of its store."""
+        return state_path(self.instance) if self.instance else SYSTEM_STATE
 
     def own_file(self, name: str) -> str:
         """The path of a file or folder that each daemon has for itself in /etc/hashell, such as cluster.key."""

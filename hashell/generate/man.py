@@ -206,7 +206,7 @@ _ENVIRONMENT: Final = (
     ("HASHELL_THEME", "Colours: `default` or `colourblind`."),
     ("HASHELL_PAGER", "Pager for more than one screen (two for `status`), or empty for none. Default: `PAGER`."),
     ("HASHELL_SORT", "`on`: `configure show` sorts by kind and id."),
-    ("HASHELL_SSH_USER", "User for ssh to other nodes (`cluster run`, `cluster copy`, `cluster diff`)."),
+    ("HASHELL_SSH_USER", "The user as whom ssh logs in to other nodes; see hashell-nodes(7)."),
     ("HASHELL_WAIT", "`on`: every change waits until the cluster has finished acting on it, as with `--wait`."),
     ("HASHELL_DEBUG", "If set, an internal error is shown with its traceback."),
     ("VISUAL", "Editor for `configure edit`; `EDITOR` if it is not set."),

@@ -79,7 +79,7 @@ def bare13(memory: Path, debian13: Debian, package: Path) -> Debian:
     made = debian13.copy(memory / "bare13")
     made.give(package, f"/root/{package.name}")
     made.install("ipmitool")
-    made.run(f"apt-get install -q -y --download-only /root/{package.name} {GUIDE_PACKAGES} needrestart").ok()
+    made.run(f"apt-get install -q -y --download-only /root/{package.name} {GUIDE_PACKAGES} needrestart sudo").ok()
     return made
 
 

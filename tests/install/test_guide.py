@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -11,9 +12,11 @@ import pytest
 from tests.install.debian import Debian
 from tests.install.guide import BLOCKS, GUIDE, script
 from tests.install.machines import CHOOSE_CIPHER, Lan, addresses_of, trust
+from tests.labs.hosts import sudo_user
 from tests.labs.hosts.bmc import PASSWORD, USER, Bmcs
 from tests.labs.hosts.client import Probe
 from tests.labs.hosts.netns import command
+from tests.labs.loopback import Ran
 from tests.labs.waiting import wait_until
 
 
@@ -43,19 +46,32 @@ def lan(memory: Path, bare13: Debian) -> Iterator[Lan]:
 
 @pytest.mark.slow
 @pytest.mark.needs("root", "ip", "debootstrap", "git", "ipmi_sim", "ipmitool")
-def test_the_guide(lan: Lan, memory: Path) -> None:
+@pytest.mark.parametrize("user", ["root", sudo_user.USER])
+def test_the_guide(lan: Lan, memory: Path, user: str) -> None:
+    """For the user, each line has sudo before it. Root then has no key, and may not log in."""
     first = lan["node1"]
+
+    def typed(block: str) -> Ran:
+        if user == "root":
+            return first.run("bash", "-c", f"cd /root\n{script(block, addresses)}")
+        return sudo_user.as_user(first, script(re.sub(r"(?m)^(?=\S)", "sudo ", block), addresses))
+
+    if user != "root":
+        for host in lan.hosts.values():
+            host.run("apt-get", "install", "-q", "-y", "sudo").ok()
+            sudo_user.hand_over(host)
+        first.run("sh", "-ec", f"cp /root/hashell*.deb {sudo_user.HOME}").ok()
     with Bmcs(lan, memory / "power") as bmcs:
         addresses = addresses_of(lan, bmcs)
         assert f"user={USER} password={PASSWORD}" in GUIDE
         _build, *blocks, failover = BLOCKS  # The package was built by the first block.
         for block in blocks:
-            text = script(block, addresses)
             if "curl" in block:
+                text = script(block, addresses)
                 answer = command("ip", "netns", "exec", lan.client, "bash", "-c", text).strip()
                 assert answer in lan.hosts
             else:
-                first.run("bash", "-c", f"cd /root\n{text}").ok()
+                typed(block).ok()
         for host in lan.hosts.values():
             assert "lost" not in host.run("journalctl", "-u", "hashelld", "--no-pager").out
         is_over = threading.Event()
@@ -63,7 +79,7 @@ def test_the_guide(lan: Lan, memory: Path) -> None:
         reviver.start()
         try:
             with Probe(lan) as probe:
-                ran = first.run("bash", "-c", script(failover, addresses)).ok()
+                ran = typed(failover).ok()
                 assert "crash-test fence: passed" in ran.out
                 wait_until(lambda: probe.node == "node1", FAILOVER_LIMIT_S, "the client hears from node1")
                 assert [node for _, node in probe.answers][-2:] == ["node2", "node1"]

@@ -55,7 +55,7 @@ def _place() -> str:
     """Where the procedure stands. A count would not do, because a repeated command leaves steps out."""
     stack = traceback.walk_stack(sys._current_frames()[threading.main_thread().ident])
     calls = [(frame.f_globals["__name__"], frame.f_code.co_name, line) for frame, line in stack]
-    ours = [call for call in calls if ".cluster." in call[0] and ".ssh." not in call[0]]
+    ours = [call for call in calls if re.search(r"\.(cluster|migration)\.", call[0]) and ".ssh." not in call[0]]
     return f"in {' < '.join(name for _, name, _ in ours[:3])} [{zlib.crc32(repr(ours).encode()):08x}]"
 
 

@@ -42,8 +42,14 @@ def add_and_remove(site: Site, _cluster: Cluster) -> None:
         site.members.append(NEW)
         site.await_whole()
     _use_and_remove(site)
-    if site.status(HERE).quorum.total == 2:
-        site.give("cluster", "quorum", "set", "two_node", "on").ok()
+
+
+def add_by_ssh_and_remove(site: Site, _cluster: Cluster) -> None:
+    with site.undisturbed():
+        site.carry_out("cluster", "add", site.named(NEW), "--ssh", is_shown=True)
+        site.members.append(NEW)
+    assert NEW in site.status(HERE).quorum.voters
+    _use_and_remove(site)
 
 
 def add_and_remove_remote(site: Site, _cluster: Cluster) -> None:
@@ -140,6 +146,7 @@ def back_up_and_restore(site: Site, cluster: Cluster) -> None:
 PROCEDURES: dict[str, Callable[[Site, Cluster], None]] = {
     "init": init,
     "add-remove": add_and_remove,
+    "add-ssh": add_by_ssh_and_remove,
     "remote": add_and_remove_remote,
     "replace": replace,
     "rolling": rolling,
@@ -149,7 +156,7 @@ PROCEDURES: dict[str, Callable[[Site, Cluster], None]] = {
     "sbd": set_sbd_up,
     "backup-restore": back_up_and_restore,
 }
-WITH_NEW_MACHINE = ("add-remove", "remote", "arbiter")
+WITH_NEW_MACHINE = ("add-remove", "add-ssh", "remote", "arbiter")
 
 
 def _use_and_remove(site: Site) -> None:
@@ -161,6 +168,8 @@ def _use_and_remove(site: Site) -> None:
         site.carry_out("cluster", "remove", NEW)
     quorum = site.status(HERE).quorum
     assert NEW not in (*quorum.voters, *quorum.remotes)
+    if quorum.total == 2 and not quorum.two_node:
+        site.give("cluster", "quorum", "set", "two_node", "on").ok()
 
 
 def _restart_in_maintenance(site: Site) -> None:

@@ -15,6 +15,7 @@ from tests.procedures.walk import SIGNALS, Case, walk
 SAMPLE = (
     Case("init", Cluster.SBD, "kill"),
     Case("add-remove", Cluster.DISK, "kill"),
+    Case("add-ssh", Cluster.SBD, "kill"),
     Case("remote", Cluster.TICKET, "kill"),
     Case("replace", Cluster.SBD, "kill"),
     Case("rolling", Cluster.ARBITER, "ctrl-c"),

@@ -14,17 +14,14 @@ from hashell.cluster import config_files, instances
 from hashell.cluster.arbiters.request import ArbiterRequest
 from hashell.cluster.backup import scripts
 from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, RECORD_NAME, Member
-from hashell.cluster.init.run import check_all
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
-from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
 from hashell.cluster.service import Service
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.refusals import refuse_missing
 from hashell.session.session import Session
-from hashelld import __version__
 from hashelld.config.instances import state_path
 from hashelld.config.tables import SYSTEM_STATE
 from hashelld.wire.features import ARBITER_CHANGES, missing_text
@@ -92,13 +89,9 @@ class ArbiterHost:
         return replace(self._host, files=files, stores=self._host.stores - {self._ours.instance if self._ours else ""})
 
     def _steps(self, member: Member, toml: str) -> Steps:
-        plan = InitPlan(
-            name=instances.cluster_of(toml),
+        plan = replace(
+            InitPlan.of_file(toml, self._machines.own_node()),
             members=tuple(member if one.name == member.name else one for one in config_files.members_in(toml)),
-            own=self._machines.own_node(),
-            port=config_files.port_in(toml),
-            folder=Path(DEFAULT_DIR),
-            text=toml,
             arbiter_service=self.service(),
             shares_host=bool(self._cleared().files),
         )
@@ -109,16 +102,15 @@ class ArbiterHost:
         steps = self._steps(member, toml)
         is_ours = self._ours is not None and self._host.port_of(self._ours) == self._port(member)
         asked = replace(member, port=self._host.free_port(self._port(member))) if is_ours else member
-        facts = check_all(steps, [asked], self._session.progress)[member.name]
-        steps.install(member, facts, f"hashell {__version__}")
+        self._session.progress.heading("Check the nodes")
+        steps.install(member, steps.examine([asked])[member.name])
 
     def set_up(self, member: Member, toml: str) -> None:
         """Start the arbiter with an empty store, in place of what this cluster has here."""
-        steps, key = self._steps(member, toml), key_of_cluster(toml, self._machines.own_node())
+        steps = self._steps(member, toml)
         if self._ours is not None:
             self.retire()
-        steps.copy_secrets(member, toml, replaces=True)
-        steps.join(member, config_files.make_token(toml, key))
+        steps.give_files(member, toml, is_fresh=True)
         steps.start(member)
 
     def refuse_blocked(self, member: Member) -> None:

@@ -20,6 +20,7 @@ from hashell.errors import Refused
 
 
 CLOCKS_APART_MS: Final = 1_000
+ALLOW_SUDO: Final = "Allow that user sudo without a password there, or name another one in HASHELL_SSH_USER."
 _OPEN_PORT: Final = {
     "firewalld": "firewall-cmd --permanent --add-port={port}/tcp --add-port={port}/udp && firewall-cmd --reload",
     "ufw": "ufw allow {port}",

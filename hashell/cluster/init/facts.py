@@ -12,8 +12,6 @@ from hashell.cluster.config_files import KEY_NAME
 from hashell.cluster.service import UNIT, Service
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
-from hashelld.config.instances import state_path
-from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.address import is_address
 from hashelld.model.number import is_number
 
@@ -56,7 +54,7 @@ def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT
         config=config,
         unit=unit,
         key=Service(instance).own_file(KEY_NAME) if instance else config.with_name(KEY_NAME),
-        state=state_path(instance) if instance else SYSTEM_STATE,
+        state=Service(instance).state,
     )
 
 

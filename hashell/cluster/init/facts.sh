@@ -8,7 +8,7 @@ say version "$(hashell --version 2>/dev/null)"
 say systemd "$(command -v systemctl)"
 say service "$(systemctl is-active "$unit" 2>/dev/null)"
 say listener "$(ss -Hlntup "sport = :$port" 2>/dev/null | head -n 1)"
-for rival in pacemaker pacemaker_remote; do
+for rival in pacemaker pacemaker_remote heartbeat; do
     if systemctl is-active --quiet "$rival" 2>/dev/null; then say rival "$rival"; fi
 done
 eval "set -- $names"

@@ -20,7 +20,6 @@ from hashell.cluster.config_files import (
     timer_set_in,
 )
 from hashell.cluster.init.arbiter import with_arbiter_placed
-from hashell.cluster.init.checks import Defect
 from hashell.cluster.init.existing import exists_elsewhere, question_before_overwriting, with_files
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.incomplete import why_incomplete
@@ -62,7 +61,7 @@ def init_cluster(
 ) -> Message:
     """Create a cluster. Without members, the user is asked for them."""
     if os.geteuid() != 0:
-        raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service.")
+        raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service. Use sudo.")
     ask = _ask_on_terminal if session.is_interactive else None
     plan = InitPlan(name=name, members=members, own=own, port=port, folder=Path(DEFAULT_DIR), timers=timers, sbd=sbd)
     if not members:
@@ -126,9 +125,7 @@ def set_up(steps: Steps, plan: InitPlan, facts: Mapping[str, Facts], progress: P
     progress.heading("Set up the nodes")
     reached = [member for member in plan.members if member.name in facts]
     for member in reached:
-        steps.add_names(member, facts[member.name])
-        if member.name != plan.own:
-            steps.install(member, facts[member.name], f"hashell {__version__}")
+        steps.install(member, facts[member.name])
     token = steps.write_own(facts[plan.own])
     toml, kept = read_token(token).toml, with_files(plan, facts)
     for member in (member for member in reached if member.name != plan.own):
@@ -138,8 +135,7 @@ def set_up(steps: Steps, plan: InitPlan, facts: Mapping[str, Facts], progress: P
             steps.copy_secrets(member, toml, replaces=False, kept_toml=found.config)
             progress.event(f"{member.name}: the files are there")
         else:
-            steps.copy_secrets(member, toml, replaces=False)
-            steps.join(member, token)
+            steps.give_files(member, toml, is_fresh=False, token=token)
     return token
 
 
@@ -175,45 +171,23 @@ def _reach_all(steps: Steps, plan: InitPlan, progress: Progress, *, may_ask: boo
 
 
 def check_new_cluster(session: Session, steps: Steps, plan: InitPlan, reached: list[Member]) -> dict[str, Facts]:
-    """As `check_all`, and stop if a cluster that exists would lose its key or its files."""
-    facts, wrong = _ask_all(steps, reached, session.progress)
-    question = question_before_overwriting(plan, facts, is_forced=session.options.force)
-    if not with_files(plan, facts) and not session.options.force:
-        for member in plan.others:  # An arbiter's machine may listen for another cluster.
-            if member.name not in facts and not member.is_arbiter and steps.listens(member):
-                found = f"the cluster's port is open on {member.name}, so hashelld seems to run there"
-                raise exists_elsewhere(found, plan.own, member.name)
-    _refuse_defects(wrong, session.progress)
-    if question:
+    """Examine the machines, and also stop if a cluster that exists would lose its key or its files."""
+    is_forced = session.options.force
+
+    def refuse_existing(facts: Mapping[str, Facts]) -> tuple[str, ...]:
+        question_before_overwriting(plan, facts, is_forced=is_forced)
+        if not with_files(plan, facts) and not is_forced:
+            for member in plan.others:  # An arbiter's machine may listen for another cluster.
+                if member.name not in facts and not member.is_arbiter and steps.listens(member):
+                    found = f"the cluster's port is open on {member.name}, so hashelld seems to run there"
+                    raise exists_elsewhere(found, plan.own, member.name)
+        return ()
+
+    session.progress.heading("Check the nodes")
+    facts = steps.examine(reached, refuse_existing)
+    if question := question_before_overwriting(plan, facts, is_forced=is_forced):
         session.confirm(question)
     return facts
-
-
-def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[str, Facts]:
-    """Ask all machines, and stop before anything is changed if one of them cannot be a node."""
-    facts, wrong = _ask_all(steps, members, progress)
-    _refuse_defects(wrong, progress)
-    return facts
-
-
-def _ask_all(steps: Steps, members: list[Member], progress: Progress) -> tuple[dict[str, Facts], list[Defect]]:
-    progress.heading("Check the nodes")
-    facts: dict[str, Facts] = {}
-    wrong: list[Defect] = []
-    for member in members:
-        facts[member.name], defects = steps.ask(member)
-        wrong += defects
-        if not defects:
-            progress.event(f"{member.name}: clock, port and service are fine")
-    return facts, wrong
-
-
-def _refuse_defects(wrong: list[Defect], progress: Progress) -> None:
-    for defect in wrong:
-        progress.event(f"{defect.node}: {defect.text}. To fix it on that node: {defect.mend}")
-    blocking = [f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking]
-    if blocking:
-        raise Refused("\n".join(("Nothing was changed, because of these problems:", *blocking)))
 
 
 def _check_sbd(session: Session, plan: InitPlan, request: SbdRequest, by_hand: Mapping[str, str]) -> None:

@@ -1,9 +1,15 @@
-"""The steps that make a machine a node: key for ssh, software, files, service. Each does only what is missing."""
+"""The one sequence that makes a machine a node: for a new cluster, and for a node, an arbiter or a replacement.
+
+`reach` and `examine` change nothing of a cluster. Then come `install`, `give_files` and `start`, so a daemon never
+joins without its secrets or its sbd. Each step can be repeated. A caller only adds its work on the cluster.
+"""
 
 from __future__ import annotations
 
 import os
 import sys
+import time
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -11,33 +17,35 @@ from typing import Final
 import msgspec
 
 from hashell.cluster import config_files
+from hashell.cluster.backup.scripts import setting_aside
 from hashell.cluster.config_files import Member
 from hashell.cluster.host_keys import with_host_key_advice
-from hashell.cluster.init.checks import Defect, Wanted, defects, is_same_cluster
+from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, is_same_cluster
 from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
 from hashell.cluster.init.packages import can_install, install, reason_of
 from hashell.cluster.init.timers import timer_settings
+from hashell.cluster.instances import cluster_of
+from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import key_to_keep, write_node_files
-from hashell.cluster.sbd.one_node import shared_disks
+from hashell.cluster.sbd.one_node import NewNode, like_this_node, shared_disks
 from hashell.cluster.sbd.prepare import SbdRequest
 from hashell.cluster.secrets import secrets_folder, secrets_in, secrets_of_devices, send_secrets
 from hashell.cluster.service import PLAIN, Service, service_script
 from hashell.cluster.ssh.answer import OF_SSH, Answer
 from hashell.cluster.ssh.frame import Rights
-from hashell.cluster.ssh.options import key_copying
-from hashell.cluster.ssh.runner import COMMAND_S, NOTHING, login
+from hashell.cluster.ssh.logins import destination
+from hashell.cluster.ssh.runner import COMMAND_S, NOTHING
 from hashell.cluster.ssh.script import Script
 from hashell.errors import HashellError, Refused
 from hashell.files import read_file
+from hashell.refusals import refuse
 from hashell.session.session import Session
+from hashelld import __version__
 from hashelld.model.text import LINES
 from hashelld.model.wording import by_count, listed
 
 
-LOGIN_S: Final = 120.0
-"""A user may have to type a password."""
-_KNOW_KEY: Final = Script.beside(__file__, "know_key.sh")
 _ADD_NAMES: Final = Script.beside(__file__, "add_names.sh")
 INSTALLED_VERSION: Final = Script.beside(__file__, "version.sh")
 _JOIN: Final = Script.beside(__file__, "join.sh")
@@ -66,6 +74,23 @@ class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
         """The service of a node."""
         return self.arbiter_service if member.is_arbiter else PLAIN
 
+    @classmethod
+    def of_file(cls, toml: str, own: str) -> InitPlan:
+        """The cluster that this text of hashelld.toml describes, as the service runs it."""
+        return cls(
+            name=cluster_of(toml),
+            members=config_files.members_in(toml),
+            own=own,
+            port=config_files.port_in(toml),
+            folder=Path(config_files.DEFAULT_DIR),
+            text=toml,
+        )
+
+    @property
+    def own_member(self) -> Member:
+        """This node."""
+        return next(member for member in self.members if member.name == self.own)
+
     @property
     def others(self) -> tuple[Member, ...]:
         """All nodes except this one."""
@@ -90,7 +115,7 @@ class Steps:
     def __init__(self, session: Session, plan: InitPlan, *, checks_files: bool = True) -> None:
         """Without `checks_files`, the caller judges the hashelld.toml that a machine has."""
         self._session = session
-        self._runner = machines_of(session).runner(plan.own)
+        self._runner = machines_of(session).runner(plan.own, plan.members)
         self._plan = plan
         self._progress = session.progress
         self._wanted = Wanted(
@@ -100,29 +125,25 @@ class Steps:
             replaces=session.options.force,
             checks_files=checks_files,
         )
+        self._sbd: dict[str, NewNode] = {}
 
     def reach(self, member: Member, *, may_ask: bool) -> str:
-        """`try_login`, and then `know_host`."""
-        if not (reason := self.try_login(member, may_ask=may_ask)):
-            self.know_host(member)
-        return reason
+        """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible.
 
-    def try_login(self, member: Member, *, may_ask: bool) -> str:
-        """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible."""
+        A login that lacks the rights of root is `Refused`: the user has meant it to be used.
+        """
         address = member.addresses[0]
         tried = self._log_in(member)
-        if tried.code == OF_SSH and may_ask:
-            self._progress.event(f"{member.name} does not accept a key yet: ssh-copy-id {login(address)}")
-            self._copy_key(address)
+        if tried.code == OF_SSH and may_ask and not self._session.options.dry_run:
+            self._progress.event(f"{member.name} does not accept a key yet: ssh-copy-id {destination(address)}")
+            self._runner.copy_key(address)
             tried = self._log_in(member)
+        if tried.no_root:
+            refuse(f"{member.name}: {tried.no_root}. {ALLOW_SUDO}")
         if tried.code != 0:
             return with_host_key_advice(tried.error, member)
-        self._progress.event(f"{member.name}: ssh {login(address)} works")
+        self._progress.event(f"{member.name}: ssh {destination(address)} works")
         return ""
-
-    def know_host(self, member: Member) -> None:
-        """Later commands, such as `cluster start --all`, log in by name: let ssh know the host key under that, too."""
-        self._runner.run(None, _KNOW_KEY.given(name=member.name, address=member.addresses[0]), rights=Rights.LOGIN)
 
     def listens(self, member: Member) -> bool:
         """Does a program listen on the port of a node? This needs no ssh."""
@@ -134,13 +155,30 @@ class Steps:
         with self._progress.waiting(f"{member.name}: logging in by ssh"):
             return self._runner.read(member.addresses[0], NOTHING, rights=Rights.LOGIN)
 
-    def _copy_key(self, address: str) -> None:
-        key = Path("~/.ssh/id_ed25519").expanduser()
-        if not list(key.parent.glob("id_*.pub")):
-            key.parent.mkdir(mode=0o700, exist_ok=True)
-            self._session.programs.run(("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)))
-        # It asks for the password, and to confirm the host's key, on the terminal itself: no spinner may run.
-        self._session.programs.run(key_copying(login(address)), timeout_s=LOGIN_S)
+    def examine(
+        self, members: Iterable[Member], judge: Callable[[Mapping[str, Facts]], Iterable[str]] = lambda _facts: ()
+    ) -> dict[str, Facts]:
+        """Ask these machines, and raise `Refused` if one cannot be a node. `judge` adds the caller's own obstacles."""
+        facts: dict[str, Facts] = {}
+        wrong: list[Defect] = []
+        for member in members:
+            facts[member.name], found = self.ask(member)
+            wrong += found
+            if not found:
+                self._progress.event(f"{member.name}: clock, port and service are fine")
+        obstacles = list(judge(facts))
+        for defect in wrong:
+            self._progress.event(f"{defect.node}: {defect.text}. To fix it on that node: {defect.mend}")
+        refuse(*obstacles, *(f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking))
+        return facts
+
+    def examine_sbd(self, member: Member) -> tuple[str, ...]:
+        """If the cluster runs with SBD, check that a machine can, too. Returns what `give_files` will do for that."""
+        sbd = like_this_node(self._session, self._plan.toml, member.name, member.addresses[0])
+        if sbd is None:
+            return ()
+        self._sbd[member.name] = sbd
+        return (sbd.deed,)
 
     def ask(self, member: Member) -> tuple[Facts, tuple[Defect, ...]]:
         """What a machine is like, and its problems."""
@@ -172,8 +210,14 @@ class Steps:
         self.run(member, "adding names to /etc/hosts", _ADD_NAMES.given(file="/etc/hosts", lines=lines))
         self._progress.event(f"{member.name}: added {', '.join(facts.unknown)} to /etc/hosts")
 
-    def install(self, member: Member, facts: Facts, version: str) -> None:
-        """Install the hashell of this machine, unless the node has the same version."""
+    def install(self, member: Member, facts: Facts) -> None:
+        """Give a machine the names of the nodes, and the hashell of this one unless it has the same version."""
+        self.add_names(member, facts)
+        if member.name != self._plan.own:
+            self._runner.know_host(member.name, member.addresses[0])  # Later commands log in by name.
+            self._install_software(member, facts, f"hashell {__version__}")
+
+    def _install_software(self, member: Member, facts: Facts, version: str) -> None:
         if facts.version == version or (facts.version and member.is_arbiter and self._plan.shares_host):
             self._progress.event(f"{member.name}: {facts.version} is installed")
             return
@@ -203,6 +247,29 @@ class Steps:
         for note in (*write_node_files(self._session, config, toml, key), f"wrote {config} and {key_path}"):
             self._progress.event(f"{self._plan.own}: {note}")
         return config_files.make_token(toml, key, None, self._secrets(toml))
+
+    def give_files(self, member: Member, toml: str, *, is_fresh: bool, token: str = "") -> list[str]:
+        """Give a machine the secrets, this node's file `toml`, the key and sbd. Returns where old stores are now.
+
+        A node that `is_fresh` joins a cluster that runs. It loses its own secrets, and starts with an empty store, so
+        it votes only when the DC has given it the log.
+        """
+        kept = self.set_store_aside(member) if is_fresh else []
+        self.copy_secrets(member, toml, replaces=is_fresh)
+        self.join(member, token or config_files.make_token(toml, key_of_cluster(toml, self._plan.own)))
+        if (sbd := self._sbd.get(member.name)) is not None:
+            sbd.carry_out(clears_pill=True)
+            self._progress.event(f"{member.name}: sbd is set up, and has its slot")
+        return kept
+
+    def set_store_aside(self, member: Member) -> list[str]:
+        """Disable a daemon that does not run, and move its store away. Returns where that is now."""
+        service, aside = self._plan.service_of(member), f"replaced-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
+        script = setting_aside((service.state,), aside, service)
+        kept = self.run(member, "looking for an old store", script).texts("kept")
+        for folder in kept:
+            self._progress.event(f"{member.name}: its old store is kept in {folder}")
+        return kept
 
     def _secrets(self, toml: str) -> dict[str, str]:
         return secrets_in(secrets_folder(toml, self._plan.folder))

@@ -59,7 +59,7 @@ def forbidden(
     live: Electorate | None,
     adding: Collection[str] = (),
 ) -> Iterator[str]:
-    """Changes that another file does not make, each with the way to make it. `adding` are new remote nodes."""
+    """Changes that another file does not make, each with the way to make it. `adding` are new nodes."""
     before, after = ([entry.name for entry in config.nodes] for config in (old, new))
     if added := [name for name in after if name not in before and name not in adding]:
         option = "--remote " if added[0] in new.remotes else "--arbiter " * (added[0] == new.founding.network_arbiter)
@@ -76,8 +76,9 @@ def forbidden(
         if getattr(new, key) != getattr(old, key):
             yield f"node.{key} {_FOR_LIFE}: use cluster stop NODE, edit its file, and use cluster start NODE"
     before, after = ([entry.name for entry in config.nodes if not entry.is_remote] for config in (old, new))
-    yield from _other_arbiter(old, new, live, has_same_order=before[: len(after)] == after)
-    if not added and not removed:
+    voters = [name for name in after if name in before or name not in adding]
+    yield from _other_arbiter(old, new, live, has_same_order=before[: len(voters)] == voters)
+    if not added and not removed and voters == after:
         yield from _other_votes(old.founding, new.founding, live or old.founding)
 
 

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster import instances
-from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_remote
+from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_node
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord, digest_of
@@ -60,8 +60,8 @@ class ReconfigureRequest(msgspec.Struct, frozen=True, kw_only=True):
     goes_back: bool = False
     third_vote: Callable[[str], str] | None = None
     """Changes the arbiter or the quorum disk in the text of a node's file. The arbiter itself takes no part in that."""
-    remotes: tuple[Member, ...] = ()
-    """Remote nodes that the files are to name. Their own machines are not touched."""
+    added: tuple[Member, ...] = ()
+    """New nodes that the files are to name. Their own machines are not touched."""
 
 
 class ReconfigurePlan(msgspec.Struct, frozen=True, kw_only=True):
@@ -223,8 +223,8 @@ class Planner:
             found = {node: request.third_vote(text) for node, text in found.items()}
         if request.timers is not None:
             found = {node: texts.with_timers(text, request.timers) for node, text in found.items()}
-        for member in request.remotes:
-            found = {node: with_remote(text, member) for node, text in found.items()}
+        for member in request.added:
+            found = {node: with_node(text, member) for node, text in found.items()}
         if request.sets_up_sbd:
             found = {node: with_mode(text) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
@@ -258,7 +258,7 @@ class Planner:
             stuck = self._nodes.stuck() if any(config.disk for config in old.values()) else []
             refuse(*checks.of_third_vote(new, stuck))
         else:
-            adding = [member.name for member in self._request.remotes]
+            adding = [member.name for member in self._request.added]
             refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live, adding)))
         found = [text for node in new for text in checks.of_machine(node, self._surveys[node], new[node])]
         if _have_other_timings(new):

@@ -119,15 +119,15 @@ def _data(plan: ReconfigurePlan, *, is_changed: bool) -> dict[str, object]:
 
 
 @contextmanager
-def alone() -> Iterator[None]:
+def alone(lock: str = LOCK, command: str = "cluster reconfigure") -> Iterator[None]:
     """Each command locks its own node before it looks at the others, so two of them cannot both go on."""
-    create_file(LOCK, "")
-    handle = os.open(LOCK, os.O_RDONLY | os.O_CLOEXEC)
+    create_file(lock, "")
+    handle = os.open(lock, os.O_RDONLY | os.O_CLOEXEC)
     try:
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
-            raise Refused("cluster reconfigure is running on this node. Nothing was changed.") from None
+            raise Refused(f"{command} is running on this node. Nothing was changed.") from None
         yield
     finally:
         os.close(handle)

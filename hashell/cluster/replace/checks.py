@@ -1,4 +1,4 @@
-"""What stands in the way of a replacement, when it is complete, and what the new node still lacks. Pure."""
+"""What stands in the way of a replacement. Pure."""
 
 from __future__ import annotations
 
@@ -6,14 +6,11 @@ from collections.abc import Iterator
 
 from hashell.cluster import config_files
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
-from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.instances import cluster_of, is_of_cluster
 from hashell.errors import Refused
 from hashelld.model.address import without_domain
-from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
-from hashelld.wire.self_check import SelfCheck
 
 
 def member_to_replace(status: StatusIs, toml: str, node: str) -> Member:
@@ -70,22 +67,3 @@ def of_machine(member: Member, facts: Facts, host: str, toml: str) -> Iterator[s
         yield f"{place} is {named or host}, not {member.name}: check its address, its name and its {CONFIG_NAME}"
     for unit in facts.rivals:
         yield f"{member.name}: {unit} runs there: take the machine out of that cluster first"
-
-
-def why_not_back(status: StatusIs, member: Member) -> str:
-    """What the node lacks to be a member again; empty if nothing."""
-    quorum = status.quorum
-    if not is_member(status, member.name):
-        return f"{member.name} has not joined"
-    if quorum.changing or member.name not in (*quorum.voters, *quorum.remotes):
-        return f"{member.name} has not got its {'place' if member.is_remote else 'vote'} back"
-    return ""
-
-
-def lack_texts(node: str, check: SelfCheck) -> Iterator[str]:
-    """What a node lacks, as warnings."""
-    for lack in check.lacks:
-        users = f" for {listed(lack.resources)}" if lack.resources else ""
-        yield f"{node} still lacks the {lack.kind} {lack.name}{users}{f': {lack.why}' * bool(lack.why)}"
-    if check.unlisted:
-        yield f"{node} lacks more than it can report: see cluster readiness when you have fixed these"

@@ -22,6 +22,14 @@ _FACT: Final = re.compile(rf"\n{MARK} fact (\S+)([^\n]*)\n")
 _NO_ROOT: Final = re.compile(rf"\n{MARK} no-root (\S*) ([^\n]*)\n")
 _CAUSE: Final = re.compile(r"ssh: |channel \d+: |\S+: Permission denied \(|Host key for |Bad owner |\S+: line \d+: Bad")
 """Lines of ssh that give the cause of its last line. Other lines may be the banner of a server."""
+_UNREACHABLE: Final = re.compile(r"^ssh: connect to host ", re.MULTILINE)
+_NO_LOGIN: Final = re.compile(
+    r"^(ssh: |\S+: Permission denied \(|Host key verification failed|stdio forwarding failed|kex_exchange_ident"
+    r"|Bad owner |\S+: terminating, \d+ bad conf|Received disconnect .* authentication failures"
+    r"|Connection closed by \S+ port )",
+    re.MULTILINE,
+)
+"""ssh says these only before it has sent the command."""
 
 
 class Answer(Ended, frozen=True, kw_only=True):
@@ -35,6 +43,10 @@ class Answer(Ended, frozen=True, kw_only=True):
     """Is it known that the script has run to its end? If not, it may still have changed something."""
     no_root: str = ""
     """Why the script did not get the rights of root, although it has asked for them."""
+    is_unbegun: bool = False
+    """Is it known that the script has not begun?"""
+    is_unreachable: bool = False
+    """Has ssh found no server?"""
 
     @property
     def error(self) -> str:
@@ -78,7 +90,16 @@ def read_answer(ended: Ended) -> Answer:
     no_root = f"{refusal[1]} is not root, and may not use sudo -n ({refusal[2]})" if refusal else ""
     if _BEGIN not in ended.out:
         code = OF_SSH if ended.code == OF_SSH else None
-        return Answer(code=code, err=no_root or _why_not_begun(ended), no_root=no_root)
+        # A connection that breaks, or a time limit, may swallow the mark of a script that has begun.
+        has_exited = ended.code is not None and ended.code >= 0
+        is_unbegun = bool(_NO_LOGIN.search(ended.err)) if ended.code == OF_SSH else has_exited
+        return Answer(
+            code=code,
+            err=no_root or _why_not_begun(ended),
+            no_root=no_root,
+            is_unbegun=is_unbegun and _BEGIN not in ended.err,
+            is_unreachable=bool(_UNREACHABLE.search(ended.err)),
+        )
     out, code = _marked(ended.out)
     err = _marked(ended.err)[0] if _BEGIN in ended.err else ""
     try:

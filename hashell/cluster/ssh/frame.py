@@ -31,7 +31,7 @@ class Rights(enum.Enum):
     HIGHEST = "highest"
     """As root if `sudo -n` allows it, and else as the login. If it fails then, the error also says that."""
     LOGIN = "login"
-    """As the login. The script can call `as_root` for single commands."""
+    """As the login, unless this process is root: see `Runner`. The script can call `as_root` for single commands."""
 
 
 def framed(script: Script, rights: Rights, *, has_attachment: bool = False) -> tuple[tuple[str, ...], str]:

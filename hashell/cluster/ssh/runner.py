@@ -11,18 +11,20 @@ answers = on_each(ways, lambda node: runner.run(ways[node], _CHANGE.given(port=a
 
 from __future__ import annotations
 
-import os
 import shlex
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 import msgspec
 
 from hashell.client.port import Ended, Programs
 from hashell.cluster.ssh.answer import OF_SSH, Answer, read_answer
+from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.frame import Rights, framed
-from hashell.cluster.ssh.options import SSH, is_too_old, ssh_options
+from hashell.cluster.ssh.logins import Login, Logins, destination
+from hashell.cluster.ssh.options import SSH, is_too_old, key_copying, ssh_options
 from hashell.cluster.ssh.script import Script
+from hashell.refusals import refuse
 from hashelld.model.names import DESTINATION
 
 
@@ -34,6 +36,10 @@ NO_LIMIT: Final = float("inf")
 job that systemd limits. ssh still ends if the node stops answering."""
 NOTHING: Final = Script("nothing", ":")
 """To try a login."""
+_TYPING_S: Final = 120.0
+"""A user may have to type a password."""
+_MAKE_KEY: Final = Script.beside(__file__, "make_key.sh")
+_KNOW_KEY: Final = Script.beside(__file__, "know_key.sh")
 _OPTIONS: Final = (
     "BatchMode=yes",
     "ConnectTimeout=5",
@@ -50,7 +56,10 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
     """`Machines.runner` makes one. Any thread may use it.
 
     A `way` is a name or address for ssh. None, and the name of this node, mean this machine. There, too, a script gets
-    root by sudo, so its rights say nothing about those of this process.
+    root by sudo, so its rights say nothing about those of this process. `Logins` finds the login for a way.
+
+    What is root here is root there. A login of the user behind sudo runs nothing without the rights of root. One of
+    root itself, as another user who has no sudo, runs the script as that user, and says so if it fails.
     """
 
     own: str
@@ -61,6 +70,11 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
     unread_here: str = ""
     unread_there: str = ""
     """Why this machine, and why the others cannot be looked at; empty if they can."""
+    is_root: bool = False
+    """Does this process run as root?"""
+    logins: Logins = msgspec.field(default_factory=Logins)
+    addresses: Callable[[], Mapping[str, str]] = dict
+    """The first address of each node, by its name."""
 
     def read(
         self, way: str | None, script: Script, *, limit_s: float = READ_S, rights: Rights = Rights.HIGHEST
@@ -103,6 +117,39 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
             failures.append((way, answer))
         return failures[0]
 
+    def require_root(self, nodes: Iterable[str]) -> None:
+        """Before a change of one node after the other: raise `Refused` if sudo would fail on one of them.
+
+        A node that does not answer is left to the change, which may be meant to go on without it.
+        """
+        if self.logins.sudo_user is not None:
+            answers = on_each((node for node in nodes if node != self.own), lambda node: self.read(node, NOTHING))
+            refuse(*(f"{node}: {one.no_root}" for node, one in answers.items() if one.no_root and not one.has_run))
+
+    def copy_key(self, way: str) -> None:
+        """Let a key log in from now on. ssh asks for the password and about the host key, so no spinner may run."""
+        prefix = self.logins.user_for(way).prefix
+        self._here(self.programs(), _MAKE_KEY, COMMAND_S, Rights.LOGIN, prefix)
+        self.programs().run((*prefix, *key_copying(destination(way))), timeout_s=_TYPING_S)
+
+    def know_host(self, name: str, address: str) -> None:
+        """Let the ssh that has reached an address know its host key under the name of the node, too."""
+        script = _KNOW_KEY.given(name=name, address=address)
+        self._here(self.programs(), script, COMMAND_S, Rights.LOGIN, self.logins.user_for(address).prefix)
+
+    def _here(
+        self,
+        programs: Programs,
+        script: Script,
+        limit_s: float,
+        rights: Rights,
+        prefix: Sequence[str],
+        *,
+        feeds: bool = False,
+    ) -> Answer:
+        words, text = framed(script, rights, has_attachment=feeds)
+        return read_answer(programs.run((*prefix, *words), text=text, timeout_s=limit_s))
+
     def _call(
         self,
         programs: Programs,
@@ -112,30 +159,34 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
         rights: Rights,
         source: Sequence[str] = (),
     ) -> Answer:
-        words, text = framed(script, rights, has_attachment=bool(source))
         feeding = ("sh", "-c", '{ cat && eval "$0"; } | "$@"', shlex.join(source)) if source else ()
         if way is None or way == self.own:
-            return read_answer(programs.run((*feeding, *words), text=text, timeout_s=limit_s))
+            return self._here(programs, script, limit_s, rights, feeding, feeds=bool(source))
         if flaw := DESTINATION.flaw(way):
             return Answer(code=None, err=flaw)
 
-        def by_ssh(*, is_old: bool) -> Ended:
-            command = (*feeding, SSH, *ssh_options(*_OPTIONS, is_old=is_old), login(way), shlex.join(words))
-            return programs.run(command, text=text, timeout_s=limit_s)
+        def attempt(login: Login) -> Answer:
+            words, text = framed(script, self._rights_of(login, rights), has_attachment=bool(source))
 
-        ended = by_ssh(is_old=False)
-        if ended.code == OF_SSH and not ended.out and is_too_old(ended.err):
-            ended = by_ssh(is_old=True)
-        return read_answer(ended)
+            def by_ssh(*, is_old: bool) -> Ended:
+                ssh = (*login.user.prefix, SSH, *ssh_options(*_OPTIONS, *login.options, is_old=is_old))
+                command = (*feeding, *ssh, destination(login.host), shlex.join(words))
+                return programs.run(command, text=text, timeout_s=limit_s)
+
+            ended = by_ssh(is_old=False)
+            if ended.code == OF_SSH and not ended.out and is_too_old(ended.err):
+                ended = by_ssh(is_old=True)
+            return read_answer(ended)
+
+        return self.logins.call(way, self.addresses, attempt)
+
+    def _rights_of(self, login: Login, asked: Rights) -> Rights:
+        if login.user.name:
+            return Rights.ROOT
+        return Rights.HIGHEST if self.is_root and asked is Rights.LOGIN else asked
 
 
 def read_here(probes: Programs, script: Script, *, limit_s: float = READ_S) -> Answer:
     """Look at this machine with the rights of this process, whatever cluster the shell talks to."""
     words, text = framed(script, Rights.LOGIN)
     return read_answer(probes.run(words, text=text, timeout_s=limit_s))
-
-
-def login(way: str) -> str:
-    """The destination for ssh: NODE or USER@NODE."""
-    user = os.environ.get("HASHELL_SSH_USER", "")
-    return f"{user}@{way}" if user else way

@@ -142,6 +142,7 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
         _refuse_kept(session, names)
         question = _about_turns(session, names) if takes_turns else _about_loss(session, names, is_all=is_all)
         warning = _about_reset(session, names) if verb == "stop" else ""
+    machines.runner().require_root(names)
     session.intend(
         _DEEDS.get(verb, f"{verb} hashelld on {{}}").format(listed(names)),
         events=_events(session, verb, names),

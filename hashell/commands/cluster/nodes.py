@@ -33,6 +33,7 @@ from hashelld.wire.client import QuorumStatus, StatusIs
 
 
 SETTLE_S: Final = 10.0
+BySsh = Annotated[bool, flag("set up the machine from here by ssh, and update all nodes")]
 AsRemote = Annotated[bool, flag("add remote nodes: they run resources, but have no vote")]
 FurtherNode = Annotated[
     str,
@@ -72,6 +73,7 @@ MemberRef = Annotated[NodeId, Kind(name="node", help="the dead node", offer=_mem
     "add",
     changes=True,
     examples=(
+        "cluster add node3=10.0.0.3 --ssh",
         "cluster add node3=10.0.0.3",
         "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha",
         "cluster add --arbiter third=10.0.9.3",
@@ -82,6 +84,7 @@ def cluster_add(
     session: Session,
     node: NodeAddress,
     *more: FurtherNode,
+    ssh: BySsh = False,
     remote: AsRemote = False,
     arbiter: AsArbiter = False,
     port: ArbiterPort | None = None,
@@ -90,27 +93,30 @@ def cluster_add(
 ) -> Outcome:
     """Add a node to the cluster.
 
-    For a full node, run the command on every existing node. It adds the node to the local hashelld.toml, which the
-    daemon reads at startup, and prints the remaining steps. Adding a third node removes two_node from the file; a
-    running cluster leaves that mode once the new node votes. See hashell-nodes(7).
-
-    With --arbiter or --remote, run it once, as root on a node. It sets up the machines over ssh and restarts the
+    With --ssh, --arbiter or --remote, run it once, as root on a node. It sets up the machines over ssh and restarts the
     daemons while the resources keep running. After a failure, run it again. With --dir, or if an arbiter cannot be set
-    up over ssh, it changes only the local file. See hashell-quorum(7) and hashell-remote-nodes(7).
+    up over ssh, it changes only the local file. See hashell-nodes(7), hashell-quorum(7) and hashell-remote-nodes(7).
+
+    Without these options, run the command on every existing node. It adds the node to the local hashelld.toml, which
+    the daemon reads at startup, and prints the remaining steps.
+
+    Adding a third node removes two_node from the file; a running cluster leaves that mode once the new node votes.
     """
+    if ssh and dir_ is not None:
+        raise Usage(f"--ssh starts the service, which has its files in {config_files.DEFAULT_DIR}: leave out --dir")
     if remote and (arbiter or port is not None):
         raise Usage("A remote node has no vote, and uses the port of the cluster: leave out --arbiter and --port.")
-    if remote:
-        from hashell.cluster.remote_nodes import add_remote_nodes
-
-        with repeatable(session):
-            return add_remote_nodes(session, (node, *more), dir_)
-    if more:
+    if more and not remote:
         raise Usage("Add one node at a time; only --remote takes several.")
     if arbiter:
         return _add_arbiter(session, node, port, dir_)
     if port is not None:
         raise Usage("--port is for an arbiter: add --arbiter, or leave it out.")
+    if remote or ssh:
+        from hashell.cluster.adding import add_nodes
+
+        with repeatable(session):
+            return add_nodes(session, (node, *more), dir_, is_remote=remote)
     name, links = name_and_addresses(node)
     path = machines_of(session).config_to_change(dir_)
     before = read_file(str(path), TOML)

@@ -34,13 +34,14 @@ _DIFF: Final = Script.beside(__file__, "diff.sh")
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     """Run a command on nodes, by default on all.
 
-    The command runs over ssh as the login user, without sudo, on one node after the other. It has no time limit. The
-    exit code is 1 if it fails on any node.
+    The command runs over ssh, on one node after the other. If you are root here, it runs as root there; otherwise as
+    the login user, without sudo. It has no time limit. The exit code is 1 if it fails on any node.
     """
     machines = _logged_in(session, "cluster run")
     names = nodes or machines.all_nodes()
-    session.intend(f"run this on {listed(names)}: {line}")
     runner = machines.runner()
+    runner.require_root(names)
+    session.intend(f"run this on {listed(names)}: {line}")
     return _table([(node, _run_on(session, runner, node, line)) for node in names])
 
 
@@ -62,10 +63,11 @@ def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
     names = nodes or [name for name in machines.all_nodes() if name != machines.own_node()]
     if not names:
         raise Refused("There is no other node to copy to.")
+    runner = machines.runner()
+    runner.require_root(names)
     session.intend(f"copy {full} to {listed(names)}")
     mode = f"{found.st_mode & 0o777:o}"
     script = _COPY.given(path=full, mode=mode, size=found.st_size, time=int(found.st_mtime))
-    runner = machines.runner()
     answers: Answers = []
     for node in names:
         with session.progress.waiting(f"copying {path} to {node}"):

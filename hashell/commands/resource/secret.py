@@ -88,6 +88,7 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
     others = () if machines.demo else tuple(node for node in session.node_names() if node != session.status().node)
     if not machines.demo:
         machines.require_login("resource secret stash")
+        machines.runner().require_root(others)
     arbiter = session.status().quorum.arbiter
     is_for_arbiter = arbiter not in (None, session.status().node) and is_device(cib, cib.find(primitive))
     named = (*others, *[str(arbiter)] * is_for_arbiter)

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import json
-import shlex
 import sys
 import sysconfig
 import tomllib
 from collections import defaultdict
-from pathlib import Path
 from typing import Any
 
 from tests.e2e.logins.table import LOGINS, Kind, row_of
 from tests.labs.hosts.netns import Host
+from tests.labs.hosts.sudo_user import WAY_TO_THE_CODE
 from tests.labs.loopback import ROOT, Ran
 from tests.labs.stacks.servers import Lab
 from tests.labs.stacks.stack import LIMIT_S
@@ -40,10 +39,6 @@ _SUDOERS = f"""\
 Defaults env_keep += "PYTHONPYCACHEPREFIX"
 {USER} ALL=(ALL) NOPASSWD: ALL
 """
-_WAY_TO_THE_CODE = shlex.join(
-    {str(folder) for path in (ROOT, sys.prefix, sys.base_prefix) for folder in Path(path).resolve().parents}
-)
-"""Python or this tree may be below /root. These folders are on the host's own disk."""
 _PROGRAM = "#!{folder}/bin/python\nimport sys\nfrom {module} import {function}\nsys.exit({function}())\n"
 
 
@@ -125,7 +120,7 @@ class Walk:
         self.sh(
             name,
             f"""groupadd -f haclient; useradd -M -d {HOME} -p '*' -s "$(command -v {shell})" {rights} {USER}
-            chown -R {USER}: {HOME}; chmod o+x {_WAY_TO_THE_CODE}
+            chown -R {USER}: {HOME}; chmod o+x {WAY_TO_THE_CODE}
             rm /usr/local/bin/hashell /usr/local/bin/hashelld
             echo 'AllowUsers {allowed}' >>/etc/ssh/sshd_config; systemctl restart ssh""",
         )

@@ -98,11 +98,11 @@ def folder(tmp_path: Path) -> Path:
 
 
 def test_a_pair_stays_a_pair_until_a_third_node_votes():
-    added = config_files.with_remote(toml_of(*PAIR), FAR)
+    added = config_files.with_node(toml_of(*PAIR), FAR)
     assert tomllib.loads(added) == tomllib.loads(toml_of(*PAIR, FAR))
     config = parse(added, "/etc/hashell/hashelld.toml", "n1")
     assert (config.founding.two_node, config.remotes) == (True, ("far",))
-    assert config_files.with_remote(added, FAR) == added
+    assert config_files.with_node(added, FAR) == added
     assert "two_node" not in config_files.with_member(added, Member("n3", ("10.0.0.3",)))
     assert "two_node" not in toml_of(PAIR[0], FAR)
 
@@ -158,6 +158,19 @@ def test_another_file_neither_adds_a_remote_node_nor_changes_a_kind():
     assert list(forbidden(old, new, ("n1", "n2"), None)) == ["the file adds far: use cluster add --remote far=ADDRESS"]
     assert list(forbidden(old, new, ("n1", "n2"), None, ("far",))) == []
     assert "changes whether far is a remote node" in next(forbidden(new, full, ("n1", "n2", "far"), None))
+
+
+def test_a_full_node_that_is_being_added_may_bring_its_vote_and_end_two_node():
+    third = replace(FAR, is_remote=False)
+    pair = config_files.with_values(
+        toml_of(*PAIR), {("quorum", "two_node"): None, ("quorum", "disk", "path"): "/dev/q"}
+    )
+    for before in (toml_of(*PAIR), pair):
+        after = config_files.with_node(before, third)
+        old, new = (parse(text, "/etc/hashell/hashelld.toml", "n1") for text in (before, after))
+        assert list(forbidden(old, new, ("n1", "n2"), None, ("far",))) == []
+        assert "the file adds far" in next(forbidden(old, new, ("n1", "n2"), None))
+        assert config_files.with_node(after, third) == after
 
 
 def test_a_connection_becomes_a_node_and_all_that_is_dropped_is_listed():

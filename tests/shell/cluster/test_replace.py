@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell.cluster.config_files import Member, config_text
 from hashell.cluster.init.facts import Facts
+from hashell.cluster.init.joining import why_no_member
 from hashell.cluster.replace import checks
 from hashell.errors import Refused
 from hashelld.wire.client import StatusIs, Unknown
@@ -71,7 +72,7 @@ def test_a_node_is_back_only_with_its_vote() -> None:
     status = with_node2(online=True)
 
     def missing(**quorum: object) -> str:
-        return checks.why_not_back(replace(status, quorum=replace(status.quorum, **quorum)), MEMBERS[1])
+        return why_no_member(replace(status, quorum=replace(status.quorum, **quorum)), MEMBERS[1])
 
-    assert missing(voters={"node1": 1}) == missing(changing=True) == "node2 has not got its vote back"
+    assert missing(voters={"node1": 1}) == missing(changing=True) == "node2 has not got its vote"
     assert missing(voters={"node1": 1, "node2": 1}) == ""

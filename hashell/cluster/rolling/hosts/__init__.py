@@ -102,7 +102,7 @@ class Hosts(Protocol):
 
 
 class SshHosts:
-    """The machines as ssh reaches them. Scripts run with the rights of the login, as the user's command has to."""
+    """The machines as ssh reaches them. Scripts get root only if the shell has it, as the user's command has to."""
 
     def __init__(self, session: Session, folder: str = FOLDER) -> None:
         machines = machines_of(session)
@@ -153,6 +153,7 @@ class SshHosts:
             program=f"{PROGRAMS_FOLDER}/hashell",
             words=(*self._cluster, *words),
             ssh_user=os.environ.get("HASHELL_SSH_USER", ""),
+            sudo_user=os.environ.get("SUDO_USER", ""),
         )
         kept = self._keep("after-boot", os.fsencode(standalone(self._common + script)), "600")
         if why := _failure(kept):

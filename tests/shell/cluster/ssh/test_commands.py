@@ -14,6 +14,7 @@ from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.steps import INSTALLED_VERSION, Steps
 from hashell.cluster.ssh.frame import PROGRAMS_FOLDER
 from hashell.outcomes import Message, Table
+from hashelld import __version__
 from tests.shell.cluster.new_machines import MEMBERS, plan_in
 from tests.shell.cluster.ssh.logins import FISH, TCSH, ZSH, Login
 from tests.shell.memory import Shell
@@ -35,7 +36,9 @@ def shell_with(login: Login) -> Shell:
 
 
 @pytest.mark.parametrize("name", ["bash", ZSH, FISH, TCSH])
-def test_the_line_of_the_user_runs_in_the_shell_of_the_login_and_without_sudo(name: str, tmp_path: Path) -> None:
+def test_the_line_of_the_user_runs_in_the_shell_of_the_login_and_as_root_only_for_root(
+    name: str, tmp_path: Path
+) -> None:
     login = Login(tmp_path, shell=str(shutil.which(name)), before=f"{GREETING}; export SSH_CLIENT=node1")
     login.become_ops(has_sudo=True)
     file = tmp_path / START_UP[name][0]
@@ -43,7 +46,7 @@ def test_the_line_of_the_user_runs_in_the_shell_of_the_login_and_without_sudo(na
     file.write_text(f"{START_UP[name][1]}\n")
     table = shell_with(login).run("cluster run 'mine; id -u; printenv LC_ALL' node2")
     assert isinstance(table, Table)
-    assert [row[2] for row in table.rows] == ["own", "1000", "C.UTF-8"]
+    assert [row[2] for row in table.rows] == ["own", "0" if os.geteuid() == 0 else "1000", "C.UTF-8"]
 
 
 def test_a_copy_has_the_content_mode_and_time_of_the_file(tmp_path: Path) -> None:
@@ -77,7 +80,7 @@ def test_the_key_of_an_address_is_noted_for_the_name_on_a_line_of_its_own(tmp_pa
     known.parent.mkdir()
     known.write_text("10.0.0.2 ssh-ed25519 KEY")
     for _ in range(2):
-        assert Steps(shell_with(login).session, plan_in(tmp_path)).reach(MEMBERS[1], may_ask=False) == ""
+        Steps(shell_with(login).session, plan_in(tmp_path)).install(MEMBERS[1], Facts(version=f"hashell {__version__}"))
     assert known.read_text() == "10.0.0.2 ssh-ed25519 KEY\nnode2 ssh-ed25519 KEY\n"
 
 
