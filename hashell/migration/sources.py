@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
 
@@ -25,9 +25,11 @@ from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.imported import Imported, imported
 from hashell.migration.keepalived.read import read_keepalived
 from hashell.migration.membership import Membership, add_remotes, complete, toml_of
+from hashell.migration.node_files import HERE, NodeFiles
 from hashell.migration.sbd import read_beside
+from hashelld.agents.lsb import INIT_DIR
 from hashelld.model.address import without_domain
-from hashelld.model.text import LINES, XML
+from hashelld.model.text import LINES, XML, Form
 
 
 HEARTBEAT, COROSYNC, CMAN, KEEPALIVED = "heartbeat", "corosync", "cman", "keepalived"
@@ -63,6 +65,10 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     """The other nodes' own files (keepalived)."""
     is_trial: bool = False
     """Only show the result: what is missing does not matter yet."""
+    is_serving: bool = False
+    """hashelld will be started beside the old cluster, on these machines."""
+    others: Mapping[str, NodeFiles] = {}
+    """The nodes whose files are not on this machine."""
 
 
 def kind_of(path: str) -> str:
@@ -84,15 +90,21 @@ def kind_of(path: str) -> str:
     return kind
 
 
+def main_file(kind: str, path: str) -> str:
+    """The file that a path means, which may be its directory."""
+    return str(Path(path) / _FILES.get(kind, HA_CF)) if Path(path).is_dir() else path
+
+
 def convert(kind: str, order: Order, lookup: Callable[[str], str] = reachable_address_of) -> Imported:
     """hashelld.toml, the configuration, and what is to be told. With errors, nothing is to be written.
 
     `lookup` gives the address of a host name; an empty text if it has none.
     """
-    place = Path(order.path)
-    path = str(place / _FILES.get(kind, HA_CF)) if place.is_dir() else order.path
+    path = main_file(kind, order.path)
     account = Account(is_trial=order.is_trial)
-    account.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}", warns=False)
+    if not order.is_serving:
+        text = f"never run both clusters at once. On every node, first: {STOP[kind]}"
+        account.notice(Path(path).name, text, warns=False)
     if kind == HEARTBEAT:
         return _heartbeat(order, lookup, account)
     found = _READERS[kind](path, order, account)
@@ -151,7 +163,7 @@ def _cman(path: str, order: Order, account: Account) -> tuple[Membership, str] |
 def _keepalived(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
     own = order.own if order.own in order.addresses or not order.addresses else _listed(order)
     account.is_elsewhere = without_domain(own).casefold() != without_domain(order.own).casefold()
-    return read_keepalived(own, {own: path, **order.files}, order.addresses, account)
+    return read_keepalived(own, {own: path, **order.files}, order.addresses, account, order.others)
 
 
 def _listed(order: Order) -> str:
@@ -171,17 +183,23 @@ _READERS: Final[dict[str, Callable[[str, Order, Account], tuple[Membership, str]
 
 def _heartbeat(order: Order, lookup: Callable[[str], str], account: Account) -> Imported:
     folder = Path(order.path) if Path(order.path).is_dir() else Path(order.path).parent
+    node = order.others.get(order.own, HERE)
+
+    def optional(name: str, form: Form = LINES) -> str | None:
+        return node.content(folder / name, form) if node.has(folder / name) else None
+
     files = HeartbeatFiles(
-        ha_cf=_optional(folder / "ha.cf"),
-        authkeys=_optional(folder / "authkeys"),
-        authkeys_mode=_mode(folder / "authkeys"),
-        haresources=_optional(folder / "haresources"),
-        cib=read_file(str(cib), XML) if (cib := folder / "cib.xml").exists() else None,
+        ha_cf=optional("ha.cf"),
+        authkeys=optional("authkeys"),
+        authkeys_mode=node.mode(folder / "authkeys"),
+        haresources=optional("haresources"),
+        cib=optional("cib.xml", XML),
         instances={
-            str(path.relative_to(folder)): read_file(str(path), LINES)
-            for path in sorted(folder.glob(f"{INSTANCES}/*/*"))
-            if path.is_file()
+            str(path.relative_to(folder.absolute())): node.content(path)
+            for path in node.matching(folder.absolute(), f"{INSTANCES}/*/*")
         },
+        is_serving=order.is_serving,
+        scripts=_own_scripts(node, folder) if order.is_serving else frozenset(),
     )
     names = [name for line in statements_of(files.ha_cf or "") if line.name == "node" for name in line.values]
     resolved = {name: address for name in names if name not in order.addresses and (address := lookup(name))}
@@ -193,15 +211,15 @@ def _heartbeat(order: Order, lookup: Callable[[str], str], account: Account) -> 
     return read_heartbeat(files, own, resolved, order.addresses, account)
 
 
-def _optional(path: Path) -> str | None:
-    return read_file(str(path), LINES) if path.exists() else None
-
-
-def _mode(path: Path) -> int:
-    try:
-        return path.stat().st_mode & 0o777
-    except OSError:
-        return 0o600
+def _own_scripts(node: NodeFiles, folder: Path) -> frozenset[str]:
+    """Heartbeat looks into resource.d first. What is there may also be a link to the init script of its name."""
+    named = node.content(folder / "haresources").split() if node.has(folder / "haresources") else []
+    found = (path for path in node.matching(folder, "resource.d/*") if path.name in named)
+    return frozenset(
+        path.name
+        for path in found
+        if not node.has(twin := Path(INIT_DIR, path.name)) or node.content(twin) != node.content(path)
+    )
 
 
 def own_name() -> str:

@@ -27,6 +27,7 @@ class Procedure(enum.Enum):
     ARBITER = "arbiter"
     SBD = "sbd"
     RESTORE = "restore"
+    IMPORT = "import"
 
     @property
     def set_id(self) -> str:

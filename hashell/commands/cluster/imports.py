@@ -7,33 +7,26 @@ from collections.abc import Iterator
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
-import msgspec
-
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import write_node_files
 from hashell.cluster.sbd.one_node import with_sbd_here
 from hashell.cluster.sbd.service import has_mode
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
-from hashell.errors import NEXT_ERROR, Refused, Usage
+from hashell.errors import Refused, Usage
 from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import Kind, Use, flag, host_candidates, word
 from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.migration.account import without_effect
+from hashell.migration import report
 from hashell.migration.imported import Imported
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
-from hashell.migration.timers import timers_line
-from hashell.outcomes import Candidate, Listing, Message, Outcome
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
-from hashell.views.layout import one_line, pad, width_of
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.lang.lower import read_cib
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_node_name
-from hashelld.model.secrecy.values import masked
 from hashelld.model.wording import listed
 
 
@@ -61,11 +54,7 @@ Given = Annotated[
     str, word("details that the file omits: NAME=ADDRESS; for keepalived also NAME=FILE", "node=address", _nodes)
 ]
 Partial = Annotated[bool, flag("import the rest, even if a service, a check or fencing is lost")]
-
-_HOW_TO_GO_ON: Final = (
-    "the new cluster would not protect what the old one protects. Change these lines in a copy of the file, or add"
-    " --partial to write the rest, and add what is lost by hand"
-)
+BySsh = Annotated[bool, flag("move the serving Heartbeat or keepalived, on all nodes, from here by ssh")]
 
 
 @command(
@@ -76,6 +65,8 @@ _HOW_TO_GO_ON: Final = (
         "cluster import keepalived /etc/keepalived/keepalived.conf node1=10.0.0.1 node2=10.0.0.2",
         "cluster import cman /etc/cluster/cluster.conf --dir /etc/hashell",
         "cluster import heartbeat /etc/ha.d --dry-run",
+        "cluster import heartbeat /etc/ha.d --ssh",
+        "cluster import keepalived /etc/keepalived node1=10.0.0.1 node2=10.0.0.2 --ssh",
         "cluster import pacemaker --dry-run",
     ),
     changes=True,
@@ -85,6 +76,7 @@ def cluster_import(
     source: Source,
     file: OldFile = "",
     *nodes: Given,
+    ssh: BySsh = False,
     own: OwnName | None = None,
     dir_: Folder | None = None,
     partial: Partial = False,
@@ -97,7 +89,12 @@ def cluster_import(
     cannot be converted are reported. If a service, a check or fencing would be lost, the import fails unless you give
     --partial.
 
-    --dry-run works on any machine, and returns the exit code of a real import as far as that can be determined there.
+    With --ssh, the command moves a serving Heartbeat or keepalived. Run it as root on one of its nodes. It reads the
+    files of all nodes, installs hashell, and asks once. The services then restart where they ran; if they do not come
+    up, the old cluster gets them back. After an interruption, run it again.
+
+    Without --ssh, --dry-run works on any machine, and returns the exit code of a real import as far as that can be
+    determined there.
 
     `cluster import pacemaker` needs no file: it migrates the live cluster to hashelld while its resources keep running.
     After a failure, run it again. See hashell-migration(7).
@@ -108,6 +105,8 @@ def cluster_import(
         if file:
             raise Usage(f"cluster import pacemaker moves the running cluster; a file: configure load replace {file}")
         return move_cluster(session, HASHELLD, own=own, is_trial=dry_run)
+    if ssh and dir_ is not None:
+        raise Usage(f"--ssh starts the service, which has its files in {config_files.DEFAULT_DIR}: leave out --dir")
     kind = source
     if source not in KINDS:
         kind, file, nodes = kind_of(source), source, (*((file,) if file else ()), *nodes)
@@ -117,29 +116,23 @@ def cluster_import(
     order = Order(
         path=file, own=own or own_name(), is_named=own is not None, addresses=addresses, files=files, is_trial=dry_run
     )
+    if ssh:
+        from hashell.migration.live.serving.run import move_serving
+
+        return move_serving(session, kind, order, is_partial=partial)
     made = convert(kind, order)
-    if made.errors:
-        notices = made.notices if dry_run or session.options.json else ()
-        raise Refused("\n".join((*made.errors, *notices)))
+    report.refuse_errors(session, made)
     if dry_run:
         why = _why_refused(session, made, FilePath(dir_ or config_files.DEFAULT_DIR), is_partial=partial)
-        return _shown(made if session.options.asks_for_secrets else _masked(made), kind, why)
-    if made.losses and not partial:
-        raise Refused(NEXT_ERROR.join((*made.losses, f"nothing was written: {_HOW_TO_GO_ON}. --dry-run shows it all")))
+        return report.shown(session, made, kind, why)
+    report.refuse_losses(made, is_partial=partial)
     return _written(session, made, machines_of(session).new_folder(dir_), kind)
-
-
-def _masked(made: Imported) -> Imported:
-    """A dry run often ends in a log, so it has stars for passwords also in a pipe."""
-    cib = read_cib(made.configuration)[0]
-    hidden = masked(cib)
-    return made if hidden.objects == cib.objects else msgspec.structs.replace(made, configuration=format_cib(hidden))
 
 
 def _why_refused(session: Session, made: Imported, out: FilePath, *, is_partial: bool) -> str:
     """Why the real run would end with an error; empty if it would not."""
-    if made.losses and not is_partial:
-        return f"{_HOW_TO_GO_ON}."
+    if why := report.why_lost(made, is_partial=is_partial):
+        return why
     if made.would_fail:
         return "first add or change what the notices ask for."
     paths = () if made.is_elsewhere else (out / config_files.KEY_NAME, out / config_files.CONFIG_NAME)
@@ -148,36 +141,6 @@ def _why_refused(session: Session, made: Imported, out: FilePath, *, is_partial:
     except Refused as refusal:
         return str(refusal)
     return ""
-
-
-def _shown(made: Imported, kind: str, why_refused: str) -> Listing:
-    """The account as comments, what matters most first, and then the files."""
-    stops = (f"Without --dry-run, this ends with an error: {why_refused}",) if why_refused else ()
-    urgent = map(one_line, (*_losses(made), *stops, *made.warnings))
-    comments = (*urgent, timers_line(made.toml), *_remarks(made), *without_effect(made.lines))
-    text = "".join(f"# {comment}\n" for comment in comments) + f"# {config_files.CONFIG_NAME}\n{made.toml}"
-    text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
-    return Listing(text=text, language="text", data=_account(made), exit_code=int(bool(why_refused)))
-
-
-def _losses(made: Imported) -> tuple[str, ...]:
-    return tuple(f"LOST: {loss}" for loss in made.losses)
-
-
-def _remarks(made: Imported) -> Iterator[str]:
-    """The notices that need no decision, as a table by file."""
-    if not made.remarks:
-        return
-    yield "For your information:"
-    by_file = sorted(made.remarks, key=lambda one: one.where.partition(":")[0])
-    rows = [(f"  {one_line(one.where)}  ", one_line(one.text)) for one in by_file]
-    left = max(width_of(where) for where, _text in rows)
-    for where, text in rows:
-        yield pad(where, left) + text
-
-
-def _account(made: Imported) -> dict[str, object]:
-    return {"losses": made.losses, "notices": made.notices, "account": made.lines}
 
 
 def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Message:
@@ -198,7 +161,8 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
         text += "\n\nSolve this before you start with step 1:" + "".join(f"\n  {one}" for one in made.stopped)
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
     notices = made.notices if session.options.json else made.warnings  # Programs find every notice among the warnings.
-    return Message(text=text, data=data | _account(made), warnings=(*_losses(made), *notices), notes=made.brief)
+    warnings = (*report.losses_of(made), *notices)
+    return Message(text=text, data=data | report.account_of(made), warnings=warnings, notes=made.brief)
 
 
 def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:

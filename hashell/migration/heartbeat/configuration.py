@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from hashell.migration import objects as shared
@@ -31,13 +31,17 @@ _STAYS_SCORE, _PING_SCORE = "200", "50000"
 
 
 def configuration_of(
-    ha: HaCf, lines: tuple[GroupLine, ...], instances: Mapping[str, Instance], account: Account
+    ha: HaCf,
+    lines: tuple[GroupLine, ...],
+    instances: Mapping[str, Instance],
+    scripts: Collection[str],
+    account: Account,
 ) -> str:
     """The configuration as statements, which are to be loaded into an empty configuration."""
     names = Names()
     objects: list[Object] = [Node(id=NodeId(node)) for node in ha.nodes]
     for number, line in enumerate(lines, start=1):
-        objects += _group(number, line, instances, names, account)
+        objects += _group(number, line, instances, scripts, names, account)
     for instance in instances.values():
         if instance.entry.fate is Fate.UNREAD:
             instance.entry.ignore("haresources does not name it", whole=True)
@@ -61,9 +65,14 @@ def _setting(kind: str, name: str, value: str) -> Properties:
 
 
 def _group(
-    number: int, line: GroupLine, instances: Mapping[str, Instance], names: Names, account: Account
+    number: int,
+    line: GroupLine,
+    instances: Mapping[str, Instance],
+    scripts: Collection[str],
+    names: Names,
+    account: Account,
 ) -> Iterator[Object]:
-    found = [primitive_of(word, instances, names, account) for word in line.words]
+    found = [primitive_of(word, instances, scripts, names, account) for word in line.words]
     members = [member for member in found if member is not None]
     yield from members
     group = ResourceId(names.new(f"group{number}"))

@@ -113,7 +113,9 @@ class _Reading:
             self.entries[statement.where].ignore(reason)
 
 
-def read_ha_cf(text: str, host: str, account: Account, given: tuple[str, ...] = ()) -> HaCf:
+def read_ha_cf(
+    text: str, host: str, account: Account, given: tuple[str, ...] = (), *, is_serving: bool = False
+) -> HaCf:
     """Read ha.cf. If there are errors in `account`, the result is only useful for finding further errors.
 
     `given` are the nodes on the command line; they count if the file has no `node` line, or lets nodes join.
@@ -137,7 +139,7 @@ def read_ha_cf(text: str, host: str, account: Account, given: tuple[str, ...] = 
     return HaCf(
         nodes=nodes,
         timers=timers_of({name: _time(reading, name) for name in TIMES}, account),
-        port=_port(reading),
+        port=_port(reading, is_taken=is_serving),
         cluster=cluster[0] if cluster else CLUSTER_DEFAULT,
         returns_home=is_crm or _returns_home(reading),
         is_crm=is_crm,
@@ -189,9 +191,11 @@ def _time(reading: _Reading, name: str) -> int | None:
     return last
 
 
-def _port(reading: _Reading) -> int | None:
+def _port(reading: _Reading, *, is_taken: bool) -> int | None:
     last = reading.last("udpport")
-    if last is None:
+    if is_taken:
+        reading.ignore("Heartbeat still has that port when hashelld starts", "udpport")
+    if last is None or is_taken:
         reading.account.notice(
             HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP", warns=False
         )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from ipaddress import AddressValueError, IPv4Address, IPv6Address, NetmaskValueError, ip_network
 from typing import Final
 
@@ -41,9 +41,12 @@ def resource(name: str, agent: Agent, params: Pairs = (), timeout: str = _QUICK_
 
 
 def primitive_of(
-    written: Word, instances: Mapping[str, Instance], names: Names, messages: Messages
+    written: Word, instances: Mapping[str, Instance], scripts: Collection[str], names: Names, messages: Messages
 ) -> Primitive | None:
-    """The primitive for a resource of haresources; None if there is an error. `instances` are the files in conf/OCF."""
+    """The primitive for a resource of haresources; None if there is an error.
+
+    `instances` are the files in conf/OCF, and `scripts` those that are known to be in resource.d.
+    """
     word, entry = written.text, written.entry
     entry.carry()
     if _LOOKS_LIKE_ADDRESS.match(word):
@@ -62,7 +65,7 @@ def primitive_of(
         return _ocf(arguments, entry, instances, names, messages)
     if script in TWINS:
         return _twin(script, arguments, entry, names, messages)
-    if not arguments:
+    if not arguments and script not in scripts:
         entry.notice(
             f"{script} becomes lsb:{script}; if the script is in resource.d, change it to heartbeat:{script}",
             warns=False,

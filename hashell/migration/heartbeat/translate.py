@@ -29,6 +29,10 @@ class HeartbeatFiles(msgspec.Struct, frozen=True, kw_only=True):
     """cib.xml, which has the resources instead of haresources if ha.cf says `crm yes`."""
     instances: dict[str, str] = {}
     """The files in conf/OCF, by their paths in the folder: the parameters of OCF agents."""
+    is_serving: bool = False
+    """hashelld will be started beside this Heartbeat."""
+    scripts: frozenset[str] = frozenset()
+    """The scripts that are known to be in resource.d."""
 
 
 def read(
@@ -62,18 +66,21 @@ def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], account: Accou
     if files.ha_cf is None:
         account.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the directory and be readable")
         return None
-    return read_ha_cf(files.ha_cf, host, account, given)
+    return read_ha_cf(files.ha_cf, host, account, given, is_serving=files.is_serving)
 
 
 def _configuration(ha: HaCf, files: HeartbeatFiles, account: Account) -> str:
     haresources = files.haresources
+    if ha.is_crm and files.is_serving:
+        account.error(HA_CF, "--ssh moves only the resources of haresources. With crm, import the files without it")
+        return ""
     if ha.is_crm:
         return _from_cib(ha, files.cib, account)
     if haresources is None:
         account.error(HARESOURCES, f"Cannot open resources file [{HARESOURCES}]; it must exist, even if it is empty")
         return ""
     lines = read_haresources(haresources, ha.nodes, account)
-    return configuration_of(ha, lines, read_instances(files.instances, account), account)
+    return configuration_of(ha, lines, read_instances(files.instances, account), files.scripts, account)
 
 
 def _from_cib(ha: HaCf, text: str | None, account: Account) -> str:

@@ -7,24 +7,29 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from hashell.files import read_file
 from hashell.migration.account import Account
 from hashell.migration.keepalived.lines import File, Reader, TooMuch
 from hashell.migration.keepalived.syntax import Statement, parse
-from hashelld.model.text import LINES
+from hashell.migration.node_files import HERE, NodeFiles
 
 
 ALTERNATIVES_MAX: Final = 256
 _PATH_LENGTH: Final = 4096
 
 
-def read_files(nodes: Sequence[str], paths: Mapping[str, str], account: Account) -> dict[str, Statement]:
-    """What each node reads. The first node has a file; one without is left out, unless that file describes all."""
-    files = _Files()
+def read_files(
+    nodes: Sequence[str], paths: Mapping[str, str], account: Account, others: Mapping[str, NodeFiles] | None = None
+) -> dict[str, Statement]:
+    """What each node reads. The first node has a file; one without is left out, unless that file describes all.
+
+    The paths of `others` are on their own machines.
+    """
+    here = _Files(HERE)
     found: dict[str, Statement] = {}
     is_shared = False
     for node in nodes:
         if node in paths or is_shared:
+            files = _Files(others[node]) if others and node in others else here
             file = files.read(Path(paths.get(node, paths[nodes[0]])))
             reader = Reader(node, nodes, files.included, account)
             found[node] = parse(reader.read(file), file.name, account)
@@ -33,31 +38,27 @@ def read_files(nodes: Sequence[str], paths: Mapping[str, str], account: Account)
 
 
 class _Files:
-    """Reads files, and names each so that messages tell them apart."""
+    """Reads the files of one machine, and names each so that messages tell them apart."""
 
-    def __init__(self) -> None:
+    def __init__(self, machine: NodeFiles) -> None:
+        self._machine = machine
         self._paths: dict[str, Path] = {}
 
     def read(self, path: Path) -> File:
         """The first file of a name is called by it, any other by its path."""
         whole = path.resolve()
         name = path.name if self._paths.setdefault(path.name, whole) == whole else str(path)
-        return File(name=name, folder=str(path.absolute().parent), text=read_file(str(path), LINES))
+        return File(
+            name=self._machine.called(name), folder=str(path.absolute().parent), text=self._machine.content(path)
+        )
 
     def included(self, pattern: str, includer: File) -> Iterator[File]:
         """The files of `include`."""
         for one in _alternatives(pattern) if len(pattern) < _PATH_LENGTH else ():
             root, relative = (Path("/"), one.lstrip("/")) if one.startswith("/") else (Path(includer.folder), one)
-            found = _files_at(root, relative)
+            found = self._machine.matching(root, relative)
             is_hidden = Path(relative).name.startswith(".")
             yield from (self.read(path) for path in found if path.name.startswith(".") is is_hidden)
-
-
-def _files_at(root: Path, pattern: str) -> list[Path]:
-    try:
-        return sorted(filter(Path.is_file, root.glob(re.sub(r"\*+", "*", pattern)))) if Path(pattern).parts else []
-    except (OSError, RecursionError):  # No path is so long.
-        return []
 
 
 def _alternatives(pattern: str) -> list[str]:

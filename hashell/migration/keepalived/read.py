@@ -15,6 +15,7 @@ from hashell.migration.keepalived.services import services_of
 from hashell.migration.keepalived.syntax import Statement
 from hashell.migration.keepalived.vocabulary import account_for_the_rest
 from hashell.migration.membership import Membership, Peer, keep_pause
+from hashell.migration.node_files import NodeFiles
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId
@@ -26,11 +27,11 @@ Addresses = Mapping[str, tuple[str, ...]]
 
 
 def read_keepalived(
-    own: str, paths: Mapping[str, str], given: Addresses, account: Account
+    own: str, paths: Mapping[str, str], given: Addresses, account: Account, others: Mapping[str, NodeFiles]
 ) -> tuple[Membership, str] | None:
     """The membership and the configuration. `paths` are the nodes' own files; that of the node `own` is among them."""
     nodes = list(dict.fromkeys((own, *given, *paths)))
-    files = read_files(nodes, paths, account)
+    files = read_files(nodes, paths, account, others)
     if account.errors:
         return None
     source = files[own].entry.where

@@ -110,11 +110,12 @@ class Nodes:
             raise Refused(f"{name} has no file of this cluster, so its service is not known")
         return stack if service is None else hashelld_stack(service)
 
-    def on(self, name: str, script: Script) -> Answer:
+    def on(self, name: str, script: Script, *, only_reads: bool = False) -> Answer:
         """Run a script on a node, as root. ssh goes to its first address: it may have no daemon, or an unknown name."""
         member = next(member for member in self.members if member.name == name)
         way = None if name == self.own else member.addresses[0]
-        return machines_of(self._session).runner(self.own).run(way, script, rights=Rights.ROOT)
+        runner = machines_of(self._session).runner(self.own, self.members)
+        return (runner.read if only_reads else runner.run)(way, script, rights=Rights.ROOT)
 
     def everywhere(self, stack: Stack, script: Script | Callable[[Stack], Script], *, only_full: bool = False) -> None:
         """Run a script on every node of this software; `Refused` names those where it failed."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 
@@ -14,6 +14,8 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 
 FILE: Final = Path("/etc/hashell/move.json")
+
+R = TypeVar("R", bound=msgspec.Struct)
 
 
 class MoveRecord(msgspec.Struct, kw_only=True):
@@ -37,17 +39,17 @@ class MoveRecord(msgspec.Struct, kw_only=True):
     """The names of the steps that are complete."""
 
 
-def load(path: Path = FILE) -> MoveRecord | None:
+def load(path: Path, kind: type[R]) -> R | None:
     """The move that has begun on this node, if any."""
     try:
-        return msgspec.json.decode(content_of(path), type=MoveRecord)
+        return msgspec.json.decode(content_of(path), type=kind)
     except FileNotFoundError:
         return None
     except (OSError, *UNDECODABLE) as error:
         raise Refused(f"{path}: {error}. It records the progress of a move: see hashell-migration(7)") from None
 
 
-def save(record: MoveRecord, path: Path = FILE) -> None:
+def save(record: msgspec.Struct, path: Path = FILE) -> None:
     """Write it; only root can read it, because it contains the configuration with its passwords."""
     write_all({path: (msgspec.json.encode(record), 0o600)}, replaces=True)
 

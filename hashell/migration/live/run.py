@@ -29,7 +29,7 @@ from hashelld.model.address import without_domain
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
     """Move the cluster to `to`, or only tell the steps. A move that has begun goes on, or turns round."""
     machines_of(session).require_system(f"cluster {'import' if to == HASHELLD else 'export'} pacemaker")
-    begun = records.load()
+    begun = records.load(records.FILE, MoveRecord)
     old, new = (PACEMAKER_STACK, HASHELLD_STACK) if to == HASHELLD else (HASHELLD_STACK, PACEMAKER_STACK)
     cib = Nodes(session, (), "").configuration(old)
     target: ToHashelld | ToPacemaker
@@ -51,7 +51,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     if is_trial:
         return msgspec.structs.replace(_plan(old, new, nodes, record, notices), notes=target.notes)
     if os.geteuid() != 0:
-        raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
+        raise Refused("Only root can move a cluster: it stops and starts services on all nodes. Use sudo.")
     if not session.options.json:  # A person needs the warnings before the question.
         for notice in notices:
             session.progress.warn(one_line(notice))

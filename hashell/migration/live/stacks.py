@@ -9,8 +9,6 @@ import msgspec
 from hashell.cluster.service import PLAIN, Service, service_script
 from hashell.cluster.ssh.script import Script
 from hashell.settings import HASHELLD, PACEMAKER
-from hashelld.config.instances import state_path
-from hashelld.config.tables import SYSTEM_STATE
 
 
 _SYSTEMCTL: Final = Script.beside(__file__, "systemctl.sh")
@@ -85,13 +83,12 @@ PACEMAKER_STACK: Final = Stack(
 
 def hashelld_stack(service: Service) -> Stack:
     """hashelld on a machine where it is this service."""
-    state = state_path(service.instance) if service.instance else SYSTEM_STATE
     return Stack(
         name=HASHELLD,
         title="hashelld",
         units=(service.unit,),
         stop=service_script("disable --now", service),
-        start=_SET_STORE_ASIDE.given(unit=service.unit, state=state) + service_script("enable --now", service),
+        start=_SET_STORE_ASIDE.given(unit=service.unit, state=service.state) + service_script("enable --now", service),
         has_arbiter=True,
     )
 

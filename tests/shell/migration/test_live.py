@@ -151,14 +151,14 @@ def test_what_needs_the_old_software_cannot_move():
 
 def test_the_record_is_for_root_alone(tmp_path: Path):
     path = tmp_path / "move.json"
-    assert records.load(path) is None
+    assert records.load(path, MoveRecord) is None
     records.save(record(original="<cib/>"), path)
     assert path.stat().st_mode & 0o777 == 0o600
-    assert records.load(path) == record(original="<cib/>")
+    assert records.load(path, MoveRecord) == record(original="<cib/>")
     records.forget(path)
     path.write_text("{")
     with pytest.raises(Refused, match=r"move\.json: "):
-        records.load(path)
+        records.load(path, MoveRecord)
 
 
 def test_files_are_not_taken_for_running_clusters():

@@ -1,0 +1,1 @@
+"""Moves a serving cluster of Heartbeat or keepalived to hashelld, with one short restart of its services."""

@@ -1,0 +1,317 @@
+"""The steps of the move, and those of the way back. Each can be repeated.
+
+hashelld is started beside the old cluster, in maintenance and without fencing, so it only looks. It gets the right to
+act when the old cluster has ended on all nodes, and gives it up before that starts again on any. Fencing is switched on
+when the services run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager, suppress
+from typing import Final
+
+from hashell.cluster import config_files
+from hashell.cluster.config_files import CONFIG_NAME
+from hashell.cluster.init.checks import is_same_cluster
+from hashell.cluster.init.joining import reported_lacks
+from hashell.cluster.init.run import set_up
+from hashell.cluster.init.steps import InitPlan, Steps
+from hashell.cluster.overwriting import edit_config
+from hashell.cluster.procedures.recording import Recording
+from hashell.cluster.reconfigure.plan import ReconfigureRequest
+from hashell.cluster.reconfigure.run import is_unfinished, reconfigure
+from hashell.cluster.service import service_script
+from hashell.cluster.ssh.answer import error_of
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.script import Script
+from hashell.errors import Failed, HashellError, Refused
+from hashell.interrupts import INTERRUPTING, handled, uninterrupted
+from hashell.migration.live import record as records
+from hashell.migration.live.nodes import Nodes
+from hashell.migration.live.serving import places
+from hashell.migration.live.serving.daemons import FORM_S, Daemons
+from hashell.migration.live.serving.old import OLD_STACKS, OldNode, looking, old_node_of, restoring
+from hashell.migration.live.serving.record import FILE, ImportRecord
+from hashell.migration.live.stacks import HASHELLD_STACK, Stack
+from hashell.migration.live.steps import Step, is_frozen
+from hashell.planning.consequences import forecast
+from hashell.planning.interruptions import interrupted
+from hashell.session.intent import Intent
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
+from hashelld.cib.document import Cib
+from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.moves import preference
+from hashelld.cib.resources import fencing_devices, outermost_of
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.unplannable import Unplannable
+from hashelld.model.wording import listed, stated
+
+
+PREPARE, STOP, START, PROTECT = "prepare", "stop", "start", "protect"
+WITHDRAW, RETURN = "withdraw", "return"
+RETURN_S: Final = 180.0
+"""For the old cluster to start its services again."""
+_FAILURES: Final = (HashellError, Unplannable, OSError)
+
+
+def steps_of(old: Stack, names: Iterable[str], active: Iterable[str]) -> tuple[Step, ...]:
+    """What is done, in this order."""
+    last = list(dict.fromkeys(active))
+    first = [name for name in names if name not in last]
+    order = ", then on ".join(listed(nodes) for nodes in (first, last) if nodes)
+    texts = {
+        PREPARE: f"While {old.title} serves: install hashelld, start it in maintenance, and check the services with it",
+        STOP: f"Stop and disable {old.title} on {order}. The services stop",
+        START: f"Start the services where they ran. If that fails, go back to {old.title}",
+        PROTECT: "Let hashelld fence and fail over",
+    }
+    return tuple(Step(name=name, text=text) for name, text in texts.items())
+
+
+def first_plan(toml: str) -> InitPlan:
+    """The cluster as it is set up beside the old one, which still has the watchdog."""
+    text = config_files.with_values(toml, {("watchdog",): None})
+    return InitPlan.of_file(text, config_files.own_name_in(toml))
+
+
+def look_at(nodes: Nodes, old: Stack) -> dict[str, OldNode]:
+    """All nodes as they are now."""
+    answers = on_each(nodes.workers, lambda name: nodes.on(name, looking(old), only_reads=True))
+    if wrong := [f"{name}: {answer.error}" for name, answer in answers.items() if answer.code != 0]:
+        raise Refused("\n".join(wrong))
+    return {name: old_node_of(answer) for name, answer in answers.items()}
+
+
+class Handover:
+    """One move, from where its record stands."""
+
+    def __init__(self, session: Session, record: ImportRecord, run: Recording) -> None:
+        self._session, self._record, self._run = session, record, run
+        self._old = OLD_STACKS[record.kind]
+        self._plan = first_plan(record.toml)
+        self._nodes = Nodes(session, self._plan.members, self._plan.own)
+        self._daemons = Daemons(session)
+        self._cib = read_cib(record.configuration)[0]
+        self.warnings: list[str] = []
+        self.is_unprotected = False
+        """The services run, but a fencing device or the watchdog does not."""
+
+    def carry_out(self) -> None:
+        """Do all steps that are not done yet. An error says which cluster serves."""
+        record = self._record
+        is_resumed = PREPARE in record.done
+        if not is_resumed:
+            self._prepare_or_leave()
+        with _to_the_end():
+            if not record.failure:
+                try:
+                    self._switch(is_resumed=is_resumed)
+                except _FAILURES as failure:
+                    if START in record.done:
+                        raise self._unfinished(f"hashelld runs the services, but: {failure}") from None
+                    record.failure = str(failure).rstrip(".")
+                    self._save()
+            if record.failure:
+                raise self._go_back()
+        self._add_watchdog()
+
+    def _prepare_or_leave(self) -> None:
+        try:
+            self._step(PREPARE, self._prepare)
+        except (*_FAILURES, KeyboardInterrupt) as failure:
+            with _to_the_end(), suppress(*_FAILURES):
+                self._give_up()
+            if isinstance(failure, KeyboardInterrupt):
+                raise
+            raise Refused(f"{failure}\n{self._old.title} was not touched, and goes on serving.") from None
+
+    def _prepare(self) -> None:
+        plan, daemons, progress = self._plan, self._daemons, self._session.progress
+        self._save()
+        self._stop_hashelld()
+        steps = Steps(self._session, plan)
+        if is_same_cluster(steps.ask(plan.own_member)[0].config, plan.toml):  # From an earlier import.
+            edit_config(self._session, plan.folder / CONFIG_NAME, plan.toml)
+        set_up(steps, plan, {member.name: steps.ask(member)[0] for member in plan.members}, progress)
+        for member in plan.members:
+            steps.set_store_aside(member)  # Its configuration would bring back the right to act.
+        for member in plan.members:
+            steps.start(member)
+        daemons.await_formed(plan, self._deadtime_s)
+        daemons.load(places.frozen(self._cib))
+        self._run.turn(holds_maintenance=True)
+        lacking = [text for name in self._nodes.workers for text in reported_lacks(self._session, name)[1]]
+        probed, failed = daemons.probe(), daemons.failed_probes()
+        held = {name: one.addresses for name, one in look_at(self._nodes, self._old).items()}
+        self._record.places = found = places.located(self._cib, held, probed)
+        unseen = places.unseen_scripts(self._cib, found, probed)
+        obstacles = [*(lacking or failed or unseen), *places.misplaced(self._cib, held)]
+        if obstacles and not self._session.options.force:
+            raise Refused("\n  ".join(("hashelld could not protect the services (--force goes on):", *obstacles)))
+        for service, node in found.items():
+            progress.event(f"{service} runs on {node}")
+
+    def _switch(self, *, is_resumed: bool) -> None:
+        if is_resumed and PROTECT not in self._record.done:
+            self._revive()
+            self._run.turn()
+            if STOP in self._record.done:  # Somebody may have started it again, to end the outage.
+                self._stop_old()
+        self._step(STOP, self._stop_old)
+        self._step(START, self._start_services)
+        self._step(PROTECT, self._protect)
+
+    def _revive(self) -> None:
+        """A node may have rebooted, or a daemon may have been stopped, since the interruption."""
+        self._everywhere(self._nodes.workers, service_script("enable --now"))
+        self._daemons.await_formed(self._plan, self._deadtime_s)
+
+    def _stop_old(self) -> None:
+        """A node that is left would take the services over. So those that have services end last, and together."""
+        active = set(self._record.places.values())
+        for is_active in (False, True):
+            if names := [name for name in self._nodes.workers if (name in active) == is_active]:
+                with self._session.progress.waiting(f"stopping {self._old.title} on {listed(names)}"):
+                    self._everywhere(names, self._old.stop)
+                self._tell(f"{listed(names)}: {self._old.title} has stopped")
+
+    def _start_services(self) -> None:
+        daemons = self._daemons
+        if is_frozen(daemons.present()):
+            daemons.probe()  # It has seen the services run, and would take their end for a failure.
+            self._record.is_released = True
+            self._save()
+            daemons.load(places.pinned(self._cib, self._record.places))
+        self._run.turn(holds_maintenance=False)
+        daemons.await_services(self._cib)
+        self._tell("the services run")
+
+    def _protect(self) -> None:
+        """A service that was away from its home gets the constraint of a move, or it would be interrupted again."""
+        session, daemons, cib = self._session, self._daemons, self._cib
+        intent = Intent(edits=daemons.edits_for(cib))
+        changes = forecast(session.applied_view(), intent).planned.changes
+        moving = {outermost_of(cib, without_number(name)) for name in interrupted(changes)}
+        away = {service: node for service, node in self._record.places.items() if service in moving}
+        daemons.load(Cib((*cib.objects, *(preference(ResourceId(name), NodeId(node)) for name, node in away.items()))))
+        for service, node in away.items():
+            self.warnings.append(f"{service} stays on {node}. To let it go home: hashell resource clear {service}")
+        daemons.await_services(cib)
+        for failure in daemons.failures(fencing_devices(cib)):
+            self.is_unprotected = True
+            self.warnings.append(
+                f"{failure}. Until that is fixed, a lost node may not be fenced, and then nothing fails over"
+            )
+
+    def _add_watchdog(self) -> None:
+        """The daemons restart with it, while the services run on."""
+        if "watchdog" not in config_files.tables_in(self._record.toml):
+            return
+        self._session.progress.heading("Give the watchdog to hashelld")
+        try:
+            self.warnings += reconfigure(
+                self._session, ReconfigureRequest(text=self._record.toml), FORM_S + 3 * self._deadtime_s
+            ).warnings
+        except (Refused, Failed) as failure:
+            if is_unfinished(self._session):
+                raise self._unfinished(str(failure)) from None
+            self.is_unprotected = True
+            advice = "see journalctl -u hashelld, and [watchdog] in hashelld.toml(5)"
+            self.warnings.append(f"hashelld runs without the watchdog of ha.cf: {advice}. {failure}")
+
+    def _go_back(self) -> Failed:
+        """Returns the error for the user."""
+        record, title = self._record, self._old.title
+        with suppress(OSError):
+            self._session.progress.warn(f"{record.failure}. Going back to {title}.")
+        try:
+            if record.is_released:
+                self._step(WITHDRAW, self._withdraw, "Stop what hashelld has started")
+            self._step(RETURN, self._return, f"Start {title} again")
+            self._give_up()
+        except _FAILURES as failure:
+            return self._unfinished(f"{record.failure}.\nThe way back to {title} has failed, too: {failure}")
+        state = next(iter(self.warnings), f"{title} serves again, and hashelld is stopped and disabled.")
+        return Failed(f"The move has failed: {record.failure}.\n{state}\nCorrect that, and run the command again.")
+
+    def _withdraw(self) -> None:
+        daemons, cib = self._daemons, self._cib
+        self._revive()
+        if not is_frozen(daemons.present()):
+            daemons.load(places.emptied(cib))
+            daemons.await_stopped()
+            daemons.load(places.frozen(cib))
+        members = {member.id for members in places.services_in(cib).values() for member in members}
+        # At its home, Heartbeat takes over what it finds. Anywhere else, it would start a second copy.
+        left = [(name, node) for name, node, _role in daemons.probe() if name in members]
+        if stuck := [f"{name} on {node}" for name, node in left if not places.is_at_home(cib, name, node)]:
+            raise Failed(f"{stated(stuck, 'does not stop')}, and would then run twice. Stop it by hand")
+
+    def _return(self) -> None:
+        """The nodes that had services come first: with `nopreempt`, the first keepalived keeps the address."""
+        record, old = self._record, self._old
+        wrong = []
+        for name in sorted(self._nodes.workers, key=lambda name: name not in record.places.values()):
+            answer = self._nodes.on(name, restoring(old, record.before[name]))
+            wrong += [f"{name}: {error_of(answer)}"] * (answer.code != 0)
+        if wrong:
+            raise Failed("; ".join(wrong))
+
+        def look() -> NotYet | None:
+            held = {name: one.addresses for name, one in look_at(self._nodes, old).items()}
+            holders = places.holders_of(self._cib, held)
+            down = [service for service in record.places if holders.get(service) == []]
+            return NotYet(stated(down, "has not got its address back")) if down else None
+
+        with self._session.progress.waiting(f"waiting until {old.title} serves"):
+            if late := wait_until(look, RETURN_S, Clock(1.0)):
+                self.warnings.append(f"{old.title} runs again, but {late.reason} after {RETURN_S:g} s: see its log.")
+
+    def _stop_hashelld(self) -> None:
+        """In maintenance, it leaves the services alone."""
+        installed = (name for name, one in look_at(self._nodes, self._old).items() if one.has_hashelld)
+        self._everywhere(installed, HASHELLD_STACK.stop)
+
+    def _give_up(self) -> None:
+        self._stop_hashelld()
+        records.forget(FILE)
+
+    def _unfinished(self, reason: str) -> Failed:
+        return Failed(f"{reason}\nTo continue, run this again on {self._plan.own}: hashell {self._record.again}")
+
+    @property
+    def _deadtime_s(self) -> float:
+        return config_files.timer_set_in(self._record.toml).deadtime_ms / 1000
+
+    def _everywhere(self, names: Iterable[str], script: Script) -> None:
+        answers = on_each(names, lambda name: self._nodes.on(name, script))
+        if wrong := [f"{name}: {error_of(one)}" for name, one in answers.items() if one.code != 0]:
+            raise Failed("; ".join(wrong))
+
+    def _step(self, name: str, work: Callable[[], None], text: str = "") -> None:
+        if name in self._record.done:
+            return
+        held = {node: one.addresses for node, one in self._record.before.items()}
+        active = (self._record.places or places.located(self._cib, held)).values()
+        texts = {step.name: step.text for step in steps_of(self._old, self._nodes.workers, active)}
+        with suppress(OSError):
+            self._session.progress.heading(text or texts[name])
+        work()
+        self._record.done.append(name)
+        self._save()
+
+    def _save(self) -> None:
+        records.save(self._record, FILE)
+
+    def _tell(self, text: str) -> None:
+        with suppress(OSError):
+            self._session.progress.event(text)
+
+
+@contextmanager
+def _to_the_end() -> Iterator[None]:
+    """No signal ends the block, or the programs that it runs: the services would stay down."""
+    with uninterrupted(), handled(INTERRUPTING, None):
+        yield
