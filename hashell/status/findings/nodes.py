@@ -133,7 +133,10 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     if presence == "left":  # To Pacemaker, a node that was lost and fenced looks the same.
         return found("OFFLINE", f"{name} {'is offline' if is_pacemaker else 'left the cluster'}", advice="")
     if node.state == "pending" or (is_left_out and presence == "alive"):
-        return found("OFFLINE", f"{name} is reachable but has not joined", "", f"see the log of the daemon on {name}")
+        # A firewall may let the heartbeats through, and not the messages. Corosync uses only UDP.
+        tcp = "" if is_pacemaker else ", and check that its port is open for TCP, too"
+        advice = f"see the log of the daemon on {name}{tcp}"
+        return found("OFFLINE", f"{name} is reachable but has not joined", "", advice)
     return found("OFFLINE", f"{name} is offline")
 
 
