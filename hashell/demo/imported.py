@@ -18,6 +18,7 @@ from hashell.demo.polling import Poller
 from hashell.errors import Refused, TimedOut
 from hashell.files import install_file
 from hashell.migration.sources import Order, convert
+from hashell.migration.timers import timers_line
 from hashell.views.progress import Progress
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put
@@ -120,7 +121,7 @@ def _imported(cluster: DemoCluster, example: Example, progress: Progress) -> Cib
     if made.errors:
         raise Refused("\n".join(made.errors))
     text = made.configuration or f"{example.configuration}property stonith-enabled=false\n"
-    for notice in made.notices:
+    for notice in (*made.warnings, timers_line(made.toml)):
         progress.paragraph(notice)
     progress.text("")
     progress.text(text.removesuffix("\n"), indent="    ")
