@@ -13,6 +13,7 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.interrupts import uninterrupted
 from hashell.outcomes import Change, Message, Outcome, Table
 from hashell.planning.changes import planned
+from hashell.planning.consequences import finished
 from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
 from hashell.planning.failback.failovers import Past, read_past
 from hashell.planning.failback.way_home import (
@@ -27,7 +28,6 @@ from hashell.planning.interruptions import Interruption, interrupted, measured
 from hashell.planning.preview import active, until_idle
 from hashell.planning.reach import reach_of, told_failures
 from hashell.planning.wait import settle, settle_resources
-from hashell.planning.work import finished
 from hashell.session.session import Session
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib

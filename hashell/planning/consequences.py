@@ -13,13 +13,15 @@ from hashell.session.intent import Intent
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.forecast.course import Course
 from hashelld.forecast.foresee import course_of
-from hashelld.model.history import FailureCount, NodeStatus, read_fail_count_name
+from hashelld.model.history import OCF_ERR_GENERIC, FailureCount, NodeStatus, OpStatus, read_fail_count_name
 from hashelld.model.ids import without_number
 from hashelld.model.score import parse_score
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy import whatif
 from hashelld.policy.plan import Planner
+from hashelld.policy.simulated_node import Notebook
 from hashelld.wire import client as wire
 
 
@@ -35,11 +37,14 @@ def forecast(
     With the `status`, it knows which nodes cannot be fenced. Raises `Unplannable`.
     """
 
+    def course_from(now: ClusterView) -> tuple[Course, ClusterView]:
+        view = changed(now, intent)
+        return course_of(now, view, planner or Planner(), status, events=intent.events, meant_to_stop=meant_to_stop)
+
     def work() -> Forecast:
-        view = changed(before, intent)
-        course, after = course_of(
-            before, view, planner or Planner(), status, events=intent.events, meant_to_stop=meant_to_stop
-        )
+        course, after = course_from(before)
+        if (course.nowhere or course.unpromoted) and (later := finished(before)) != before:
+            course, after = course_from(later)  # What seems lost may only wait for an operation under way.
         return Forecast(course, before, after.cib, lambda: after)
 
     return briefly(before, work)
@@ -56,6 +61,23 @@ def changed(before: ClusterView, intent: Intent) -> ClusterView:
     for request in intent.requests:
         view = _after(view, request)
     return view
+
+
+def finished(view: ClusterView, failing: Collection[tuple[str, str]] = ()) -> ClusterView:
+    """The view after the operations under way. A plan leaves out what has to wait for one."""
+    return replace(view, nodes=tuple(_finished_on(view, node, failing) for node in view.nodes))
+
+
+def _finished_on(view: ClusterView, node: NodeView, failing: Collection[tuple[str, str]]) -> NodeView:
+    results = [one for one in node.status.operations if one.is_under_way]
+    if not (node.online and results):
+        return node
+    notebook = Notebook(node.status, view.now_ms)
+    for one in results:
+        fails = one.operation == "start" and (without_number(one.resource), node.node) in failing
+        rc = OCF_ERR_GENERIC if fails else one.expected_rc
+        notebook.record(replace(one, status=OpStatus.COMPLETE, rc=rc, ended_ms=view.now_ms))
+    return replace(node, status=notebook.status())
 
 
 def _after(view: ClusterView, request: wire.Request) -> ClusterView:

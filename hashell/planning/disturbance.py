@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from functools import reduce
 
+from hashell.planning.consequences import finished
 from hashell.planning.preview import active, until_idle
-from hashell.planning.work import begun, failing_in, finished, tried_in_vain, working
+from hashell.planning.work import begun, failing_in, tried_in_vain, working
 from hashell.session.running import Stage
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.view import ClusterView

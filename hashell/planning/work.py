@@ -7,18 +7,17 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hashell.planning.consequences import changed
+from hashell.planning.consequences import changed, finished
 from hashell.planning.preview import active, until_idle
 from hashell.session.intent import Intent
 from hashelld.cib.resources import containers_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_ERR_GENERIC, ActionResult, OpStatus
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Clone
 from hashelld.policy.active import observed
 from hashelld.policy.plan import Planner
-from hashelld.policy.simulated_node import Notebook
 from hashelld.wire.client import Cleanup
 
 
@@ -68,23 +67,6 @@ def caused(before: ClusterView, after: ClusterView, planner: Planner) -> set[Wor
     """What the cluster does after a change, and would not do without it."""
     work = to_come(after, planner)
     return work - to_come(before, planner) if work else work
-
-
-def finished(view: ClusterView, failing: Collection[Place] = ()) -> ClusterView:
-    """The view after the operations under way. A plan leaves out what has to wait for one."""
-    return replace(view, nodes=tuple(_finished_on(view, node, failing) for node in view.nodes))
-
-
-def _finished_on(view: ClusterView, node: NodeView, failing: Collection[Place]) -> NodeView:
-    results = [one for one in node.status.operations if one.is_under_way]
-    if not (node.online and results):
-        return node
-    notebook = Notebook(node.status, view.now_ms)
-    for one in results:
-        fails = one.operation == "start" and (without_number(one.resource), node.node) in failing
-        rc = OCF_ERR_GENERIC if fails else one.expected_rc
-        notebook.record(replace(one, status=OpStatus.COMPLETE, rc=rc, ended_ms=view.now_ms))
-    return replace(node, status=notebook.status())
 
 
 def tried_in_vain(nodes: Iterable[NodeView]) -> set[Place]:

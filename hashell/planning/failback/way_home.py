@@ -14,10 +14,10 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes import Planned
+from hashell.planning.consequences import finished
 from hashell.planning.failback.away import BAN, PREFER, Away
 from hashell.planning.failback.homes import PROMOTION_SCORE, has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
-from hashell.planning.work import finished
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.verify.agents import MetadataOf
 from hashelld.cib.view import ClusterView

@@ -23,6 +23,7 @@ from hashell.views.as_json import to_json
 from hashell.views.render import show
 from hashell.web import actions
 from hashelld.cib.edit import Delete
+from hashelld.model.history import OpStatus
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from hashelld.wire.log import Electorate
@@ -231,6 +232,22 @@ def test_stopping_the_daemons_of_a_majority_loses_all_services_and_asks_once() -
     (question,) = shell.questions
     assert question.startswith("apps and web would run nowhere. Stop 2 of 3 nodes?")
     assert shell.programs.ran == []
+
+
+@pytest.mark.parametrize("line", ["cluster stop node2", "node standby node2"])
+def test_what_waits_for_a_start_under_way_is_not_lost(line: str) -> None:
+    shell = Shell()
+    one, two, three = shell.client.views
+    results = tuple(
+        replace(result, status=OpStatus.PENDING)
+        if (result.resource, result.operation) == ("cache", "start")
+        else result
+        for result in two.status.operations
+    )
+    shell.client.views = (one, replace(two, status=replace(two.status, operations=results)), three)
+    planned = foreseen(shell, f"{line} --dry-run")
+    assert planned.nowhere == ()
+    assert {change.resource for change in planned.changes if change.to == "node3"} == {"cache", "queue"}
 
 
 def test_a_restart_of_one_daemon_after_the_other_loses_nothing() -> None:
