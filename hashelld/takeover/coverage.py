@@ -198,9 +198,10 @@ class Coverage:
         callable_ = [level for level in configured if not self._uncallable(level, callers)]
         names = {device.id for level in callable_ for device in level}
         wrong = [one for one in self.distrusted if one.holds_for(target) and not names.isdisjoint(one.devices)]
-        broken = broken.union(*(one.devices for one in wrong))
+        uncalled = {name for one in wrong for name in one.devices}
+        broken = broken | uncalled
         levels = tuple(level for level in callable_ if not any(device.id in broken for device in level))
-        fallback_ms = self._fallback_ms(target, callable_)
+        fallback_ms = self._fallback_ms(target, callable_, uncalled)
         if levels:
             is_listed = any(not any(device.checks or device.is_guess for device in level) for level in levels)
             means = Means.DEVICE if is_listed else Means.ASKED
@@ -261,15 +262,20 @@ class Coverage:
         """A device of the level that none of these nodes may call; empty if there is none."""
         return next((one.id for one in level if not any(self.may_call(node, one.id) for node in callers)), "")
 
-    def _fallback_ms(self, target: NodeId, levels: list[Level]) -> Millis:
-        """`Cover.watchdog_ms` of a node with these levels. On Pacemaker, only a topology makes sure of it."""
+    def _fallback_ms(self, target: NodeId, levels: list[Level], uncalled: set[ResourceId]) -> Millis:
+        """`Cover.watchdog_ms` of a node with these levels. On Pacemaker, only a topology makes sure of it.
+
+        A level with a device that is not called fails as soon as its delay has passed.
+        """
         watchdog_ms = self._watchdog_ms(target) if levels else None
         if watchdog_ms is None or self.older_dcs() or self._by_watchdog(target, watchdog_ms).means is Means.NONE:
             return 0
         if self._is_pacemaker and chosen_levels(self._cib, target) is None:
             return 0
         operation = properties(self._cib).fence_operation
-        return watchdog_ms + sum(level[0].delay_max_ms + level[0].timeout_ms(operation) for level in levels)
+        called = (level for level in levels if uncalled.isdisjoint(device.id for device in level))
+        delays_ms = sum(level[0].delay_max_ms for level in levels)
+        return watchdog_ms + delays_ms + sum(level[0].timeout_ms(operation) for level in called)
 
     def older_dcs(self) -> tuple[NodeId, ...]:
         """The nodes that, as DC, would count on a node's watchdog only if that had no device and no topology."""

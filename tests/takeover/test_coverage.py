@@ -10,7 +10,10 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import ClusterView
 from hashelld.model.abilities import Abilities
 from hashelld.model.ids import NodeId
+from hashelld.model.incident import DISTRUST, Incident
 from hashelld.takeover.coverage import Coverage, Means
+from hashelld.takeover.distrust import marks_of
+from hashelld.takeover.hosts import Caller
 from hashelld.wire.client import GetStatus, StatusIs, WatchdogStatus
 from hashelld.wire.features import WATCHDOG_LEVEL
 from hashelld.wire.log import Electorate
@@ -120,6 +123,16 @@ def test_a_broken_device_leaves_the_next_level() -> None:
     broken = frozenset({"pw"})
     assert [level[0].id for level in coverage(text).of(NodeId("node1"), broken).levels] == ["pdu"]
     assert coverage(text).of(NodeId("node2"), broken).why == "pw has failed"
+
+
+def test_the_watchdog_does_not_wait_for_the_timeout_of_a_distrusted_device() -> None:
+    node, watchdog = NodeId("node1"), "\nproperty stonith-watchdog-timeout=20s stonith-timeout=60s"
+    (mark,) = marks_of(read_cib(NODES + ALL)[0], node, Caller()).values()
+    record = Incident(id="d", kind=DISTRUST, at_ms=1, node=node, status=mark)
+    status = replace(WATCHED, setup=Setup(electorate=Electorate(votes={}), timers=Timers(), distrusts=(record,)))
+    alone_ms = coverage(watchdog, status).of(node).watchdog_ms
+    assert coverage(ALL + watchdog, status).of(node).watchdog_ms == alone_ms
+    assert coverage(ALL + watchdog, WATCHED).of(node, frozenset({"pw"})).watchdog_ms == alone_ms + 60_000
 
 
 def test_names_that_are_no_nodes_are_found_in_lists_and_maps() -> None:
