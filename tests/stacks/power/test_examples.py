@@ -34,13 +34,21 @@ def configured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPath
         yield api
 
 
+@pytest.fixture(scope="module")
+def failed_before(configured: Api, request: pytest.FixtureRequest) -> int:
+    """How many tests had failed when this lab was made."""
+    return request.session.testsfailed
+
+
 @pytest.fixture
-def api(configured: Api) -> Iterator[Api]:
-    machines = configured.machines
-    configured.lab.await_idle(*configured.lab.names)
+def api(configured: Api, failed_before: int, request: pytest.FixtureRequest) -> Iterator[Api]:
+    lab, machines = configured.lab, configured.machines
+    if request.session.testsfailed > failed_before and not lab.is_idle(*lab.names):
+        pytest.skip("an earlier test has failed, and has left the cluster in disorder")
+    lab.await_idle(*lab.names)
     yield configured
     configured.login_s, configured.machines = 0, machines
-    print(configured.lab.logs())  # pytest shows this if the test fails.
+    print(lab.logs())  # pytest shows this if the test fails.
 
 
 def test_if_the_nodes_fence_each_other_node1_wins(api):
