@@ -26,6 +26,7 @@ from hashelld.agents.classes import invocation
 from hashelld.agents.fence import EXTERNAL, GLUE_PATH, timeout_of
 from hashelld.agents.kinds import SYSTEM_PATH, AgentRefused
 from hashelld.agents.ocf import as_variables
+from hashelld.config.plugins import external_dir
 from hashelld.config.reading import content_of
 from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
@@ -79,7 +80,7 @@ class Places(msgspec.Struct, frozen=True, kw_only=True):
     init_scripts: Path = Path("/etc/init.d")
     heartbeat_scripts: Path = Path("/etc/ha.d/resource.d")
     fence_agents: Path = Path("/usr/sbin")
-    external_plugins: Path = Path("/usr/lib/stonith/plugins/external")
+    external_plugins: Path = msgspec.field(default_factory=external_dir)
     systemctl: Path = Path("/usr/bin/systemctl")
     unit_folders: tuple[Path, ...] = UNIT_FOLDERS
     stonith: Path = Path("/usr/sbin/stonith")

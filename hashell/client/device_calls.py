@@ -13,6 +13,7 @@ from hashell.errors import Refused
 from hashelld.agents import fence
 from hashelld.agents.kinds import BASE_ENVIRONMENT, AgentRefused, Invocation, Surroundings
 from hashelld.agents.outlet import plug_of
+from hashelld.config import plugins
 from hashelld.model.device import SBD_PLUGIN
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Agent
@@ -29,6 +30,7 @@ class SurroundingsByHand(msgspec.Struct, frozen=True):
 
     ocf_root: str = "/usr/lib/ocf"
     own_ocf_root: str = ""
+    external_dir: str = msgspec.field(default_factory=lambda: str(plugins.external_dir()))
     shims_dir: str = ""
     state_dir: str = ""
     environment: dict[str, str] = {}

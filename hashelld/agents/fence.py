@@ -45,7 +45,6 @@ from hashelld.model.secret import Parameters
 
 
 FENCE_DIR: Final = "/usr/sbin"
-EXTERNAL_DIR: Final = "/usr/lib/stonith/plugins/external"
 EXTERNAL: Final = "external/"
 PLUG: Final = "plug"
 """Key in the meta of an `on` action: the device's name for the node."""
@@ -181,7 +180,7 @@ def fencing(
         name = file_name(agent.type.removeprefix(EXTERNAL), "fencing plug-in")
         word = _EXTERNAL_VERBS.get(verb, verb)
         return Invocation(
-            argv=(f"{EXTERNAL_DIR}/{name}", word, *((plug or target,) if target else ())),
+            argv=(f"{around.external_dir}/{name}", word, *((plug or target,) if target else ())),
             environment=checked_environment(environment | options | glue | {"HA_LOGTAG": f"{EXTERNAL}{name}"}),
             parameters=Parameters(variables=frozenset(options)),
             timeout_ms=timeout_ms,

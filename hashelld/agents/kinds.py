@@ -42,6 +42,10 @@ class Surroundings(Protocol):
         """The folder with this package's own agents, `hashell/TYPE`."""
 
     @property
+    def external_dir(self) -> str:
+        """The folder with the fencing plug-ins `external/NAME`."""
+
+    @property
     def shims_dir(self) -> str:
         """The folder with replacements for Pacemaker's commands; empty if there are none."""
 

@@ -8,6 +8,7 @@ from typing import Final
 
 from hashelld.cib.digest import digest
 from hashelld.config.limits import CONFIG_BYTES_MAX
+from hashelld.config.plugins import external_dir
 from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.quorum_disk import marks, placed
 from hashelld.config.reader import Reader
@@ -72,6 +73,7 @@ def to_settings(config: DaemonConfig, uid: int | None = None) -> Settings:
         ping=config.ping,
         ocf_root=config.ocf_root,
         own_ocf_root=str(Path(__file__).resolve().parents[1] / "agents" / "ocf"),
+        external_dir=str(external_dir()),
         shims_dir=str(Path(config.state) / "shims"),
         state_dir=_agents_folder(config.state),
         environment=_agents_environment(config, os.geteuid() if uid is None else uid),

@@ -135,6 +135,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     ocf_root: str = "/usr/lib/ocf"
     own_ocf_root: str = ""
     """The folder of the `ocf:hashell:` agents, which are part of the package."""
+    external_dir: str = ""
+    """The folder of the fencing plug-ins `external/NAME`."""
     shims_dir: str = ""
     """The folder in which the daemon offers Pacemaker's commands to agents."""
     state_dir: str = ""

@@ -97,6 +97,12 @@ def test_compiled_plugins_are_run_by_stonith(operation, word):
     assert "pcmk_delay_base" not in called.environment
 
 
+def test_a_plugin_is_called_where_this_system_keeps_it():
+    around = Around(external_dir="/usr/lib64/stonith/plugins/external")
+    called = fencing(agent("stonith:external/ipmi"), {}, "monitor", None, "", NODE, around, 1_000)
+    assert called.argv == ("/usr/lib64/stonith/plugins/external/ipmi", "status")
+
+
 @pytest.mark.parametrize(("operation", "word"), [("off", "off"), ("reboot", "reset"), ("on", "on")])
 def test_plugins_of_cluster_glue_get_their_parameters_in_the_environment(operation, word):
     called = fence("stonith:external/ipmi", operation, at="node3", hostname="node3", pcmk_delay_base="5")

@@ -20,7 +20,14 @@ from tests.core.alone import ANNA, N1, ROOT
 from tests.core.clients.acl_rig import cluster
 
 
-SETTINGS = Settings(node=N1, cluster_name="c", file_digest="f", founding=Electorate(votes={N1: 1}), own_ocf_root="/own")
+SETTINGS = Settings(
+    node=N1,
+    cluster_name="c",
+    file_digest="f",
+    founding=Electorate(votes={N1: 1}),
+    own_ocf_root="/own",
+    external_dir="/plugins",
+)
 
 
 def cib_of(text: str) -> Cib:
@@ -48,7 +55,7 @@ def of_r(text: str, kind: str) -> list[Need]:
         ("systemd:a", "unit a.service"),
         ("service:a", "unit a.service /etc/init.d/a"),
         ("stonith:fence_a", "agent stonith:fence_a /usr/sbin/fence_a"),
-        ("stonith:external/a", "agent stonith:external/a /usr/lib/stonith/plugins/external/a"),
+        ("stonith:external/a", "agent stonith:external/a /plugins/a"),
         ("stonith:apcmaster", "agent stonith:apcmaster /usr/sbin/stonith"),
     ],
 )
