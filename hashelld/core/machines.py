@@ -60,13 +60,12 @@ class Machines:
         self.pills = Pills(state)
         self.delegates = Delegates(state, self._is_joined)
         self.fencer = Fencer(
-            settings,
+            state,
             runs.take,
             lambda high_ms: draw(0, high_ms),
             WatchdogFencing(state),
             self._unread,
             self.delegates,
-            state,
         )
         self.delegated_calls = DelegatedCalls(state, self.fencer.agents, runs.take, self._followed)
         self.alerts = Alerts(state, runs.take)

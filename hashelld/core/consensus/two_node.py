@@ -27,7 +27,6 @@ import msgspec
 from hashelld.cib.properties import properties
 from hashelld.core import clean_stops
 from hashelld.core.effects import Effect, Level
-from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.failed_stops import stays_off
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
@@ -58,7 +57,6 @@ class TwoNodeClaim:
     def __init__(self, state: NodeState, fencer: Fencer, delay_ms: Callable[[Millis, NodeId], Millis]) -> None:
         self._state = state
         self._fencer = fencer
-        self._distrust = Distrust(state, fencer.agents)
         self._delay_ms = delay_ms
         self.confirmed: Confirmed | None = None
         """While this is set, the node may elect itself. It is cleared when the lost peer is back, or a later
@@ -278,7 +276,7 @@ class TwoNodeClaim:
         return None if has_echo else success.done
 
     def _believe(self, now: Millis, done: FencingDone) -> None:
-        self._distrust.on_fenced(now, done)
+        self._fencer.distrust.on_fenced(now, done)
         self._confirm(done.target, done.incarnation, done.device)
 
     def carry_out(self, now: Millis, outcomes: list[Effect | FencingDone]) -> None:

@@ -32,7 +32,6 @@ from hashelld.cib.properties import properties
 from hashelld.core.dc.handover import Wait
 from hashelld.core.dc.survivors import Survivors
 from hashelld.core.effects import Level
-from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.failed_stops import count_fencing, stays_off
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.fencing.retries import Retries
@@ -162,7 +161,7 @@ class DcFencing:
         """Why nodes were last fenced."""
         self.targets: tuple[NodeId, ...] = ()
         """The nodes that the newest plan fences."""
-        self.survivors = Survivors(state, fencer.history, Distrust(state, fencer.agents))
+        self.survivors = Survivors(state, fencer.history, fencer.distrust)
         self._is_queuing = False
         """A planned fencing waits for that of another node to end."""
         self._retries, self._unfencing_retries = Retries(), Retries()

@@ -76,7 +76,7 @@ def _for_lost(
         return CONFIRMATION, None
     if has_fencing:
         waiting = fencer.waiting(node)
-        is_distrusted = bool(levels) and all(fencer.why_distrusted(node, level) for level in levels)
+        is_distrusted = bool(levels) and all(fencer.distrust.why(node, level) for level in levels)
         is_stuck = survivors.has_given_up(node) or (is_distrusted and waiting[0] != WATCHDOG)
         return (CONFIRMATION, None) if is_stuck else waiting
     due_ms = cluster_nodes.takeover_ms(node)

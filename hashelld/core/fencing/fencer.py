@@ -46,10 +46,9 @@ from hashelld.core.fencing.requests import (
     why_failed,
 )
 from hashelld.core.fencing.watchdog import NO_DEVICE, WatchdogFencing
-from hashelld.core.settings import Settings
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.devices import Device, Level, Step, levels_for, steps_of, why_none
+from hashelld.takeover.devices import Device, Step, levels_for, steps_of, why_none
 from hashelld.wire.work import FENCING, FENCING_DELAY, WATCHDOG
 
 
@@ -63,17 +62,16 @@ class Fencer:
 
     def __init__(
         self,
-        settings: Settings,
+        state: NodeState,
         next_run: Callable[[], int],
         draw: Draw,
         watchdog_fencing: WatchdogFencing | None = None,
         unread: Objection = lambda _: "",
         delegates: Delegates | None = None,
-        state: NodeState | None = None,
     ) -> None:
         self._unread = unread
         self._delegates = delegates
-        self._settings = settings
+        self._settings = state.settings
         self._watchdog_fencing = watchdog_fencing
         self._next_run = next_run
         self._draw = draw
@@ -86,9 +84,9 @@ class Fencer:
         self._queue: list[Request] = []
         """Requests whose next agent is due, and waits until its device has room."""
         self._questions = Questions()
-        self.agents = FenceAgents(settings, next_run, unread)
-        self._distrust = None if state is None else Distrust(state, self.agents)
-        self.history = History(settings.node)
+        self.agents = FenceAgents(state.settings, next_run, unread)
+        self.distrust = Distrust(state, self.agents)
+        self.history = History(state.node)
 
     def request(
         self,
@@ -132,7 +130,7 @@ class Fencer:
         # count.
         wrong = self.history.wrong(asked.target, asked.incarnation)
         asked.levels = tuple(sorted(asked.levels, key=lambda level: any(device.id in wrong for device in level)))
-        asked.levels = tuple(sorted(asked.levels, key=lambda level: bool(self.why_distrusted(asked.target, level))))
+        asked.levels = tuple(sorted(asked.levels, key=lambda level: bool(self.distrust.why(asked.target, level))))
         if not asked.levels:
             return self._without_device(now, early)
         underway, following = self._requests.get(asked.key), self._following.get(asked.key)
@@ -247,10 +245,6 @@ class Fencer:
         del self._requests[request.key]
         self._queue = [waiting for waiting in self._queue if waiting is not request]
         return [request.result(ok=False, reason=BACK)]
-
-    def why_distrusted(self, target: NodeId, level: Level) -> str:
-        """Why a level is not used for a lost node; empty if it is."""
-        return "" if self._distrust is None else self._distrust.why(target, level)
 
     def owns(self, run: int) -> bool:
         """Is this an agent of one of its devices?"""
@@ -369,10 +363,10 @@ class Fencer:
         request.unread = self._unread(request.target) if request.is_pill else ""
         if request.unread:
             return [self._device_failed(request, request.unread), *self._next_level(now, request)]
-        if self._distrust is not None and request.step == 0 and not request.is_harmless:
-            why = self._distrust.why(request.target, request.levels[request.level])
+        if request.step == 0 and not request.is_harmless:
+            why = self.distrust.why(request.target, request.levels[request.level])
             request.is_trial = bool(why)
-            if why and not self._distrust.can_watch(request.target):
+            if why and not self.distrust.can_watch(request.target):
                 return [self._device_failed(request, why), *self._next_level(now, request)]
         try:
             runs = self._call(now, request)

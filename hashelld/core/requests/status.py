@@ -17,7 +17,6 @@ from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.consensus.remotes import told_of_remotes
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
 from hashelld.core.fencing.delegates import device_callers
-from hashelld.core.fencing.distrust import Distrust
 from hashelld.core.fencing.failed_stops import told_of_failed_stops
 from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
@@ -376,8 +375,7 @@ def _survived(machines: Machines, fenced: tuple[Fenced, ...]) -> Iterator[str]:
     for node, one in newest.items():
         if one.survived and one.survived == str(machines.state.incarnation_of(node)):
             yield f"{one.reason}: check which machine the device switches"
-    distrusted = Distrust(machines.state, machines.fencer.agents).all()
-    yield from dict.fromkeys(one.unsafe for one in distrusted)
+    yield from dict.fromkeys(one.unsafe for one in machines.fencer.distrust.all())
 
 
 def _vain(nodes: tuple[NodeView, ...], summary: Summary) -> Iterator[str]:

@@ -38,7 +38,7 @@ class ClaimRig(NodeRig):
         super().__init__(electorate, **{"cib": POWER_DEVICE + FABRIC_DEVICE, "heard": "b"} | more)
         self.state.in_sync = True
         runs = count(1)
-        self.fencer = Fencer(self.settings, lambda: next(runs), lambda _: 0)
+        self.fencer = Fencer(self.state, lambda: next(runs), lambda _: 0)
         self.claim = TwoNodeClaim(self.state, self.fencer, lambda _now, _peer: delay_ms)
         self.calls: list[RunAgent] = []
         """All calls of devices so far."""

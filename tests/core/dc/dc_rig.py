@@ -40,7 +40,7 @@ class DcRig(NodeRig):
     def __init__(self, electorate: Electorate | str = "abc", *, has_barrier: bool = True, **given: Any) -> None:
         super().__init__(electorate, **given)
         self.disk = QuorumDiskVote(self.state)
-        self.fencer = Fencer(self.settings, count(1).__next__, lambda _: 0)
+        self.fencer = Fencer(self.state, count(1).__next__, lambda _: 0)
         self.elect(has_barrier=has_barrier)
 
     def elect(self, *, has_barrier: bool = True) -> None:

@@ -11,13 +11,12 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.fencer import Fencer, StonithOutput
 from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
 from hashelld.core.fencing.watchdog import WatchdogFencing
-from hashelld.core.settings import Settings
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import Incarnation, NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive, Template
 from hashelld.takeover.devices import Device
-from hashelld.wire.log import Electorate
+from tests.core.node_rig import NodeRig, voters
 
 
 NODE, TARGET = NodeId("node1"), NodeId("node3")
@@ -74,11 +73,9 @@ class Rig:
 
     def __init__(self, metadata: dict[str, str] | None = None, watchdog: WatchdogFencing | None = None) -> None:
         self.metadata = {"fence_kdump": KDUMP, "fence_scsi": FABRIC} | (metadata or {})
-        settings = Settings(
-            node=NODE, cluster_name="c", file_digest="", founding=Electorate(votes={NODE: 1}), state_dir="/run/x"
-        )
+        state = NodeRig(voters((NODE,)), settings={"node": NODE, "state_dir": "/run/x"}).state
         numbers = count(1)
-        self.machine = Fencer(settings, lambda: next(numbers), lambda bound: bound, watchdog, lambda _: self.unread)
+        self.machine = Fencer(state, lambda: next(numbers), lambda bound: bound, watchdog, lambda _: self.unread)
         self.unread = ""
         """Why no node reads its poison pill now."""
         self.notes: list[str] = []

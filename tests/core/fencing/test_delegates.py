@@ -102,7 +102,7 @@ def failed_here(features=(DEVICE_CALLS,), *, allowed=True, is_writing=False):
     node.delegates = delegates = Delegates(node.state, node.joined.__contains__)
     if is_writing:
         node.state.accept(Epoch(5, A))
-    rig.machine = Fencer(node.settings, count(1).__next__, lambda _: 0, delegates=delegates)
+    rig.machine = Fencer(node.state, count(1).__next__, lambda _: 0, delegates=delegates)
     rig.request(node.state.log.cib, C, FIRST)
     rig.end(1)
     rig.end(1, allowed=allowed)
