@@ -12,13 +12,14 @@ from hashell.configuration.agents import cause_of
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON, completed, timeout_of
-from hashelld.agents.outlet import host_map, listed_in
+from hashelld.agents.outlet import listed_in
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import fencing_devices
 from hashelld.model.abilities import abilities_of
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
+from hashelld.takeover.hosts import named_hosts
 
 
 _STATES: Final = {STATUS_ON: "on", STATUS_OFF: "off"}
@@ -41,10 +42,8 @@ def devices_for(session: Session, caller: DeviceCaller, cib: Cib, node: str) -> 
 
 def _known(session: Session, caller: DeviceCaller, cib: Cib, device: Configured) -> frozenset[str] | None:
     """The nodes that a device is for, in lower case: by its lists, or as it says itself; None if nothing tells."""
-    listed = device.parameters.get("pcmk_host_list", "").replace(",", " ").replace(";", " ").lower().split()
-    configured = frozenset((*listed, *host_map(device.parameters.get("pcmk_host_map", ""))))
-    if configured:
-        return configured
+    if named := named_hosts(device.agent, device.parameters):
+        return frozenset(named)
     ended = session.probes.run_agent(_call(session, caller, cib, device, "list", ""))
     return listed_in(ended.out) if ended.code == 0 else None
 
