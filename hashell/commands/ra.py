@@ -14,10 +14,11 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.topics import DEVICE_TOPICS
 from hashell.grammar.value_kinds import AgentParameter
-from hashell.grammar.values import SET_BY_CLUSTER, is_board
+from hashell.grammar.values import SET_BY_CLUSTER
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
 from hashelld.cib.verify.agents import is_needed
+from hashelld.model.abilities import abilities_of, is_board
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.resource import Agent
 from hashelld.model.wording import counted
@@ -157,7 +158,7 @@ def _described(agent: Agent, metadata: Metadata) -> str:
 
 def _device_advice(agent: Agent, metadata: Metadata) -> list[str]:
     """How a device names its nodes. The cluster reads these parameters itself, so no agent describes them."""
-    if is_board(agent.type, metadata):
+    if is_board(agent.type, abilities_of(metadata)):
         hosts = ["Add one device for each node, and name that node:", "    pcmk_host_list=node1"]
     else:
         hosts = ["Name the nodes, each with what the device calls it:", '    pcmk_host_map="node1:PLUG;node2:PLUG"']

@@ -17,7 +17,7 @@ from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, OfNode, Past, S
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.resources import effective_agent, fencing_devices
-from hashelld.model.abilities import ASSUMED, abilities_of, is_for_one_machine
+from hashelld.model.abilities import ASSUMED, abilities_of, is_board
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.option import Option, OptionKind
@@ -107,16 +107,11 @@ def is_fence_agent(agent: str) -> bool:
     return agent.startswith(("stonith:", "fence_", "external/"))
 
 
-def is_board(agent: str, metadata: Metadata | None) -> bool:
-    """Does a device with this fencing agent usually switch one machine, so that it needs no plug?"""
-    abilities = ASSUMED if metadata is None else abilities_of(metadata)
-    return is_for_one_machine(agent.removeprefix("stonith:"), abilities, {})
-
-
 def parameters(scope: Scope, agent: str) -> list[Candidate]:
     """The parameters of an agent: first those that must be given; of a fencing device, first how to reach it."""
     metadata = scope.agents.metadata(agent) if agent else None
-    is_device, is_for_one = is_fence_agent(agent), is_board(agent, metadata)
+    abilities = ASSUMED if metadata is None else abilities_of(metadata)
+    is_device, is_for_one = is_fence_agent(agent), is_board(agent.removeprefix("stonith:"), abilities)
     own = () if metadata is None else metadata.parameters
     common = _of_devices(scope, is_for_one=is_for_one) if is_device else []
     found = [*(_parameter(scope, one, is_device=is_device) for one in own), *common]

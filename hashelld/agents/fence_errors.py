@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from hashelld.model.abilities import ASSUMED, is_for_one_machine
+from hashelld.model.abilities import is_board
 
 
 _LOGGED: Final = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d+ (?:([A-Z]+): )?|([A-Z]+):root:")
@@ -37,10 +37,10 @@ def device_cause(agent_type: str, stdout: str, stderr: str) -> str:
         details = [text for text, is_error in _lines(stderr) if is_error and text not in _GENERAL]
         if details:
             return f"{cause}: {details[-1]}"
-    if cause == _NO_STATE and _is_board(agent_type):
+    if cause == _NO_STATE and is_board(agent_type):
         return "the board refuses the user or password, or does not answer"
     if missing := _NOT_IN_ANSWER.fullmatch(cause):
-        guess = "refuse the user or password" if _is_board(agent_type) else "refuse the login, or not know the plug"
+        guess = "refuse the user or password" if is_board(agent_type) else "refuse the login, or not know the plug"
         return f"the answer of the device lacks {missing[1]}: it may {guess}"
     return cause
 
@@ -49,12 +49,7 @@ def fails_at_login(agent_type: str, stdout: str, stderr: str) -> bool:
     """Has the agent got no further than the login? It may not even have reached the device."""
     cause = cause_in(stdout, stderr)
     has_no_data = cause == _NO_STATE or _NOT_IN_ANSWER.fullmatch(cause) is not None
-    return cause == _NO_LOGIN or (has_no_data and _is_board(agent_type))
-
-
-def _is_board(agent_type: str) -> bool:
-    """A board has no plug that could be wrong."""
-    return is_for_one_machine(agent_type, ASSUMED, {})
+    return cause == _NO_LOGIN or (has_no_data and is_board(agent_type))
 
 
 def cause_in(stdout: str, stderr: str) -> str:

@@ -1,6 +1,7 @@
 """What a fencing agent can do, as its metadata says."""
 
 from collections.abc import Mapping
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -25,6 +26,7 @@ class Abilities(msgspec.Struct, frozen=True, kw_only=True):
     """All parameters; empty if they are not known."""
 
 
+_NONE: Final[Mapping[str, str]] = MappingProxyType({})
 _POWER: Final = frozenset({"on", "off", "reboot", "status", "monitor"})
 _ARGUMENTS: Final = ("plug", "port")
 ASSUMED: Final = Abilities(actions=_POWER)
@@ -64,11 +66,11 @@ def briefly(abilities: Abilities) -> Abilities:
     return msgspec.structs.replace(abilities, parameters=abilities.parameters & {"port_as_ip", "nodename"})
 
 
-def is_for_one_machine(agent_type: str, abilities: Abilities, parameters: Mapping[str, str]) -> bool:
-    """Does a device switch the machine at its address, whichever node it is called for?"""
-    is_board = agent_type in _BOARDS or ("port_as_ip" in abilities.parameters and agent_type not in _NO_BOARDS)
+def is_board(agent_type: str, abilities: Abilities = ASSUMED, parameters: Mapping[str, str] = _NONE) -> bool:
+    """Does a device switch the machine at its address, whichever node it is called for? It then needs no plug."""
+    is_for_one = agent_type in _BOARDS or ("port_as_ip" in abilities.parameters and agent_type not in _NO_BOARDS)
     is_plug_ignored = parameters.get("port_as_ip", "").lower() not in ("1", "yes", "on", "true")
-    return is_board and is_plug_ignored and parameters.get("pcmk_host_argument", "none") in (*_ARGUMENTS, "none")
+    return is_for_one and is_plug_ignored and parameters.get("pcmk_host_argument", "none") in (*_ARGUMENTS, "none")
 
 
 def tells_nodes_apart(abilities: Abilities, given: frozenset[str]) -> bool:

@@ -20,7 +20,7 @@ import msgspec
 
 from hashelld.agents.outlet import address_of, fixed_plug, host_map, what_is_switched
 from hashelld.cib.document import Cib
-from hashelld.model.abilities import Abilities, is_for_one_machine
+from hashelld.model.abilities import Abilities, is_board
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed
@@ -42,7 +42,7 @@ class Described(msgspec.Struct, frozen=True):
     @property
     def is_board(self) -> bool:
         """Does it switch the machine at its address?"""
-        return is_for_one_machine(self.agent.type, self.abilities, self.parameters)
+        return is_board(self.agent.type, self.abilities, self.parameters)
 
     def machine(self, target: NodeId = _UNLISTED) -> str:
         """The plug or address that it switches instead of being told the target; empty if it is told."""

@@ -19,7 +19,7 @@ from hashelld.agents.fence import STATUS_OFF, STATUS_ON
 from hashelld.agents.fence_errors import fails_at_login
 from hashelld.agents.outlet import listed_in
 from hashelld.config.sbd_file import given_disks
-from hashelld.model.abilities import is_for_one_machine
+from hashelld.model.abilities import is_board
 from hashelld.model.device import disks_in, disks_parameter
 from hashelld.takeover.devices import Device
 from hashelld.takeover.hosts import Check
@@ -114,7 +114,7 @@ class Asker:
 
     def _fails_only_for_plug(self, device: Device, node: str, ended: Ended) -> bool:
         """Does the monitor work? A login that has failed is not repeated: the device might lock the account."""
-        if self._endpoint is None or is_for_one_machine(device.agent.type, device.abilities, device.parameters):
+        if self._endpoint is None or is_board(device.agent.type, device.abilities, device.parameters):
             return False
         if fails_at_login(device.agent.type, ended.out, ended.err) or "pcmk_monitor_action" in device.parameters:
             return False

@@ -9,7 +9,7 @@ from hashell.outcomes.readiness import Loss, LossKind
 from hashell.planning.readiness.takeover import Cluster
 from hashell.views.readiness import about, some
 from hashelld.cib.properties import properties
-from hashelld.model.abilities import is_for_one_machine
+from hashelld.model.abilities import is_board
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.coverage import Means
@@ -46,7 +46,7 @@ def lost_with_nodes(cluster: Cluster, losses: Sequence[Loss]) -> Iterator[str]:
 def _fatal_event(device: Device) -> str:
     if device.agent.type in _OF_HYPERVISORS:
         return "is lost with its hypervisor"
-    if is_for_one_machine(device.agent.type, device.abilities, {}):
+    if is_board(device.agent.type, device.abilities):
         return "and its management board lose power"
     return ""
 
