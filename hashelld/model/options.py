@@ -10,6 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.model.option import Ignored, Needs, Option, OptionKind
+from hashelld.model.resource import RETRIES_META
 
 
 def _boolean(name: str, default: str | None, help_: str, deprecated: str = "") -> Option:
@@ -44,8 +45,6 @@ def _needs(feature: str, option: Option, otherwise: str) -> Option:
     return replace(option, needs=Needs(feature, otherwise))
 
 
-_RETRIES: Final = "monitor-retries"
-"""The feature of daemons since 0.3.0."""
 _OWN_TIMERS: Final = "its timers are in hashelld.toml"
 _NO_INPUTS: Final = "it keeps no planning inputs"
 _NO_GUESTS: Final = "it has no guest nodes or bundles; use cluster add --remote"
@@ -290,7 +289,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
     ),
     _duration("failure-timeout", "0", "Forget failures that are older than this; 0 means never."),
     _needs(
-        _RETRIES,
+        RETRIES_META,
         _boolean(
             "keep-trying",
             "true",
@@ -332,9 +331,9 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "start there.",
     ),
     _needs(
-        _RETRIES,
+        RETRIES_META,
         _integer(
-            "monitor-retries",
+            RETRIES_META,
             "0",
             "So many times in a row, a monitor may fail or time out before that counts. A resource that is not "
             "running is recovered at once. Not with Pacemaker.",
@@ -342,7 +341,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "the first failure of a monitor counts",
     ),
     _needs(
-        _RETRIES,
+        RETRIES_META,
         _boolean(
             "fence-hung-primary",
             "false",
@@ -383,7 +382,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         aliases=("master-node-max",),
     ),
     _needs(
-        _RETRIES,
+        RETRIES_META,
         _boolean(
             "hold-lost-primary",
             "false",
@@ -394,7 +393,7 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         " start it",
     ),
     _needs(
-        _RETRIES,
+        RETRIES_META,
         _integer("sync-standbys", "0", "How many standbys of a promotable clone must confirm each write."),
         "a failover can lose the writes that only a stopped or restarted standby has",
     ),

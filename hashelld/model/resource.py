@@ -5,6 +5,7 @@ when it needs them (`Operation.interval_ms`). An `id` field is None unless the u
 """
 
 from collections.abc import Iterator
+from typing import Final
 
 import msgspec
 
@@ -12,6 +13,10 @@ from hashelld.model.duration import parse_duration
 from hashelld.model.ids import ResourceId
 from hashelld.model.rule import Rule
 from hashelld.model.written import Arranged, Written
+
+
+RETRIES_META: Final = "monitor-retries"
+"""A meta attribute, and the feature of the daemons that know it and the others of 0.3.0."""
 
 
 class Agent(msgspec.Struct, frozen=True, array_like=True):

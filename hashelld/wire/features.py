@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from hashelld.model.resource import RETRIES_META
 from hashelld.model.wording import listed
 
 
@@ -39,7 +40,7 @@ DEVICE_CALLS: Final = "device-calls"
 """It runs fencing agents for the DC (`wire.fencing`)."""
 LARGE_PACKETS: Final = "large-packets"
 """It takes padded beats, and answers a padded `Pulse`."""
-RETRIES: Final = "monitor-retries"
+RETRIES: Final = RETRIES_META
 """It carries out the meta attribute of this name, and the others that came with 0.3.0."""
 ENDS_HOLDS: Final = "ends-holds"
 """It obeys `Action.ends_hold`."""
