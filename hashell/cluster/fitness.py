@@ -23,6 +23,7 @@ from hashelld.cib.procedures import Procedure, records_in
 from hashelld.cib.properties import properties
 from hashelld.model.ids import Epoch, NodeId, Version, without_number
 from hashelld.wire.client import StatusIs
+from hashelld.wire.work import read_blocked
 
 
 _JUDGED: Final = (
@@ -162,7 +163,7 @@ class Snapshot:
             yield Objection(Concern.BUSY, f"the cluster is not idle: {doing}", resources=_worked_on(status))
         yield from (Objection(Concern.FENCING, text) for text in status.fencing)
         for text in status.blocked:
-            yield Objection(Concern.BLOCKED, text, resources=(without_number(text.partition(": ")[0]),))
+            yield Objection(Concern.BLOCKED, text, resources=(read_blocked(text)[0],))
 
     def _of_configuration(self) -> Iterator[Objection]:
         records = records_in(self.cib)

@@ -9,6 +9,7 @@ import msgspec
 
 from hashelld.cib.xml.tree import Element, writable
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
+from hashelld.wire.work import read_fencing
 
 
 _CLIENT: Final = "hashelld"
@@ -34,12 +35,11 @@ class FenceHistory(msgspec.Struct, frozen=True):
 
 
 def fence_history(status: StatusIs | None) -> FenceHistory:
-    """What the daemon reports. It describes an action that is under way as `node3 off: fence-ipmi`."""
+    """What the daemon reports."""
     if status is None:
         return FenceHistory()
-    begun = [[*text.partition(":")[0].split(), "reboot"] for text in status.fencing]
     ended = tuple(one for one in status.fenced if one.level == NODE_LEVEL)
-    return FenceHistory(ended, tuple((words[0], words[1]) for words in begun))
+    return FenceHistory(ended, tuple(map(read_fencing, status.fencing)))
 
 
 def completed(fenced: Fenced) -> str:

@@ -4,7 +4,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 
 
 # What a takeover waits for: `Takeover.waits_for`.
@@ -95,6 +95,18 @@ PLANNING_FAILED: Final = "planning has failed"
 MEND_PLANNING: Final = "undo the last change with configure rollback -2, or commit a correction"
 LEFT_OUT: Final = "is up again, but has not joined, so the cluster goes on without it"
 """In a notice, after the name of the node."""
+
+
+def read_fencing(line: str) -> tuple[NodeId, str]:
+    """The target and operation in a line of `StatusIs.fencing`, which daemons write as `node3 off: fence-ipmi`."""
+    target, operation, *_ = (*line.partition(":")[0].split(), "reboot")
+    return NodeId(target), operation
+
+
+def read_blocked(line: str) -> tuple[str, str]:
+    """The resource or node in a line of `StatusIs.blocked`, without an instance's number, and the reason."""
+    name, _, reason = line.partition(": ")
+    return without_number(name), reason
 
 
 def awaiting_reset(takeovers: tuple[Takeover, ...]) -> set[NodeId]:

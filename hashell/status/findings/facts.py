@@ -25,6 +25,7 @@ from hashelld.wire.client import StatusIs
 from hashelld.wire.features import ACKNOWLEDGEMENTS
 from hashelld.wire.lacking import can_use
 from hashelld.wire.self_check import Lack
+from hashelld.wire.work import read_blocked
 
 
 if TYPE_CHECKING:
@@ -193,8 +194,8 @@ class Facts:
         """For each resource, why the DC cannot carry out its next action."""
         reasons: dict[str, str] = {}
         for text in self.status.blocked:
-            name, _, reason = text.partition(": ")
-            reasons.setdefault(without_number(name), reason or text)
+            name, reason = read_blocked(text)
+            reasons.setdefault(name, reason or text)
         return reasons
 
     @cached_property

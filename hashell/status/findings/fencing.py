@@ -14,13 +14,13 @@ from hashelld.model.resource import Agent
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
 from hashelld.wire.features import ACKNOWLEDGEMENTS
 from hashelld.wire.lacking import can_use
-from hashelld.wire.work import awaiting_reset
+from hashelld.wire.work import awaiting_reset, read_fencing
 
 
 def attempts(facts: Facts) -> Iterator[Finding]:
     """Fencing that is under way, and nodes whose last fencing failed."""
     for text in facts.status.fencing:
-        causes = _unclean(facts, text.partition(" ")[0])  # The target comes first.
+        causes = _unclean(facts, read_fencing(text)[0])
         yield Finding(
             WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence", causes=causes
         )

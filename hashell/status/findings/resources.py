@@ -28,7 +28,7 @@ from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 from hashelld.wire.features import ACKNOWLEDGEMENTS
 from hashelld.wire.lacking import can_use
-from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
+from hashelld.wire.work import PLANNING_FAILED, UNPLANNED, read_blocked, read_fencing
 
 
 _AWAY: Final = frozenset({"offline", "UNCLEAN", "pending"})
@@ -169,7 +169,8 @@ def while_blocked(facts: Facts, name: str) -> str:
     nodes = facts.blocks[name].spared
     if not nodes:
         return "The cluster does not stop, restart or move it"
-    if fenced := [node for node in nodes if node in facts.status.fencing]:
+    targets = {node for node, operation in map(read_fencing, facts.status.fencing) if operation != "on"}
+    if fenced := [node for node in nodes if node in targets]:
         return f"The cluster fences {listed(fenced)} for that"
     text = "The stop is tried again"
     if properties(facts.cib).has_fencing:
@@ -412,8 +413,7 @@ def held_back(facts: Facts) -> Iterator[Finding]:
     for text in facts.status.blocked:
         if text.startswith(UNPLANNED + ("" if facts.status.unplanned else PLANNING_FAILED)):
             continue  # It has a finding of its own.
-        name, _, reason = text.partition(": ")
-        name = without_number(name)
+        name, reason = read_blocked(text)
         if name in facts.obstacles and facts.obstacles[name] == reason:
             continue  # `not_running` tells it, for a bundle under the name of its primitive.
         if _has_given_up(facts, name):

@@ -177,6 +177,14 @@ def test_a_failed_stop_fences_if_something_can_then_start(text, line, fenced):
     assert ("web is blocked" in trial.critical()) is not bool(fenced)
 
 
+def test_the_status_tells_that_a_failed_stop_is_being_answered_with_fencing():
+    trial = Sick(WEB).fail("web", "stop")
+    for node in trial.world.names:
+        trial.agents(node).slow_ms["n2", "reboot"] = 15_000
+    trial.do("node standby n2")
+    assert "The cluster fences n2 for that" in trial.critical()
+
+
 @pytest.mark.parametrize("gain", ["start", "recovery", "shutdown", "ticket", "second copy"])
 def test_the_fencing_follows_as_soon_as_there_is_a_gain(gain):
     trial = Sick(f"{GROUP}rsc_ticket needs {TICKET}: fs").fail("web", "stop")
