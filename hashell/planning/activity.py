@@ -52,7 +52,7 @@ def under_way(status: StatusIs, seen_ms: Mapping[str, int] | None = None) -> tup
 
 
 def with_inherited(status: StatusIs, cib: Cib) -> StatusIs:
-    """A new DC of hashelld does not tell of the operations that the old one has ordered, and may even seem idle."""
+    """A new DC of hashelld has no labels for what the old one has ordered. Up to 0.3.0, it even seems idle."""
     known = set(map(operation_of, status.in_flight))
     labels = tuple(
         f"{one.resource}_{one.operation}_0@{view.node}"

@@ -290,6 +290,6 @@ def test_waiting_goes_on_while_this_node_carries_out_an_order_that_the_dc_has_no
         if not any(action.operation == "stop" for action in lrm.in_flight()):
             world.timeline.step()
     session = Session(SimClient(world, member))
-    assert session.status().phase == "idle"
+    assert (session.status().in_flight, session.status().phase) == ((), "waiting")
     settle_all(session)
     assert len(runs_on(world, name)) == 1

@@ -148,11 +148,13 @@ def test_every_node_tells_what_is_under_way_since_when_and_for_how_long() -> Non
             status = status_of(world, viewer)
             (one,) = (one for one in status.under_way if one.resource == "slow")
             assert (one.operation, [one.node], one.timeout_ms) == ("start", world.active_on("slow"), 45_000), step
+            assert status.phase != "idle", step
             assert abs(status.wall_ms - one.began_ms - (world.timeline.now - began_ms)) < SLACK_MS, step
         world.daemon(world.dc()).node.role.end(world.host(world.dc()).local_now, "a test")
         world.run(5_000)
     world.run(10_000)
-    assert status_of(world, world.dc()).under_way == ()
+    status = status_of(world, world.dc())
+    assert (status.under_way, status.phase) == ((), "idle")
 
 
 def test_a_node_without_quorum_tells_what_it_stops() -> None:

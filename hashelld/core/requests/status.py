@@ -39,6 +39,7 @@ from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
 from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, FORECASTS, OF_ALL_NODES, RETRIES
+from hashelld.wire.work import UnderWay
 
 
 if TYPE_CHECKING:
@@ -73,7 +74,14 @@ def _lacked_by(state: NodeState) -> dict[str, tuple[NodeId, ...]]:
     return lacked_by
 
 
-def phase_of(machines: Machines, now: Millis) -> str:
+def _told_phase(machines: Machines, now: Millis, under_way: tuple[UnderWay, ...]) -> str:
+    """A new DC has no orders for the operations that the last one has begun, but its plans wait for them."""
+    phase = _phase(machines, now)
+    is_waiting = phase == Phase.IDLE.value and any(one.operation != "monitor" for one in under_way)
+    return Phase.WAITING.value if is_waiting else phase
+
+
+def _phase(machines: Machines, now: Millis) -> str:
     """What the node is doing, in one word."""
     if machines.state.is_leaving:
         return Phase.LEAVING.value
@@ -117,13 +125,13 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
     fenced = summary.fenced or machines.fencer.history.told(state.wall_offset_ms)
     unsafe = (*_survived(machines, fenced), *unsafe_reasons(cib, two_node=electorate.two_node, settings=settings))
     quorum = quorum_status(electorate, _verdict(machines), has_quorum=has_quorum, unsafe=unsafe)
-    lacked_by = _lacked_by(state)
+    lacked_by, under_way = _lacked_by(state), under_way_of(machines, now, nodes, summary)
     return StatusIs(
         cluster=state.settings.cluster_name,
         node=state.node,
         dc=machines.role.heard,
         epoch=state.epoch,
-        phase=phase_of(machines, now),
+        phase=_told_phase(machines, now, under_way),
         version=state.log.acknowledged,
         quorum=msgspec.structs.replace(
             quorum,
@@ -136,7 +144,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         nodes=nodes,
         unknown=unknown_of(machines, nodes, summary),
         in_flight=summary.in_flight,
-        under_way=under_way_of(machines, now, nodes, summary),
+        under_way=under_way,
         takeovers=waiting_takeovers(machines, summary),
         replanning=replanning_of(machines, summary),
         unplanned=unplanned_of(machines, summary),
