@@ -4,7 +4,9 @@ hashell-figures(7) has the results. Run one at a time, on an idle machine; `--he
 the number of runs.
 
 - `python -m tests.bench.failover`: How long a client gets no answer when a resource moves or a node dies, beside
-  Pacemaker and keepalived where they are installed. Needs root.
+  Pacemaker, Heartbeat and keepalived where they are installed. Needs root.
+- `python -m tests.bench.imports`: How long a client gets no answer while Heartbeat or keepalived moves to hashelld.
+  Needs root.
 - `python -m tests.bench.failover --loopback`: How long a restart, a cold start and the loss of an idle node take.
 - `python -m tests.bench.moves`: How long 200 planned moves of an address interrupt a client, alone and beside a writer
   that loads the disk. `--against COMMIT` adds the daemons of another commit. Needs root.

@@ -1,7 +1,7 @@
 """Measures how long a client gets no answers: `python -m tests.bench.failover [--runs N]`, as root.
 
-A client sends a request to two hosts in namespaces every millisecond. They run hashelld, and in the same run Pacemaker
-and keepalived where these are installed. Each scenario starts when only node1 runs the service.
+A client sends a request to two hosts in namespaces every millisecond. They run hashelld, and in the same run Pacemaker,
+Heartbeat and keepalived where these are installed. Each scenario starts when only node1 runs the service.
 
 With `--loopback`, daemons on loopback are restarted, started and lost instead. That needs no root.
 """
@@ -20,7 +20,17 @@ from contextlib import suppress
 
 import msgspec
 
-from tests.bench.pairs import ADDRESS, IPADDR2, NAMES, HashelldPair, KeepalivedPair, PacemakerPair, Pair, Settings
+from tests.bench.pairs import (
+    ADDRESS,
+    IPADDR2,
+    NAMES,
+    HashelldPair,
+    HeartbeatPair,
+    KeepalivedPair,
+    PacemakerPair,
+    Pair,
+    Settings,
+)
 from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
 from tests.bench.starts import TIMERS, measure, print_times
 from tests.labs.hosts.client import Gap, Probe, Watch
@@ -34,6 +44,7 @@ GAP_S = 0.03
 """While the same node answers, the client does not tell shorter gaps from delays of the machine."""
 STANDARD = {"timers": "standard"}
 FAST = {"timers": "fast"}
+QUICK_HEARTBEAT = {"keepalive": "200ms", "warntime": "500ms", "deadtime": "1", "initdead": "10"}
 SCENARIOS = {
     "crash": ("power cut", "failback"),
     "crash-dc": ("of the DC",),
@@ -54,7 +65,7 @@ class Contender(msgspec.Struct, frozen=True):
 
     @property
     def needs(self) -> tuple[str, ...]:
-        uses_ipaddr2 = self.kind is not KeepalivedPair and self.settings.agent == IPADDR2
+        uses_ipaddr2 = self.kind in (HashelldPair, PacemakerPair) and self.settings.agent == IPADDR2
         return (*self.kind.needs, *["heartbeat:IPaddr2"] * uses_ipaddr2)
 
 
@@ -67,6 +78,8 @@ CONTENDERS = {
     "ipaddr2": Contender("hashell, IPaddr2", HashelldPair, Settings()),
     "pacemaker": Contender("Pacemaker, defaults", PacemakerPair, Settings(monitor_s=10)),
     "pacemaker-fast": Contender("Pacemaker, token 200 ms", PacemakerPair, Settings(has_quick_token=True)),
+    "heartbeat": Contender("Heartbeat, defaults", HeartbeatPair, Settings()),
+    "heartbeat-fast": Contender("Heartbeat, deadtime 1 s", HeartbeatPair, Settings(timers=QUICK_HEARTBEAT)),
     "alone": Contender("hashell, Address alone", HashelldPair, Settings(agent=ADDRESS, moves_nginx=False)),
     "alone-standard": Contender(
         "hashell, Address alone, timers of cluster init",

@@ -1,4 +1,4 @@
-"""Two hosts with a floating address and nginx, without fencing, on hashelld, Pacemaker or keepalived.
+"""Two hosts with a floating address and nginx, without fencing, on hashelld, Pacemaker, keepalived or Heartbeat.
 
 node1 serves whenever it can.
 """
@@ -10,10 +10,12 @@ import signal
 from abc import abstractmethod
 from collections.abc import Mapping
 from pathlib import Path
+from typing import ClassVar
 
 import msgspec
 
 from tests.labs.hosts.netns import FLOATING, Host
+from tests.labs.hosts.pair import AUTHKEYS, HARESOURCES
 from tests.labs.pacemaker import TOKEN_MS
 from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.pacemaker import Pacemaker
@@ -64,6 +66,14 @@ vrrp_instance web {{
 """
 """Without `vrrp_higher_prio_send_advert`, the client would ask the wrong host for 45 s after a split."""
 KEEPALIVED_LOG = "/srv/keepalived.log"
+HEARTBEAT = "/usr/libexec/heartbeat/heartbeat"
+HA_CF = """\
+logfile /srv/ha-log
+logfacility none
+mcast eth0 225.0.12.1 694 1 0
+auto_failback on
+node node1 node2
+"""
 
 
 class Settings(msgspec.Struct, frozen=True, kw_only=True):
@@ -74,7 +84,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     monitor_s: int = 1
     agent: str = IPADDR2
     timers: Mapping[str, str] = {}
-    """Of hashelld.toml."""
+    """Of hashelld.toml, or of ha.cf."""
     has_quick_token: bool = False
     advert_s: float = 1.0
 
@@ -82,9 +92,15 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 class Pair(Stack):
     """What the scenarios need beyond a `Stack`."""
 
+    own: ClassVar[tuple[str, ...]] = ()
+    overlaid: ClassVar[tuple[str, ...]] = ()
+
     def __init__(self, folder: Path, settings: Settings) -> None:
         at_boot = "" if settings.moves_nginx else HTTPD
-        super().__init__(folder, Setup(names=NAMES, deadtime_s=TOKEN_MS // 1000, at_boot=at_boot))
+        super().__init__(
+            folder,
+            Setup(names=NAMES, deadtime_s=TOKEN_MS // 1000, at_boot=at_boot, own=self.own, overlaid=self.overlaid),
+        )
         self.settings = settings
 
     @property
@@ -196,6 +212,63 @@ class KeepalivedPair(Pair):
 
     def _is_idle(self, online: tuple[str, ...]) -> bool:
         return all(map(self.is_running, online)) and len(self.network.holders()) == 1
+
+    def _is_notable(self, line: str) -> bool:
+        return bool(line)
+
+
+class HeartbeatPair(Pair):
+    """With haresources, so without a resource manager, and without monitors."""
+
+    name = "heartbeat"
+    needs = ("root", "ip", "nginx", "fence_dummy", "cl_status", "ifconfig", "heartbeat:IPaddr")
+    own, overlaid = ("/var/lib/heartbeat",), ("/etc/ha.d",)
+
+    @property
+    def watches_nginx(self) -> bool:
+        return False
+
+    def set_standby(self, *, is_standby: bool) -> None:
+        self.await_idle(*NAMES)
+        self.run("node1" if is_standby else "node2", "/usr/share/heartbeat/hb_standby", "all").ok()
+
+    def is_running(self, name: str) -> bool:
+        return bool(self[name].pid and self[name].pids_of("heartbeat"))
+
+    def kill(self, name: str) -> None:
+        for pid in self[name].pids_of("heartbeat"):
+            os.kill(pid, signal.SIGKILL)
+
+    def dc(self) -> str:
+        """It has none."""
+        return ""
+
+    def log(self, name: str) -> Path:
+        return self[name].path("/srv/ha-log")
+
+    def _install(self) -> None:
+        timers = "".join(f"{name} {span}\n" for name, span in self.settings.timers.items())
+        for host in self.network.hosts.values():
+            host.write("/etc/ha.d/ha.cf", timers + HA_CF)
+            host.write("/etc/ha.d/authkeys", AUTHKEYS, 0o600)
+            host.write("/etc/ha.d/haresources", HARESOURCES)
+
+    def _found(self) -> None:
+        """Heartbeat needs only its files."""
+
+    def _start(self, host: Host) -> None:
+        self.run(host.name, "sh", "-c", f"mkdir -p /run/heartbeat; setsid {HEARTBEAT} </dev/null >/dev/null 2>&1").ok()
+        wait_until(lambda: self.is_running(host.name), LIMIT_S, f"heartbeat runs on {host.name}", 0.1)
+
+    def _ask_to_end(self, host: Host) -> None:
+        self.run(host.name, "sh", "-c", "kill $(cat /run/heartbeat.pid)").ok()
+
+    def _clear_up(self, host: Host) -> None:
+        """The first process ends after the others."""
+
+    def _is_idle(self, online: tuple[str, ...]) -> bool:
+        states = (self.run(name, "/usr/bin/cl_status", "rscstatus").out.strip() for name in online)
+        return len(self.network.holders()) == 1 and all(one in ("all", "local", "foreign", "none") for one in states)
 
     def _is_notable(self, line: str) -> bool:
         return bool(line)
