@@ -11,7 +11,7 @@ from hashell.migration.export.origin import File
 from hashell.migration.export.services import Member
 from hashell.migration.export.words import FILE_NAME, HARESOURCES_WORD, VARIABLE
 from hashell.migration.heartbeat.instances import PREFIX, PROVIDER, path_of
-from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, TWINS
+from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, FOR_MONITORS, TWINS
 from hashell.migration.notices import Messages
 
 
@@ -41,7 +41,7 @@ def resource_words(member: Member, files: list[File], messages: Messages) -> Ite
             parts[0] = f"IPaddr2::{parts[0]}"  # A bare address would get an alias such as eth0:0.
         yield "/".join(part for part in parts if part)
     elif agent.type in TWINS and agent.provider == "heartbeat" and _fits(member):
-        given = [params.get(name, "") for name in TWINS[agent.type]]
+        given = [params.get(name, "") for name in TWINS[agent.type] if name not in FOR_MONITORS.get(agent.type, ())]
         yield _SEPARATOR.join((agent.type, *given)).rstrip(":")
     else:
         FILE_NAME.takes(member.id, {"the id": member.id}, messages)

@@ -29,6 +29,9 @@ TWINS: Final = MappingProxyType(
 )
 """Scripts in resource.d that only call the OCF agent of the same name."""
 
+FOR_MONITORS: Final = MappingProxyType({"Delay": {"mondelay": "0"}})
+"""Values that an agent needs here, because Heartbeat never called its monitor. That of Delay would sleep for 30 s."""
+
 ADDRESS_SCRIPTS: Final = frozenset({"IPaddr", "IPaddr2", "IPv6addr"})
 """Scripts with a single argument ADDRESS/MASK/INTERFACE/BROADCAST. All become ocf:hashell:Address."""
 

@@ -10,7 +10,7 @@ from typing import Final
 from hashell.migration.account import Entry
 from hashell.migration.heartbeat.haresources import Word
 from hashell.migration.heartbeat.instances import Instance, path_of
-from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
+from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, FOR_MONITORS, SLOW, TWINS
 from hashell.migration.names import Names, Pairs, attributes
 from hashell.migration.notices import Messages
 from hashelld.model.floating import ADDRESS, WATCH_LINK
@@ -156,7 +156,8 @@ def _twin(script: str, arguments: list[str], entry: Entry, names: Names, message
     if len(arguments) > len(known):
         messages.error(entry.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
         return None
-    params = tuple((name, value) for name, value in zip(known, arguments, strict=False) if value)
+    given = {name: value for name, value in zip(known, arguments, strict=False) if value}
+    params = (*given.items(), *(pair for pair in FOR_MONITORS.get(script, {}).items() if pair[0] not in given))
     entry.notice(f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls", warns=False)
     return resource(names.new(script), _ocf_agent(script), params, _timeout(script))
 

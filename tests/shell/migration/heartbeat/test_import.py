@@ -109,6 +109,7 @@ def test_missing_fencing_is_reported_as_unsafe():
 def test_two_groups_with_arguments_and_a_continuation():
     text = imported(UNICAST, {"node1": "192.0.2.11", "node2": "192.0.2.12"}).configuration
     assert "group group1 Delay ip-192.0.2.21 httpd\n" in text
+    assert "params startdelay=1 stopdelay=0 mondelay=0" in text, "by default, its monitor sleeps past its timeout"
     assert "params startdelay=1 stopdelay=0" in text
     assert "location prefer-node1-group1 group1 100: node1\n" in text
     assert "group group2 ip-192.0.2.22 Filesystem d1\n" in text
