@@ -60,7 +60,7 @@ def test_a_service_that_hashelld_cannot_start_goes_back_to_the_old_cluster(pair:
             0o755,
         )
     failed = pair.move("--yes")
-    assert (failed.code, "serves again" in failed.err) == (1, True)
+    assert (failed.code, "manages the services again" in failed.err) == (1, True)
     assert ("no licence" if pair.program == "heartbeat" else f"{pair.service} has not started") in failed.err
     pair.assert_old_alone()
     for name in NAMES:

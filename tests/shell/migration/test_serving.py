@@ -72,9 +72,18 @@ def test_a_check_gets_the_time_to_succeed_often_enough() -> None:
     assert places.rising_s(CIB) == 12
 
 
-def test_only_the_preferred_node_is_a_home() -> None:
-    asked = (("httpd", "oak"), ("httpd", "elm"), ("mail", "oak"))
-    assert [places.is_at_home(CIB, *one) for one in asked] == [True, False, False]
+@pytest.mark.parametrize(
+    ("place", "running", "unknown", "stuck"),
+    [
+        ("oak", [("httpd", "oak"), ("check", "elm")], [("httpd", "oak"), ("httpd", "elm")], []),
+        ("elm", [("httpd", "elm")], [], ["httpd on elm"]),
+        ("elm", [], [("httpd", "elm"), ("ip", "oak")], ["httpd on elm"]),
+    ],
+)
+def test_only_what_may_be_left_away_from_its_home_keeps_the_old_cluster_from_starting(
+    place: str, running: list, unknown: list, stuck: list[str]
+) -> None:
+    assert places.would_run_twice(CIB, {"web": place}, running, unknown) == stuck
 
 
 def test_the_nodes_with_services_stop_last() -> None:

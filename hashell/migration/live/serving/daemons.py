@@ -55,7 +55,7 @@ class Daemons:
             reason = why_incomplete(status, {member.name for member in plan.members}, plan.port)
             return NotYet(reason) if reason else None
 
-        doing = f"waiting until the daemons have elected a DC, which takes {deadtime_s:g} s or more"
+        doing = "waiting until the daemons have elected a DC"
         if late := await_status(self._session, doing, judge, FORM_S + 3 * deadtime_s, Clock()):
             raise Failed(f"hashelld has not formed a cluster: {late.reason}")
 
@@ -93,14 +93,14 @@ class Daemons:
             raise Failed(late.reason)
         return places_of(session)
 
-    def failed_probes(self) -> list[str]:
-        """After `probe`: the agents that cannot tell whether their resource runs."""
-        return [
-            f"{without_number(one.resource)}: {failure_text(one, view.node)}"
+    def failed_probes(self) -> dict[tuple[str, str], str]:
+        """After `probe`: the resources and nodes for which the agent cannot tell whether it runs, each with why."""
+        return {
+            (without_number(one.resource), view.node): failure_text(one, view.node)
             for view in self._session.status().nodes
             for one in view.status.operations
             if one.status is not OpStatus.COMPLETE or one.rc not in (OCF_OK, OCF_NOT_RUNNING)
-        ]
+        }
 
     def failures(self, of: Collection[str]) -> list[str]:
         """What has gone wrong with these primitives, in the words of their agents."""

@@ -19,7 +19,7 @@ from hashelld.forecast.course import Placement
 from hashelld.model.address import is_address
 from hashelld.model.constraint import Location
 from hashelld.model.floating import address_parameter
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId
+from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.number import is_number
 from hashelld.model.resource import Group, Primitive
 from hashelld.model.wording import listed
@@ -123,10 +123,20 @@ def emptied(cib: Cib) -> Cib:
     return _with_properties(cib, {"stonith-enabled": "false", "stop-all-resources": "true"})
 
 
-def is_at_home(cib: Cib, resource: str, node: str) -> bool:
-    """Is this the node on which Heartbeat starts the resource when all nodes come up?"""
-    names = {resource, *containers_of(cib, resource)}
-    return any(isinstance(one, Location) and one.resource in names and one.node == NodeId(node) for one in cib.objects)
+def would_run_twice(
+    cib: Cib, places: Mapping[str, str], running: Collection[tuple[str, str]], unknown: Collection[tuple[str, str]]
+) -> list[str]:
+    """What must keep the old cluster from starting, of the primitives that run on a node, or whose probe has failed.
+
+    On the preferred node of its service, Heartbeat takes over what it finds. Anywhere else, it starts a second copy.
+    """
+    found = []
+    for service, members in services_in(cib).items():
+        names = {member.id for member in members}
+        homes = {one.node for one in cib.constraints if isinstance(one, Location) and one.resource == service}
+        doubted = ((name, node) for name, node in unknown if places.get(service, node) == node)
+        found += (f"{name} on {node}" for name, node in (*running, *doubted) if name in names and node not in homes)
+    return list(dict.fromkeys(found))
 
 
 def _with_properties(cib: Cib, values: Mapping[str, str]) -> Cib:

@@ -143,7 +143,8 @@ class Handover:
         daemons.load(places.frozen(self._cib))
         self._run.turn(holds_maintenance=True)
         lacking = [text for name in self._nodes.workers for text in reported_lacks(self._session, name)[1]]
-        probed, failed = daemons.probe(), daemons.failed_probes()
+        probed = daemons.probe()
+        failed = [f"{name}: {why}" for (name, _node), why in daemons.failed_probes().items()]
         held = {name: one.addresses for name, one in look_at(self._nodes, self._old).items()}
         self._record.places = found = places.located(self._cib, held, probed)
         unseen = places.unseen_scripts(self._cib, found, probed)
@@ -233,7 +234,7 @@ class Handover:
             self._give_up()
         except _FAILURES as failure:
             return self._unfinished(f"{record.failure}.\nThe way back to {title} has failed, too: {failure}")
-        state = next(iter(self.warnings), f"{title} serves again, and hashelld is stopped and disabled.")
+        state = next(iter(self.warnings), f"{title} manages the services again; hashelld is stopped and disabled.")
         return Failed(f"The move has failed: {record.failure}.\n{state}\nCorrect that, and run the command again.")
 
     def _withdraw(self) -> None:
@@ -243,11 +244,9 @@ class Handover:
             daemons.load(places.emptied(cib))
             daemons.await_stopped()
             daemons.load(places.frozen(cib))
-        members = {member.id for members in places.services_in(cib).values() for member in members}
-        # At its home, Heartbeat takes over what it finds. Anywhere else, it would start a second copy.
-        left = [(name, node) for name, node, _role in daemons.probe() if name in members]
-        if stuck := [f"{name} on {node}" for name, node in left if not places.is_at_home(cib, name, node)]:
-            raise Failed(f"{stated(stuck, 'does not stop')}, and would then run twice. Stop it by hand")
+        left = [(name, str(node)) for name, node, _role in daemons.probe()]
+        if stuck := places.would_run_twice(cib, self._record.places, left, daemons.failed_probes()):
+            raise Failed(f"{stated(stuck, 'has not stopped')}, and might then run twice. Stop it by hand")
 
     def _return(self) -> None:
         """The nodes that had services come first: with `nopreempt`, the first keepalived keeps the address."""
