@@ -64,6 +64,9 @@ def test_what_would_fail_is_refused_while_heartbeat_serves_on(pair: HeartbeatPai
         pair["node2"].write("/etc/ha.d/haresources", HARESOURCES.replace("httpd", "httpd mail"))
         assert "+primitive mail lsb:mail" in refusal()
         pair["node2"].write("/etc/ha.d/haresources", HARESOURCES)
+        pair.sh("node2", "echo precious >/var/lib/hashell/hashelld.sqlite")
+        assert "node2 has the store of an earlier hashelld" in refusal()
+        assert pair.sh("node2", "mv /var/lib/hashell/hashelld.sqlite /srv; cat /srv/hashelld.sqlite") == "precious"
         pair.sh("node2", f"mv {HTTPD} /srv")
         assert "node2 still lacks the agent lsb:httpd" in refusal()
         pair.sh("node2", f"mv /srv/httpd {HTTPD}")

@@ -8,7 +8,8 @@ import pytest
 
 from hashell.errors import Refused, Usage
 from hashell.migration.live.serving import places
-from hashell.migration.live.serving.old import OLD_STACKS
+from hashell.migration.live.serving.old import OldNode
+from hashell.migration.live.serving.record import ImportRecord
 from hashell.migration.live.serving.steps import first_plan, steps_of
 from hashell.migration.live.steps import is_frozen
 from hashell.migration.node_files import HERE, FilesBySsh, NodeFiles
@@ -87,7 +88,12 @@ def test_only_what_may_be_left_away_from_its_home_keeps_the_old_cluster_from_sta
 
 
 def test_the_nodes_with_services_stop_last() -> None:
-    assert "on b and c, then on a." in steps_of(OLD_STACKS["keepalived"], "abc", ["a", "a"])[1].text
+    node = OldNode(
+        is_running=True, is_enabled=True, has_unit=True, runs_hashelld=False, has_hashelld=False, addresses=()
+    )
+    record = ImportRecord(kind="keepalived", again="", toml="", configuration="", before=dict.fromkeys("abc", node))
+    record.places = {"web": "a", "post": "a"}
+    assert "on b and c, then on a." in steps_of(record)[1].text
 
 
 @pytest.mark.parametrize("is_here", [True, False])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -67,6 +68,11 @@ def old_node_of(answer: Answer) -> OldNode:
         has_hashelld=answer.has("hashelld") or answer.has("hashelld_at_boot"),
         addresses=tuple(answer.texts("address")),
     )
+
+
+def addresses_of(nodes: Mapping[str, OldNode]) -> dict[str, tuple[str, ...]]:
+    """The addresses that each node has."""
+    return {name: one.addresses for name, one in nodes.items()}
 
 
 def restoring(old: Stack, before: OldNode) -> Script:

@@ -130,7 +130,7 @@ def would_run_twice(
 
     On the preferred node of its service, Heartbeat takes over what it finds. Anywhere else, it starts a second copy.
     """
-    found = []
+    found: list[str] = []
     for service, members in services_in(cib).items():
         names = {member.id for member in members}
         homes = {one.node for one in cib.constraints if isinstance(one, Location) and one.resource == service}

@@ -19,7 +19,6 @@ class ImportRecord(msgspec.Struct, kw_only=True):
     kind: str
     again: str
     """The command that goes on with it."""
-    is_partial: bool = False
     toml: str
     configuration: str
     before: dict[str, OldNode]

@@ -26,7 +26,7 @@ from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.run import acts
 from hashell.migration.live.serving import places
-from hashell.migration.live.serving.old import OLD_STACKS, OldNode
+from hashell.migration.live.serving.old import OLD_STACKS, OldNode, addresses_of
 from hashell.migration.live.serving.reading import read_all_nodes
 from hashell.migration.live.serving.record import FILE, ImportRecord
 from hashell.migration.live.serving.steps import PREPARE, Handover, first_plan, look_at, steps_of
@@ -43,7 +43,7 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.procedures import Procedure, record_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import fencing_devices
-from hashelld.model.wording import listed
+from hashelld.model.wording import listed, stated
 
 
 _LOCK: Final = "/run/hashell-import.lock"
@@ -73,12 +73,17 @@ def _move(session: Session, kind: str, order: Order, *, is_partial: bool) -> Out
         session.options.tells_effects = False
         if begun is not None and _has_touched_old(session, begun, cib):
             session.intend(f"continue the interrupted move from {OLD_STACKS[begun.kind].title}")
-            outcome: Outcome = _carry_out(session, begun, run)
+            outcome = _carry_out(session, begun, run)
         else:
             made = read_all_nodes(session, kind, order)
-            outcome = _begin(session, made, _record_of(session, made, kind, again, is_partial=is_partial), run, begun)
-    if not session.options.dry_run:
-        records.forget(FILE)
+            report.refuse_errors(session, made)
+            if not session.options.dry_run:
+                report.refuse_losses(made, is_partial=is_partial)
+            record = _checked(session, made, kind, again, begun)
+            if session.options.dry_run:
+                return _foreseen(session, made, record, report.why_lost(made, is_partial=is_partial))
+            outcome = _begin(session, made, record, run)
+    records.forget(FILE)
     return outcome
 
 
@@ -121,37 +126,35 @@ def _has_touched_old(session: Session, begun: ImportRecord, cib: Cib | None) -> 
     return any(before.is_running and not now[name].is_serving for name, before in begun.before.items())
 
 
-def _record_of(session: Session, made: Imported, kind: str, again: str, *, is_partial: bool) -> ImportRecord:
-    report.refuse_errors(session, made)
-    if not session.options.dry_run:
-        report.refuse_losses(made, is_partial=is_partial)
-    before = look_at(_nodes_of(session, made.toml), OLD_STACKS[kind])
-    return ImportRecord(
-        kind=kind, again=again, is_partial=is_partial, toml=made.toml, configuration=made.configuration, before=before
-    )
-
-
-def _begin(
-    session: Session, made: Imported, record: ImportRecord, run: Recording, begun: ImportRecord | None
-) -> Outcome:
-    old, plan, cib = OLD_STACKS[record.kind], first_plan(record.toml), read_cib(record.configuration)[0]
-    refuse(*made.stopped, *_obstacles(old, cib, record.before, is_repeated=begun is not None))
-    held = {name: one.addresses for name, one in record.before.items()}
+def _checked(session: Session, made: Imported, kind: str, again: str, begun: ImportRecord | None) -> ImportRecord:
+    """The record for a new move; `Refused` names what stands in its way."""
+    old, plan, cib = OLD_STACKS[kind], first_plan(made.toml), read_cib(made.configuration)[0]
+    before = look_at(_nodes_of(session, made.toml), old)
+    refuse(*made.stopped, *_obstacles(old, cib, before, is_repeated=begun is not None))
+    facts = check_new_cluster(session, Steps(session, plan), plan, list(plan.members))
+    risks = list(places.misplaced(cib, addresses_of(before)))
+    if begun is None and (stored := [name for name, one in facts.items() if one.has_store]):
+        risks.append(f"{stated(stored, 'has')} the store of an earlier hashelld, which would be set aside")
     if not session.options.force:
-        refuse(*(f"{text} (--force goes on)" for text in places.misplaced(cib, held)))
+        refuse(*(f"{risk} (--force goes on)" for risk in risks))
     for name, earlier in begun.before.items() if begun is not None else ():
-        if earlier.is_enabled and name in record.before:  # The earlier run may have disabled it, and no more.
-            record.before[name] = replace(record.before[name], is_enabled=True)
-    check_new_cluster(session, Steps(session, plan), plan, list(plan.members))
-    found = places.located(cib, held)
-    steps = steps_of(old, record.before, found.values())
-    lines = [*_services(cib, found), *(f"{number}. {step.text}" for number, step in enumerate(steps, start=1))]
-    if session.options.dry_run:
-        told = [{"name": step.name, "text": step.text, "done": False} for step in steps]
-        why = report.why_lost(made, is_partial=record.is_partial)
-        return report.shown(session, made, record.kind, why, lines, {"steps": told, "nodes": list(record.before)})
+        if earlier.is_enabled and name in before:  # The earlier run may have disabled it, and no more.
+            before[name] = replace(before[name], is_enabled=True)
+    record = ImportRecord(kind=kind, again=again, toml=made.toml, configuration=made.configuration, before=before)
+    record.places = places.located(cib, addresses_of(before))
+    return record
+
+
+def _foreseen(session: Session, made: Imported, record: ImportRecord, why_refused: str) -> Outcome:
+    steps = [{"name": step.name, "text": step.text, "done": False} for step in steps_of(record)]
+    data = {"steps": steps, "nodes": list(record.before)}
+    return report.shown(session, made, record.kind, why_refused, list(_told(record)), data)
+
+
+def _begin(session: Session, made: Imported, record: ImportRecord, run: Recording) -> Message:
+    old = OLD_STACKS[record.kind]
     session.progress.heading("The move")
-    session.progress.text("\n".join(lines))
+    session.progress.text("\n".join(_told(record)))
     for warning in () if session.options.json else (*report.losses_of(made), *made.warnings):
         session.progress.warn(one_line(warning))
     session.confirm(f"Move {listed(record.before)} from {old.title} to hashelld? The services restart once.")
@@ -177,10 +180,15 @@ def _obstacles(old: Stack, cib: Cib, nodes: dict[str, OldNode], *, is_repeated: 
             yield f"hashelld runs on {name}. If a move was begun on another node, repeat it there; else stop hashelld"
 
 
-def _services(cib: Cib, found: dict[str, str]) -> Iterator[str]:
-    for service, members in places.services_in(cib).items():
-        parts = f" ({', '.join(one.id for one in members)})" if [one.id for one in members] != [service] else ""
-        yield f"{service}{parts} stays {f'on {found[service]}' if service in found else 'where it runs'}."
+def _told(record: ImportRecord) -> Iterator[str]:
+    """Where the services stay, and the steps."""
+    for service, members in places.services_in(read_cib(record.configuration)[0]).items():
+        names = [one.id for one in members]
+        parts = "" if names == [service] else f" ({', '.join(names)})"
+        where = f"on {record.places[service]}" if service in record.places else "where it runs"
+        yield f"{service}{parts} stays {where}."
+    for number, step in enumerate(steps_of(record), start=1):
+        yield f"{number}. {step.text}"
 
 
 def _carry_out(session: Session, record: ImportRecord, run: Recording) -> Message:

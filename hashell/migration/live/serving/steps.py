@@ -31,7 +31,7 @@ from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.serving import places
 from hashell.migration.live.serving.daemons import FORM_S, Daemons
-from hashell.migration.live.serving.old import OLD_STACKS, OldNode, looking, old_node_of, restoring
+from hashell.migration.live.serving.old import OLD_STACKS, OldNode, addresses_of, looking, old_node_of, restoring
 from hashell.migration.live.serving.record import FILE, ImportRecord
 from hashell.migration.live.stacks import HASHELLD_STACK, Stack
 from hashell.migration.live.steps import Step, is_frozen
@@ -56,11 +56,9 @@ RETURN_S: Final = 180.0
 _FAILURES: Final = (HashellError, Unplannable, OSError)
 
 
-def steps_of(old: Stack, names: Iterable[str], active: Iterable[str]) -> tuple[Step, ...]:
+def steps_of(record: ImportRecord) -> tuple[Step, ...]:
     """What is done, in this order."""
-    last = list(dict.fromkeys(active))
-    first = [name for name in names if name not in last]
-    order = ", then on ".join(listed(nodes) for nodes in (first, last) if nodes)
+    old, order = OLD_STACKS[record.kind], ", then on ".join(map(listed, _stop_order(record)))
     texts = {
         PREPARE: f"While {old.title} serves: install hashelld, start it in maintenance, and check the services with it",
         STOP: f"Stop and disable {old.title} on {order}. The services stop",
@@ -68,6 +66,13 @@ def steps_of(old: Stack, names: Iterable[str], active: Iterable[str]) -> tuple[S
         PROTECT: "Let hashelld fence and fail over",
     }
     return tuple(Step(name=name, text=text) for name, text in texts.items())
+
+
+def _stop_order(record: ImportRecord) -> list[list[str]]:
+    """A node that is left would take the services over. So those that have services end last, and together."""
+    active = [name for name in record.before if name in record.places.values()]
+    passive = [name for name in record.before if name not in active]
+    return [names for names in (passive, active) if names]
 
 
 def first_plan(toml: str) -> InitPlan:
@@ -135,8 +140,7 @@ class Handover:
         if is_same_cluster(steps.ask(plan.own_member)[0].config, plan.toml):  # From an earlier import.
             edit_config(self._session, plan.folder / CONFIG_NAME, plan.toml)
         set_up(steps, plan, {member.name: steps.ask(member)[0] for member in plan.members}, progress)
-        for member in plan.members:
-            steps.set_store_aside(member)  # Its configuration would bring back the right to act.
+        self._set_stores_aside()  # An earlier configuration would bring back the right to act.
         for member in plan.members:
             steps.start(member)
         daemons.await_formed(plan, self._deadtime_s)
@@ -145,7 +149,7 @@ class Handover:
         lacking = [text for name in self._nodes.workers for text in reported_lacks(self._session, name)[1]]
         probed = daemons.probe()
         failed = [f"{name}: {why}" for (name, _node), why in daemons.failed_probes().items()]
-        held = {name: one.addresses for name, one in look_at(self._nodes, self._old).items()}
+        held = addresses_of(look_at(self._nodes, self._old))
         self._record.places = found = places.located(self._cib, held, probed)
         unseen = places.unseen_scripts(self._cib, found, probed)
         obstacles = [*(lacking or failed or unseen), *places.misplaced(self._cib, held)]
@@ -170,13 +174,10 @@ class Handover:
         self._daemons.await_formed(self._plan, self._deadtime_s)
 
     def _stop_old(self) -> None:
-        """A node that is left would take the services over. So those that have services end last, and together."""
-        active = set(self._record.places.values())
-        for is_active in (False, True):
-            if names := [name for name in self._nodes.workers if (name in active) == is_active]:
-                with self._session.progress.waiting(f"stopping {self._old.title} on {listed(names)}"):
-                    self._everywhere(names, self._old.stop)
-                self._tell(f"{listed(names)}: {self._old.title} has stopped")
+        for names in _stop_order(self._record):
+            with self._session.progress.waiting(f"stopping {self._old.title} on {listed(names)}"):
+                self._everywhere(names, self._old.stop)
+            self._tell(f"{listed(names)}: {self._old.title} has stopped")
 
     def _start_services(self) -> None:
         daemons = self._daemons
@@ -259,7 +260,7 @@ class Handover:
             raise Failed("; ".join(wrong))
 
         def look() -> NotYet | None:
-            held = {name: one.addresses for name, one in look_at(self._nodes, old).items()}
+            held = addresses_of(look_at(self._nodes, old))
             holders = places.holders_of(self._cib, held)
             down = [service for service in record.places if holders.get(service) == []]
             return NotYet(stated(down, "has not got its address back")) if down else None
@@ -275,7 +276,13 @@ class Handover:
 
     def _give_up(self) -> None:
         self._stop_hashelld()
+        self._set_stores_aside()
         records.forget(FILE)
+
+    def _set_stores_aside(self) -> None:
+        steps = Steps(self._session, self._plan)
+        for member in self._plan.members:
+            steps.set_store_aside(member)
 
     def _unfinished(self, reason: str) -> Failed:
         return Failed(f"{reason}\nTo continue, run this again on {self._plan.own}: hashell {self._record.again}")
@@ -292,9 +299,7 @@ class Handover:
     def _step(self, name: str, work: Callable[[], None], text: str = "") -> None:
         if name in self._record.done:
             return
-        held = {node: one.addresses for node, one in self._record.before.items()}
-        active = (self._record.places or places.located(self._cib, held)).values()
-        texts = {step.name: step.text for step in steps_of(self._old, self._nodes.workers, active)}
+        texts = {step.name: step.text for step in steps_of(self._record)}
         with suppress(OSError):
             self._session.progress.heading(text or texts[name])
         work()
