@@ -61,5 +61,6 @@ def test_the_way_back_ends_with_the_old_cluster_alone(tmp_path: Path) -> None:
             )
         ran, steps = walk(pair, signal.SIGKILL)
         assert (ran.code, "httpd: start failed on node1" in ran.err) == (1, True)
+        assert pair.serving() == ["node1"], "the command waits for that"
         pair.assert_old_alone()
     assert any(step.startswith("start.sh") for step in steps)

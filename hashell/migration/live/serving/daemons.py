@@ -106,7 +106,9 @@ class Daemons:
         """What has gone wrong with these primitives, in the words of their agents."""
         status = self._session.status()
         past = ((view.node, one) for view in status.nodes for one in view.status.past_failures)
-        first = {without_number(one.resource): failure_text(one, node) for node, one in (*failures_of(status), *past)}
+        first: dict[str, str] = {}
+        for node, one in sorted((*failures_of(status), *past), key=lambda failure: failure[1].started_ms):
+            first.setdefault(without_number(one.resource), failure_text(one, node))  # Later ones are consequences.
         return [f"{name}: {text}" for name, text in first.items() if name in of]
 
     def await_services(self, cib: Cib) -> None:

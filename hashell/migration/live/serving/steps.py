@@ -258,16 +258,23 @@ class Handover:
             wrong += [f"{name}: {error_of(answer)}"] * (answer.code != 0)
         if wrong:
             raise Failed("; ".join(wrong))
-
-        def look() -> NotYet | None:
-            held = addresses_of(look_at(self._nodes, old))
-            holders = places.holders_of(self._cib, held)
-            down = [service for service in record.places if holders.get(service) == []]
-            return NotYet(stated(down, "has not got its address back")) if down else None
-
         with self._session.progress.waiting(f"waiting until {old.title} serves"):
-            if late := wait_until(look, RETURN_S, Clock(1.0)):
+            if late := wait_until(self._not_back, RETURN_S, Clock(1.0)):
                 self.warnings.append(f"{old.title} runs again, but {late.reason} after {RETURN_S:g} s: see its log.")
+
+    def _not_back(self) -> NotYet | None:
+        """hashelld still looks on, unless it is what has failed."""
+        cib, wanted = self._cib, self._record.places
+        held = addresses_of(look_at(self._nodes, self._old))
+        holders = places.holders_of(cib, held)
+        down = [service for service in wanted if holders.get(service) == []]
+        with suppress(HashellError):
+            probed = self._daemons.probe()
+            found = places.located(cib, held, probed)
+            down = [
+                one for one in wanted if one not in found or any(places.unseen_scripts(cib, {one: found[one]}, probed))
+            ]
+        return NotYet(stated(down, "is not up")) if down else None
 
     def _stop_hashelld(self) -> None:
         """In maintenance, it leaves the services alone."""
