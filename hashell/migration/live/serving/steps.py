@@ -99,6 +99,7 @@ class Handover:
         self._nodes = Nodes(session, self._plan.members, self._plan.own)
         self._daemons = Daemons(session)
         self._cib = read_cib(record.configuration)[0]
+        self._has_resumed = PREPARE in record.done
         self.warnings: list[str] = []
         self.is_unprotected = False
         """The services run, but a fencing device or the watchdog does not."""
@@ -106,13 +107,12 @@ class Handover:
     def carry_out(self) -> None:
         """Do all steps that are not done yet. An error says which cluster serves."""
         record = self._record
-        is_resumed = PREPARE in record.done
-        if not is_resumed:
+        if not self._has_resumed:
             self._prepare_or_leave()
         with _to_the_end():
             if not record.failure:
                 try:
-                    self._switch(is_resumed=is_resumed)
+                    self._switch()
                 except _FAILURES as failure:
                     if START in record.done:
                         raise self._unfinished(f"hashelld runs the services, but: {failure}") from None
@@ -158,8 +158,8 @@ class Handover:
         for service, node in found.items():
             progress.event(f"{service} runs on {node}")
 
-    def _switch(self, *, is_resumed: bool) -> None:
-        if is_resumed and PROTECT not in self._record.done:
+    def _switch(self) -> None:
+        if self._has_resumed and PROTECT not in self._record.done:
             self._revive()
             self._run.turn()
             if STOP in self._record.done:  # Somebody may have started it again, to end the outage.
@@ -239,15 +239,27 @@ class Handover:
         return Failed(f"The move has failed: {record.failure}.\n{state}\nCorrect that, and run the command again.")
 
     def _withdraw(self) -> None:
+        """A failed stop blocks the rest of its group, until a probe has cleared it. So it may take several rounds.
+
+        Heartbeat does not start a group whose first member it finds running.
+        """
         daemons, cib = self._daemons, self._cib
         self._revive()
-        if not is_frozen(daemons.present()):
-            daemons.load(places.emptied(cib))
-            daemons.await_stopped()
-            daemons.load(places.frozen(cib))
-        left = [(name, str(node)) for name, node, _role in daemons.probe()]
+        if self._has_resumed:
+            self._stop_old()  # Somebody may have started it again, to end the outage.
+        left = self._stop_services()
+        while left and len(fewer := self._stop_services()) < len(left):
+            left = fewer
         if stuck := places.would_run_twice(cib, self._record.places, left, daemons.failed_probes()):
             raise Failed(f"{stated(stuck, 'has not stopped')}, and might then run twice. Stop it by hand")
+
+    def _stop_services(self) -> list[tuple[str, str]]:
+        """Stop all that can be stopped, and give up the right to act. Returns what still runs, and where."""
+        daemons = self._daemons
+        daemons.load(places.emptied(self._cib))
+        daemons.await_stopped()
+        daemons.load(places.frozen(self._cib))
+        return [(name, str(node)) for name, node, _role in daemons.probe()]
 
     def _return(self) -> None:
         """The nodes that had services come first: with `nopreempt`, the first keepalived keeps the address."""
