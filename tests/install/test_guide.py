@@ -35,8 +35,8 @@ def revive(lan: Lan, bmcs: Bmcs, is_over: threading.Event) -> None:
 
 
 @pytest.fixture
-def lan(memory: Path, bare13: Debian) -> Iterator[Lan]:
-    with Lan(memory / "lan", ("node1", "node2"), bare13) as made:
+def lan(memory: Path, bare13: Debian, user: str) -> Iterator[Lan]:
+    with Lan(memory / f"lan-{user}", ("node1", "node2"), bare13) as made:
         for host in made.hosts.values():
             host.boot()
             host.run("sh", "-ec", CHOOSE_CIPHER).ok()
@@ -61,7 +61,7 @@ def test_the_guide(lan: Lan, memory: Path, user: str) -> None:
             host.run("apt-get", "install", "-q", "-y", "sudo").ok()
             sudo_user.hand_over(host)
         first.run("sh", "-ec", f"cp /root/hashell*.deb {sudo_user.HOME}").ok()
-    with Bmcs(lan, memory / "power") as bmcs:
+    with Bmcs(lan, memory / f"power-{user}") as bmcs:
         addresses = addresses_of(lan, bmcs)
         assert f"user={USER} password={PASSWORD}" in GUIDE
         _build, *blocks, failover = BLOCKS  # The package was built by the first block.

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 
 from hashell.cluster.backup.contents import read_backup
-from tests.e2e.logins.lab import APP, ENVIRONMENT, HASHELL, HOME, NAMES, NEEDS, OTHERS, USER, Walk
+from tests.e2e.logins.lab import APP, ENVIRONMENT, HASHELL, NAMES, NEEDS, OTHERS, USER, Walk
 from tests.e2e.logins.table import OF_NODES
 from tests.labs.hosts.netns import NET
 from tests.labs.hosts.rack import DEVICE
@@ -88,11 +88,12 @@ def test_init_installs_the_environment_and_keeps_the_last_line_of_the_hosts_file
 
 
 def test_run_gives_the_line_to_the_shell_of_the_login_and_shows_only_its_output(walk: Walk) -> None:
-    """Only fish and tcsh have the variable `version`."""
+    """Only fish and tcsh have the variable `version`. On node3, sudo leads to the shell of root."""
     line = """hostname; id -u; test -n "$version" && echo "it's mine"; test -t 1 || echo no terminal"""
     rows = walk.json("cluster", "run", line, *OTHERS)["rows"]
     assert [(row["node"], row["output"]) for row in rows] == [
-        (name, text) for name in OTHERS for text in (name, walk.sh(name, f"id -u {USER}"), "it's mine", "no terminal")
+        *(("node2", text) for text in ("node2", "0", "it's mine", "no terminal")),
+        *(("node3", text) for text in ("node3", "0", "no terminal")),
     ]
     failed = walk.attempt("cluster", "run", "sh -c 'echo out of order >&2; exit 3'", *OTHERS)
     assert (failed.code, [f"{name}: out of order" in failed.err for name in OTHERS]) == (1, [True, True])
@@ -190,9 +191,9 @@ def test_reconfigure_restarts_all_daemons_with_the_new_timers(walk: Walk) -> Non
 
 def test_rolling_patches_and_reboots(walk: Walk) -> None:
     walk.lab.await_idle(*NAMES)
-    done = walk.json("cluster", "rolling", "--reboot", 'echo "$(id -u) $(hostname)" >>~/patched', *OTHERS)["data"]
+    done = walk.json("cluster", "rolling", "--reboot", 'echo "$(id -u) $(hostname)" >>/srv/patched', *OTHERS)["data"]
     assert (done["state"], sorted(done["done"]), done["in_standby"]) == ("finished", list(OTHERS), [])
-    assert walk.on_others(f"cat {HOME}/patched") == walk.on_others(f"echo $(id -u {USER}) $(hostname)")
+    assert walk.on_others("cat /srv/patched") == [f"0 {name}" for name in OTHERS]
     assert [walk.lab[name].boots for name in NAMES] == [1, 2, 2]
 
 
