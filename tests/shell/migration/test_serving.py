@@ -103,7 +103,9 @@ def test_files_are_the_same_here_and_by_ssh(is_here: bool, tmp_path: Path) -> No
     for name in ("a b.conf", "b.conf", "b.conf.bak"):
         (folder / name).write_bytes("prïority 100\r\n".encode("utf-16"))
     (folder / "b.conf").chmod(0o640)
-    files: NodeFiles = HERE if is_here else FilesBySsh(Login(tmp_path).runner, "node2", "node2")
+    login = Login(tmp_path)
+    login.become_ops(has_sudo=True)
+    files: NodeFiles = HERE if is_here else FilesBySsh(login.runner, "node2", "node2")
     assert files.matching(folder, "*.conf") == [folder / "a b.conf", folder / "b.conf"]
     assert files.matching(folder, "$(touch x) *") == []
     assert (files.content(folder / "a b.conf").strip(), files.mode(folder / "b.conf")) == ("prïority 100", 0o640)
