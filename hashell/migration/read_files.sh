@@ -6,5 +6,7 @@ IFS=
 # shellcheck disable=SC2086 # The pattern is to be expanded, and IFS keeps it in one piece.
 if [ -z "$pattern" ]; then set -- "$place"; else set -- "${place%/}"/$pattern; fi
 for path; do
-    [ ! -f "$path" ] || say_input file "$path" "$(stat -L -c %a "$path")" <"$path" || exit
+    [ -f "$path" ] || continue
+    # shellcheck disable=SC2094 # say_input only tells the name.
+    say_input file "$path" "$(stat -L -c %a "$path")" <"$path" || exit
 done

@@ -21,7 +21,6 @@ SSH_PROGRAM = re.compile(r"(\S*/)?(ssh|scp|sftp|rsync|ssh-copy-id)")
 SSH_IN_SCRIPT = re.compile(rf"(^|[;&|({{]|\b(exec|then|do|if))\s*{SSH_PROGRAM.pattern}\s", re.MULTILINE)
 EXCEPTIONS = {
     ("hashell.api.host.link", "ssh"): "--host talks to a hashell over one lasting connection, and runs no script",
-    ("hashell.cluster.init.steps", "ssh"): "ssh-copy-id asks for a password on the terminal, before any login works",
     ("hashell.cluster.recipes.drbd", "frame"): "it reads the PATH of DRBD's handlers, and runs none of them",
     ("hashell.compat.install", "frame"): "a message tells the user to change the PATH",
 }

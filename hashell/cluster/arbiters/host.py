@@ -12,13 +12,13 @@ from msgspec.structs import replace
 
 from hashell.cluster import config_files, instances
 from hashell.cluster.arbiters.request import ArbiterRequest
-from hashell.cluster.backup import scripts
 from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, RECORD_NAME, Member
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
 from hashell.cluster.machines import machines_of
 from hashell.cluster.service import Service
 from hashell.cluster.ssh.script import Script
+from hashell.cluster.stores import setting_aside
 from hashell.errors import Refused
 from hashell.refusals import refuse_missing
 from hashell.session.session import Session
@@ -145,7 +145,7 @@ class ArbiterHost:
             last = _DELETE.given(state=state, secrets=service.own_file("secrets"), files=own)
         else:
             last = _RENAME.given(file=service.config, aside=aside)
-        script = _STOP.given(unit=service.unit) + scripts.setting_aside((state,), aside, service) + last
+        script = _STOP.given(unit=service.unit) + setting_aside((state,), aside, service) + last
         with self._session.progress.waiting(f"{node}: stopping {service.name}"):
             answer = self._machines.runner().run(self._way, script)
         if answer.code != 0:

@@ -34,6 +34,7 @@ from hashell.cluster.service import service_script
 from hashell.cluster.ssh.answer import Answer, error_of
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.script import Script
+from hashell.cluster.stores import setting_aside
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.grammar.words import join
 from hashell.outcomes import Message
@@ -221,7 +222,7 @@ class _Restore:
         progress = self._session.progress
         progress.heading("Set the old cluster aside")
         for name, machine in {**belonging(self._survey.former, self._backup), **self._survey.nodes}.items():
-            script = scripts.setting_aside(machine.states, self._aside, machine.service)
+            script = setting_aside(machine.states, self._aside, machine.service)
             folder = self._on(name, "setting the store aside", script).text("kept")
             progress.event(f"{name}: {self._note_kept(name, folder, 'its store is in') or 'has no store'}")
         progress.heading("Write the files")

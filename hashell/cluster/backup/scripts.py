@@ -15,6 +15,7 @@ from hashell.cluster.config_files import RECORD_NAME
 from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
+from hashell.cluster.stores import IS_BUSY
 from hashell.errors import Refused
 from hashell.session.restore_mark import MARK_NAME
 from hashelld.config.limits import CONFIG_BYTES_MAX
@@ -23,9 +24,7 @@ from hashelld.wire.sector import PLACES_MAX, image_bytes
 
 ADDRESSES: Final = Script.beside(__file__, "addresses.sh")
 _READ_FILES: Final = Script.beside(__file__, "read_files.sh").given(bytes_max=CONFIG_BYTES_MAX)
-_IS_BUSY: Final = Script.beside(__file__, "is_busy.sh")
 _LOOK_AT_STORES: Final = Script.beside(__file__, "look_at_stores.sh").given(mark_name=MARK_NAME)
-_SET_ASIDE: Final = Script.beside(__file__, "set_aside.sh").given(mark_name=MARK_NAME)
 _WRITE_FILES: Final = Script.beside(__file__, "write_files.sh")
 _MARK: Final = Script.beside(__file__, "mark.sh")
 _READ_DISK: Final = Script.beside(__file__, "read_disk.sh").given(size=image_bytes(PLACES_MAX))
@@ -77,12 +76,7 @@ def _owned(file: File, owners: list[str]) -> File:
 
 def looking(states: Iterable[str], service: Service = PLAIN) -> Script:
     """Tell whether a daemon runs, and what these state directories hold. The first is that of the new cluster."""
-    return _IS_BUSY.given(unit=service.unit) + _LOOK_AT_STORES.given(states=list(states))
-
-
-def setting_aside(states: Iterable[str], aside: str, service: Service = PLAIN) -> Script:
-    """Keep the daemon from starting at boot, and move the stores into a folder of this name beside them."""
-    return _IS_BUSY.given(unit=service.unit) + _SET_ASIDE.given(states=list(states), aside=aside)
+    return IS_BUSY.given(unit=service.unit) + _LOOK_AT_STORES.given(states=list(states))
 
 
 def writing(state: str, aside: str, private: str, files: Mapping[str, File], service: Service = PLAIN) -> Script:

@@ -17,7 +17,6 @@ from typing import Final
 import msgspec
 
 from hashell.cluster import config_files
-from hashell.cluster.backup.scripts import setting_aside
 from hashell.cluster.config_files import Member
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, is_same_cluster
@@ -37,6 +36,7 @@ from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.logins import destination
 from hashell.cluster.ssh.runner import COMMAND_S, NOTHING
 from hashell.cluster.ssh.script import Script
+from hashell.cluster.stores import setting_aside
 from hashell.errors import HashellError, Refused
 from hashell.files import read_file
 from hashell.refusals import refuse

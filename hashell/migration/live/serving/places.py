@@ -13,6 +13,7 @@ from hashell.migration.live.steps import FROZEN
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.moves import ban
+from hashelld.cib.properties import MAINTENANCE, STOP_ALL
 from hashelld.cib.resources import containers_of, is_device, with_members
 from hashelld.cib.setting import set_property
 from hashelld.forecast.course import Placement
@@ -27,6 +28,7 @@ from hashelld.model.wording import listed
 
 _SCRIPTS: Final = ("lsb", "heartbeat")
 """The classes of agents that keep no state of their own, so a probe also finds what another cluster has started."""
+_UNFENCED: Final = {name: value for name, value in FROZEN.items() if name != MAINTENANCE}
 Addresses = Mapping[str, Collection[str]]
 """The addresses that each node has."""
 
@@ -115,12 +117,12 @@ def pinned(cib: Cib, places: Mapping[str, str]) -> Cib:
         for node in cib.nodes
         if node.id != place
     )
-    return _with_properties(Cib((*cib.objects, *bans)), {"stonith-enabled": "false"})
+    return _with_properties(Cib((*cib.objects, *bans)), _UNFENCED)
 
 
 def emptied(cib: Cib) -> Cib:
     """The configuration that stops everything."""
-    return _with_properties(cib, {"stonith-enabled": "false", "stop-all-resources": "true"})
+    return _with_properties(cib, {**_UNFENCED, STOP_ALL: "true"})
 
 
 def would_run_twice(
