@@ -8,6 +8,7 @@ from typing import Final, TypeAlias
 import msgspec
 
 from hashelld.model.address import is_address
+from hashelld.model.floating import RESTORED
 from hashelld.model.number import is_number
 from hashelld.model.pattern import pattern
 
@@ -46,7 +47,7 @@ class AddressSign(msgspec.Struct, frozen=True):
 
 def address_sign(output: str) -> AddressSign | None:
     """The sign in the output of ocf:hashell:Address."""
-    match output.split():
+    match output.removeprefix(RESTORED).split():
         case [ip, prefix, index, link] if is_address(ip) and is_number(prefix) and is_number(index):
             return AddressSign(ip, int(prefix), int(index), link == "1")
         case _:

@@ -56,7 +56,7 @@ class Machines:
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
         inherited = with_secrets(stored.started, (stored.checkpoint, stored.entries))
-        self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited, self._is_unmanaged)
+        self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited, self._is_unmanaged, self._has_dc)
         self.pills = Pills(state)
         self.delegates = Delegates(state, self._is_joined)
         self.fencer = Fencer(
@@ -83,6 +83,9 @@ class Machines:
         told = last_summary(self.role.summary).unmanaged
         is_told = resource in told.resources and resource not in told.resumed
         return is_told or is_in_maintenance(self.state.log.cib, self.state.node)
+
+    def _has_dc(self) -> bool:
+        return self._followed() is not None
 
     def _unread(self, node: NodeId) -> str:
         return self.pills.objection(node)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
+from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 from typing import Final
 
@@ -26,6 +27,12 @@ WATCH_LINK: Final = "watch_link"
 """The only parameter of Address that IPaddr2 does not have."""
 CHECK_LINK_STATUS: Final = "check_link_status"
 """IPaddr2's name for `WATCH_LINK`, since resource-agents 4.17."""
+WAITS_UNTIL: Final = "HASHELL_WAITS_UNTIL"
+"""In the environment of a monitor of Address: until when it waits for its link, in milliseconds of CLOCK_BOOTTIME."""
+RESTORE: Final = "HASHELL_RESTORE"
+"""There, too: a value of `Restore`. Without it, the monitor never adds the address."""
+RESTORED: Final = "restored\n"
+"""With this line, the monitor tells that it has put the address back."""
 KERNEL_PROTOCOL: Final = 2
 """The protocol of the route that the kernel adds with an address."""
 _PROTOCOLS: Final = {
@@ -59,6 +66,13 @@ _SOURCE_LABEL: Final = 99
 _NAME_BYTES: Final = 15
 """The kernel's room for the name of an interface, or for a label."""
 _PARAMETER_OF: Final = {"IPaddr": "ip", "IPaddr2": "ip", "IPv6addr": "ipv6addr"}
+
+
+class Restore(StrEnum):
+    """May a monitor put back an address that was removed?"""
+
+    ALLOWED = "allowed"
+    TOO_OFTEN = "too-often"
 
 
 class BadParameter(Exception):

@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 
 import hashelld
+from hashelld.io.clock import Clock
+from hashelld.model.floating import RESTORE, WAITS_UNTIL, Restore
 from tests.io.build import until
 from tests.labs.hosts.netns import command, ip
 from tests.labs.loopback import environment
@@ -412,3 +414,26 @@ def test_what_cannot_start_is_stopped_and_no_cause_for_fencing(cable: Cable, giv
 def test_a_traced_operation_is_written_to_a_file(cable: Cable):
     assert cable.call("start", f"ip=10.9.0.9 trace_ra=1 trace_dir={cable.folder}")[0] == 0
     assert (cable.folder / "Address/vip.start").read_text() == "start vip\nINFO: added 10.9.0.9/24 to eth0\nexit 0\n"
+
+
+def terms(wait_ms: int = 30_000) -> tuple[str, ...]:
+    """The agent, called as the daemon calls a monitor that may put the address back."""
+    return ("env", f"{WAITS_UNTIL}={Clock().now() + wait_ms}", f"{RESTORE}={Restore.ALLOWED}", *ADDRESS)
+
+
+def test_a_monitor_puts_back_neither_what_was_stopped_nor_what_another_host_has(cable: Cable):
+    given = "ip=fd09::9 CRM_meta_interval=10000"
+    assert [cable.call(one, f"{given} nodad=true")[0] for one in ("start", "stop")] == [0, 0]
+    assert cable.call("monitor", given, terms())[0] == 7
+    assert cable.call("start", f"{given} nodad=true")[0] == 0
+    ip(cable.host, "address delete fd09::9/64 dev eth0")
+    ip(cable.neighbour, "address add fd09::9/64 dev eth0 nodad")
+    code, said = cable.call("monitor", given, terms())
+    assert (code, "another host has fd09::9" in said, cable.places("fd09::9")) == (7, True, [])
+
+
+@pytest.mark.parametrize(("wait_ms", "code", "places"), [(30_000, 0, ["eth0"]), (-1, 7, [])])
+def test_the_permission_to_put_back_lapses(cable: Cable, wait_ms: int, code: int, places: list[str]):
+    assert cable.call("start", "ip=10.9.0.9")[0] == 0
+    ip(cable.host, "address delete 10.9.0.9/24 dev eth0")
+    assert (cable.call("monitor", "ip=10.9.0.9", terms(wait_ms))[0], cable.places("10.9.0.9")) == (code, places)

@@ -10,8 +10,7 @@ the number of runs.
 - `python -m tests.bench.failover --loopback`: How long a restart, a cold start and the loss of an idle node take.
 - `python -m tests.bench.moves`: How long 200 planned moves of an address interrupt a client, alone and beside a writer
   that loads the disk. `--against COMMIT` adds the daemons of another commit. Needs root.
-- `python -m tests.bench.noticing`: How soon a killed process, database or web server, a removed address or a lost link
-  is noticed. Needs root.
+- `python -m tests.bench.noticing`: How soon a killed process, database or web server is noticed. Needs root.
 - `python -m tests.bench.busy`: What each set of timers costs at rest, and whether busy cores make nodes look dead with
   the fast set.
 - `python -m tests.bench.scale`: Load, standby, crash, one stop, `status`, idle processor time and memory, from 100 to

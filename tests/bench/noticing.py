@@ -1,8 +1,8 @@
 """Measures how soon a failure is noticed: `python -m tests.bench.noticing [--runs N]`, as root.
 
-A cluster of one node in namespaces runs a resource that is monitored once an hour. Its process is killed, or its
-address or link is taken away. The times run from then until the lines in the daemon's log: the daemon has noticed, and
-the monitor that it then runs has failed. Of a real server, the process in its pid file is killed.
+A cluster of one node in namespaces runs a resource that is monitored once an hour. Its process is killed. The
+times run from then until the lines in the daemon's log: the daemon has noticed, and the monitor that it then runs has
+failed. Of a real server, the process in its pid file is killed.
 """
 
 from __future__ import annotations
@@ -11,10 +11,9 @@ import argparse
 import os
 import re
 import signal
-import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from datetime import datetime
 from functools import partial
@@ -32,26 +31,18 @@ from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 LIMIT_S = 60.0
 REST_S = 0.3
-CABLE_REST_S = 1.2
-"""The kernel reports a lost carrier at most once a second."""
 LOG = "/run/hashelld.log"
 PROGRAM = ("/bin/sleep", "86400")
 UNIT = f"[Service]\nExecStart={' '.join(PROGRAM)}\n"
-LINKS = "ip link add lan0 up type veth peer lan1 && ip link set lan1 up && ip address add 192.0.2.1/24 dev lan0"
-ADDRESS = "ocf:hashell:Address params ip=192.0.2.24 cidr_netmask=24 nic=lan0"
 EVENTS = ("watch.noticed", "agent.failed")
 Machine = Host | SystemdHost
 
 
 class Case(msgspec.Struct, frozen=True):
-    """A resource, and what happens to it."""
+    """A resource whose process is killed."""
 
     label: str
     resource: str
-    harm: str = ""
-    """A command of `ip`; without one, the process is killed."""
-    repair: str = ""
-    rest_s: float = REST_S
     server: Server | None = None
 
     @property
@@ -62,9 +53,6 @@ class Case(msgspec.Struct, frozen=True):
 CASES = {
     "process": Case("Process is killed", f"ocf:hashell:Process params command='{' '.join(PROGRAM)}'"),
     "systemd": Case("systemd unit is killed", "systemd:sleeper"),
-    "address": Case("Address is removed", ADDRESS, "address delete 192.0.2.24/24 dev lan0"),
-    "link": Case("link is set down", ADDRESS, "link set lan0 down", "link set lan0 up"),
-    "cable": Case("link loses its carrier", ADDRESS, "link set lan1 down", "link set lan1 up", CABLE_REST_S),
     **{name: Case(f"{one.label} is killed", one.resource, server=one) for name, one in SERVERS.items()},
 }
 
@@ -75,7 +63,6 @@ class Bench:
     def __init__(self, host: Machine) -> None:
         self._host = host
         self._log = Path(f"/proc/{host.pid}/root{LOG}")
-        host.run("sh", "-c", LINKS).ok()
         host.shell("cluster", "init", "--name", "bench", "node1=127.0.0.1").ok()
         host.run("sh", "-c", f'setsid "{sys.executable}" -m hashelld run </dev/null >{LOG} 2>&1 &').ok()
         host.shell("cluster", "wait_for_startup").ok()
@@ -95,39 +82,26 @@ class Bench:
         for number in range(1, runs + 1):
             wait_until(partial(self._is_watched, name, mark), LIMIT_S, f"{name} runs, and is monitored", 0.1)
             self._host.shell("--wait", "resource", "cleanup", name).ok()  # Failures in a row would bring pauses.
-            let_pass(case.rest_s)
+            let_pass(REST_S)
             mark = self._log.stat().st_size
-            with self._harming(case) as harm:
-                began = time.time()
-                harm()
-                let_pass(REST_S)  # Looking would take a core from the daemon.
+            victims, began = self._victims(case), time.time()  # The search does not count.
+            kill(*victims)
+            let_pass(REST_S)  # Looking would take a core from the daemon.
             found.append(tuple(self._ms_until(event, name, mark, began) for event in EVENTS))
             say(f"{case.label}, run {number} of {runs}: {' and '.join(map(words, found[-1]))} ms")
-            if case.repair:
-                self._host.run("ip", *case.repair.split()).ok()
             if FAILED in found[-1]:
                 break
         self._host.shell("--wait", "resource", "stop", name).ok()
         self._host.shell("configure", "delete", "--cascade", name).ok()
         return found
 
-    @contextmanager
-    def _harming(self, case: Case) -> Iterator[Callable[[], object]]:
-        """Prepare the harm, so that no search and no start of a program counts."""
-        if case.server is not None:
-            pid = self._host.run("head", "-n", "1", case.server.pid_file).ok().out.strip()
-            server = self._process_known_as(pid)
-            workers = set(family_of(server)) - {server} if case.server.leaves_workers else ()
-            yield partial(kill, server, *workers)
-            return
-        if not case.harm:
-            yield partial(kill, self._process())
-            return
-        line = ["nsenter", f"--target={self._host.pid}", "--net", "ip", "-batch", "-"]
-        with subprocess.Popen(line, stdin=subprocess.PIPE, bufsize=0) as ip:
-            assert ip.stdin is not None
-            let_pass(REST_S)
-            yield partial(ip.stdin.write, f"{case.harm}\n".encode())
+    def _victims(self, case: Case) -> tuple[int, ...]:
+        if case.server is None:
+            return (self._process(),)
+        pid = self._host.run("head", "-n", "1", case.server.pid_file).ok().out.strip()
+        server = self._process_known_as(pid)
+        workers = set(family_of(server)) - {server} if case.server.leaves_workers else ()
+        return (server, *workers)
 
     def _process(self) -> int:
         for pid in family_of(self._host.pid):

@@ -39,6 +39,7 @@ from hashelld.core.lrm.queues import (
     StatusChanged,
     resource_of,
 )
+from hashelld.core.lrm.restoring import note_restored, with_terms
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
     UNRECORDED,
@@ -88,8 +89,10 @@ class Lrm(Schedule):
         devices: frozenset[ResourceId] = frozenset(),
         inherited: Sequence[StartRecord] = (),
         is_unmanaged: Callable[[ResourceId], bool] = lambda _: False,
+        has_dc: Callable[[], bool] = lambda: False,
     ) -> None:
         self._is_unmanaged = is_unmanaged
+        self._has_dc = has_dc
         self._settings = settings
         self._next_run = next_run
         self._read = read
@@ -158,7 +161,7 @@ class Lrm(Schedule):
             return [continued(now, run, queue.run)]
         queue.run, event = None, _as_one_run(now, run, event)
         self._late.on_ended(now, run)
-        self._out += said(run, event)
+        self._out += [*said(run, event), *note_restored(run.job, now, event)]
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
         else:
@@ -361,6 +364,7 @@ class Lrm(Schedule):
             self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.ERROR, refusal.rc, str(refusal)))
             self._schedule_next(now, run)
             return
+        called = with_terms(called, job, now, self._settings.deadtime_ms, self._is_entitled)
         queue.run = self._next_run()
         self._runs[queue.run] = run
         self.started.on_begun(action)
@@ -376,6 +380,9 @@ class Lrm(Schedule):
         self._out.append(run.effect)
         if job.recurring is not None and job.key is not None:
             self._out += self.watches.on_first_run(now, run, marked_sign(action, self._exists))
+
+    def _is_entitled(self, resource: ResourceId) -> bool:
+        return self._has_dc() and not self._is_unmanaged(resource)
 
     # Results.
 

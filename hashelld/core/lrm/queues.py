@@ -72,6 +72,8 @@ class Recurring:
     """How many of its runs in a row have failed."""
     calm_ms: Millis = 0
     """A run that begins earlier does not end the report of a late one."""
+    restored_ms: tuple[Millis, ...] = ()
+    """When it has lately put its address back."""
 
     @property
     def early_ms(self) -> Millis:

@@ -25,10 +25,15 @@ from hashelld.io.addresses.announce import ETHERTYPE_ARP, announce_on, probe
 from hashelld.io.addresses.netlink import Assigned, Link
 from hashelld.io.addresses.places import Network, Record, own_networks, places_of, routed_networks
 from hashelld.io.agents.state_folder import SYSTEM
+from hashelld.io.clock import Clock
 from hashelld.model.floating import (
     IPADDR2,
+    RESTORE,
+    RESTORED,
+    WAITS_UNTIL,
     BadParameter,
     Floating,
+    Restore,
     floating_of,
     identity_of,
     label_on,
@@ -53,6 +58,10 @@ _OCF_ERR_PERM: Final = 4
 _PARAMETER: Final = "OCF_RESKEY_"
 _DAD_LOOK_MS: Final = 20
 """How often the result of the search for a duplicate address is read. It only sets a pace."""
+_LINK_LOOK_MS: Final = 50
+"""How often a monitor looks whether the link or the network is back. It only sets a pace."""
+_OWN_ADDRESS_MS: Final = 200
+"""A network manager that removes all addresses adds the node's own within this time, unless it waits for DHCP."""
 _PROBES, _PROBE_MS = 2, 500
 """How long another host gets to answer each probe for an address. Its kernel answers, however busy it is."""
 _ARP_BYTES: Final = 42
@@ -69,6 +78,10 @@ class Failed(Exception):
 
 class NoLink(Failed):
     """This node is not in the address's network at the moment."""
+
+
+class Removed(Failed):
+    """Something has removed the address while the kernel was looking for a duplicate."""
 
 
 class Held(msgspec.Struct, frozen=True):
@@ -88,6 +101,9 @@ class Operation:
             key.removeprefix(_PARAMETER): value for key, value in environment.items() if key.startswith(_PARAMETER)
         }
         self._records = Path(environment.get("HA_RSCTMP") or SYSTEM)
+        self._until_ms = int(environment.get(WAITS_UNTIL, 0))
+        self._restore = environment.get(RESTORE)
+        self._clock = Clock()
         self.rc = OCF_OK
         self._said: list[str] = []
         self.stdout = ""
@@ -142,6 +158,10 @@ class Operation:
             if self._values.get("CRM_meta_on_fail", "restart") == "restart":  # Other reactions wait for a person.
                 self.stranded = wanted
             raise
+        yield from self._put(Held(wanted, address), link, record)
+
+    def _put(self, held: Held, link: Link, record: Record) -> Steps:
+        wanted, address = held.wanted, held.address
         if not link.is_up:
             with _trying(f"set {link.name} up"):
                 netlink.switch_on(link.index)
@@ -155,7 +175,7 @@ class Operation:
             self._say(f"INFO: added {address.ip}/{address.prefix} to {link.name}")
         if address.ip.version == 6 and not link.flaw:
             yield from _await_dad(address)
-        yield from self._hold(Held(wanted, address), link, wanted.announcements)
+        yield from self._hold(held, link, wanted.announcements)
 
     def _stop(self) -> None:
         places, record = self._places()
@@ -202,22 +222,70 @@ class Operation:
 
     def _monitor(self) -> Steps:
         places, record = self._places()
-        if record is not None and not places:
-            record.clear()
-        if record is None or not places:
-            raise Failed(OCF_NOT_RUNNING, f"{self._values.get('ip', 'the address')} is not on this node")
-        self._keep(record, (address for address, _ in places))
-        address, link = places[0]
         try:
             wanted = floating_of(self._values)
         except BadParameter as flaw:
-            raise Failed(OCF_ERR_GENERIC, str(flaw)) from None
+            raise (Failed(OCF_ERR_GENERIC, str(flaw)) if places else self._absence(record)) from None
+        assert record is not None
+        was_away = bool(places and wanted.watches_link and places[0][1].flaw)
+        if was_away:
+            yield from self._await_link(places[0][1])
+            places = places_of(wanted.identity, record.places)
+        if not places:
+            yield from self._put_back(wanted, record)
+            return
+        self._keep(record, (address for address, _ in places))
+        address, link = places[0]
         if address.ip.version == 6 and address.flags & netlink.DAD_FAILED:
             raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}")
         if wanted.watches_link and link.flaw:
             raise Failed(OCF_ERR_GENERIC, link.flaw)
         is_probe = self._values.get("CRM_meta_interval", "0") == "0"
-        yield from self._hold(Held(wanted, address), link, 0 if is_probe else wanted.refreshes)
+        refreshes = wanted.announcements if was_away else wanted.refreshes  # A switch forgets what is behind a port.
+        yield from self._hold(Held(wanted, address), link, 0 if is_probe else refreshes)
+
+    def _await_link(self, link: Link) -> Steps:
+        """Wait until the link has been back for as long as it was away, so that a loose cable also ends as a failure.
+
+        An address that is removed meanwhile ends the wait as soon as the link is there.
+        """
+        ip, owed_ms, looked_ms = identity_of(self._values).ip, 0, self._clock.now()
+        while looked_ms < self._until_ms:
+            yield min(_LINK_LOOK_MS, self._until_ms - looked_ms)
+            found, now = netlink.link(link.index), self._clock.now()
+            if found is None:
+                return
+            owed_ms += now - looked_ms if found.flaw else looked_ms - now
+            looked_ms = now
+            if not found.flaw and (owed_ms <= 0 or not netlink.addresses(ip.version, ip)):
+                return
+
+    def _put_back(self, wanted: Floating, record: Record) -> Steps:
+        """Add a removed address as a start would, once its network is there. An empty record shows a stop by hand."""
+        if self._restore == Restore.TOO_OFTEN:
+            raise self._absence(record, ": it keeps being removed; find the program that does that")
+        if self._restore != Restore.ALLOWED or record.places == frozenset():
+            raise self._absence(record)
+        settled_ms, why = min(self._clock.now() + _OWN_ADDRESS_MS, self._until_ms - _LINK_LOOK_MS), ""
+        while (now := self._clock.now()) < self._until_ms:  # After a pause of this node, the permission has lapsed.
+            try:
+                address, link = place(wanted, record.places, needs_link=wanted.watches_link)
+                # The first address of a network becomes the source of all connections into it.
+                if now >= settled_ms or any(own_networks(wanted.identity)):
+                    yield from self._put(Held(wanted, address), link, record)
+                    self.stdout = RESTORED + self.stdout
+                    return
+            except (NoLink, Removed) as failure:
+                why = f": {failure}"
+            except Failed as failure:
+                raise self._absence(record, f": {failure}") from None
+            yield _LINK_LOOK_MS
+        raise self._absence(record, why)
+
+    def _absence(self, record: Record | None, why: str = "") -> Failed:
+        if record is not None:
+            record.clear()
+        return Failed(OCF_NOT_RUNNING, f"{self._values.get('ip', 'the address')} is not on this node{why}")
 
     def _places(self) -> tuple[list[tuple[Assigned, Link]], Record | None]:
         """Other parameters do not count: a mistake in them must not make a stop fail, for which a node is fenced."""
@@ -391,7 +459,9 @@ def _await_dad(address: Assigned) -> Steps:
         yield wait_ms
         wait_ms = min(2 * wait_ms, _DAD_LOOK_MS)
     netlink.delete(address)
-    raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}" if found else f"{address.ip} was removed at once")
+    if found is None:
+        raise Removed(OCF_ERR_GENERIC, f"{address.ip} was removed at once")
+    raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}")
 
 
 def _ask_neighbours(link: Link, ip: netlink.Ip) -> Steps:

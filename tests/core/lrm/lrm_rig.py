@@ -56,7 +56,11 @@ class Rig:
             node=NODE, cluster_name="c", file_digest="", founding=Electorate(votes={NODE: 1}), own_ocf_root="/own"
         )
         numbers = count(1)
-        self.lrm = Lrm(settings, lambda: next(numbers), files.get, devices, inherited)
+        self.has_dc = True
+        self.unmanaged: set[ResourceId] = set()
+        self.lrm = Lrm(
+            settings, numbers.__next__, files.get, devices, inherited, self.unmanaged.__contains__, lambda: self.has_dc
+        )
         self.records: dict[ResourceId, StartRecord | None] = {}
         self.devices = devices
         """What the next daemon would be given."""
@@ -84,7 +88,7 @@ class Rig:
                     self.killed.append(run)
                 case Watch(resource=resource, sign=sign):
                     self.watched[resource] = sign
-                case Note(event="watch.noticed"):
+                case Note(event="watch.noticed" | "address.restored"):
                     self.noticed.append(output)
                 case KeepStarted(resource=resource, record=record):
                     self.records[resource] = record

@@ -10,13 +10,13 @@ import pytest
 
 from tests.labs.hosts.netns import Network, file_of, ip
 from tests.labs.hosts.pair import Pair
-from tests.labs.waiting import wait_until
+from tests.labs.waiting import let_pass, wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip")]
 
 NAMES = ("node1", "node2", "node3")
-TIMERS = {"keepalive": "500ms", "warntime": "15s", "deadtime": "30s", "initdead": "120s", "restart_grace": "120s"}
+TIMERS = {"keepalive": "500ms", "warntime": "2s", "deadtime": "6s", "initdead": "120s", "restart_grace": "120s"}
 LIMIT_S = 120.0
 V4, V6 = "10.211.56.24", "fd56::24"
 CONFIGURATION = f"""
@@ -63,6 +63,12 @@ def await_only(network: Network, *names: str) -> None:
     wait_until(is_so, LIMIT_S, f"the addresses are on {names}", 0.1)
 
 
+def await_idle(network: Network) -> None:
+    """Wait until node1 has the addresses, and watches them."""
+    await_only(network, "node1")
+    network["node1"].shell("--wait", "resource", "start", "web").ok()
+
+
 def await_more(network: Network, name: str, text: str, before: str) -> None:
     wait_until(lambda: log(network, name).count(text) > before.count(text), LIMIT_S, f"{name} logs {text}")
 
@@ -76,17 +82,107 @@ def test_the_daemon_sets_the_addresses_and_moves_them(network: Network):
     await_only(network, "node1")
 
 
+def stops(network: Network) -> int:
+    return sum(log(network, name).count("operation=stop") for name in NAMES)
+
+
 @pytest.mark.parametrize(("resource", "address"), [("v4", f"{V4}/24"), ("v6", f"{V6}/64")])
-def test_a_removed_address_is_put_back_without_waiting_for_a_monitor(network: Network, resource: str, address: str):
-    await_only(network, "node1")
+def test_a_removed_address_is_put_back_and_nothing_restarts(network: Network, resource: str, address: str):
+    await_idle(network)
+    stopped = stops(network)
+    for _ in range(2):
+        before = log(network, "node1")
+        ip(network["node1"].namespace, f"address delete {address} dev eth1")
+        await_more(network, "node1", f"event=address.restored resource={resource}", before)
+        await_only(network, "node1")
+    assert "eth1:web" in ip(network["node1"].namespace, "address show")
+    assert stops(network) == stopped
+
+
+def test_a_floating_address_comes_back_behind_the_own_one(network: Network):
+    """A network manager removes all addresses, and has to wait for DHCP."""
+    await_idle(network)
+    namespace, before, stopped = network["node1"].namespace, log(network, "node1"), stops(network)
+    ip(namespace, "-4 address flush dev eth1")
+    let_pass(0.5)
+    ip(namespace, "address add 10.211.56.1/24 dev eth1")
+    await_more(network, "node1", "event=address.restored resource=v4", before)
+    assert "src 10.211.56.1 " in ip(namespace, "route get 10.211.56.2")
+    assert stops(network) == stopped
+
+
+def test_an_address_that_keeps_being_removed_fails(network: Network):
+    await_idle(network)
+    host = network["node1"]
+
+    def remove() -> bool:
+        ip(host.namespace, f"address delete {V4}/24 dev eth1", check=False)
+        return "it keeps being removed" in log(network, "node1")
+
+    wait_until(remove, LIMIT_S, "the monitor fails", 0.1)
+    host.shell("--wait", "resource", "cleanup").ok()
+
+
+def test_an_unmanaged_address_is_left_to_the_administrator(network: Network):
+    await_idle(network)
+    host = network["node1"]
+    host.shell("--wait", "resource", "unmanage", "web").ok()
     before = log(network, "node1")
-    ip(network["node1"].namespace, f"address delete {address} dev eth1")
-    await_more(network, "node1", f'resource={resource} node=node1 operation=start text="added', before)
+    ip(host.namespace, f"address delete {V4}/24 dev eth1")
+    await_more(network, "node1", f"{V4} is not on this node", before)
+    assert not host.has(V4)
+    host.shell("resource", "manage", "web").ok()
     await_only(network, "node1")
+    host.shell("--wait", "resource", "cleanup").ok()
+
+
+def test_a_node_without_quorum_does_not_put_back_what_it_keeps_frozen(network: Network):
+    await_idle(network)
+    host = network["node1"]
+    host.shell("configure", "property", "no-quorum-policy=freeze").ok()
+    before, (switch, port) = log(network, "node1"), host.wire
+    ip(switch, f"link set {port} down")
+    await_more(network, "node1", "event=quorum.lost", before)
+    ip(host.namespace, f"address delete {V4}/24 dev eth1")
+    await_more(network, "node1", f"{V4} is not on this node", before)
+    assert not host.has(V4)
+    ip(switch, f"link set {port} up")
+    wait_until(lambda: host.shell("--wait", "resource", "cleanup").code == 0, LIMIT_S, "node1 has joined", 0.5)
+    host.shell("configure", "property", "no-quorum-policy=stop").ok()
+
+
+@pytest.mark.parametrize("where", ["switch", "node"])
+def test_a_link_that_is_away_for_a_moment_costs_nothing(network: Network, where: str):
+    await_idle(network)
+    host, before, stopped = network["node1"], log(network, "node1"), stops(network)
+    namespace, link = (network.switch, "to-node1") if where == "switch" else (host.namespace, "eth1")
+    ip(namespace, f"link set {link} down")
+    await_more(network, "node1", "event=watch.noticed resource=v4", before)
+    let_pass(0.3)
+    ip(namespace, f"link set {link} up")
+    ip(host.namespace, "address replace fd56::1/64 dev eth1 nodad")  # IPv6 addresses go with the interface.
+    await_only(network, "node1")
+    let_pass(1)
+    assert stops(network) == stopped
+
+
+def test_a_link_that_is_mostly_away_fails(network: Network):
+    await_idle(network)
+
+    def flap() -> bool:
+        ip(network.switch, "link set to-node1 up")
+        let_pass(0.1)
+        ip(network.switch, "link set to-node1 down")
+        return network["node2"].has(V4) or stops(network) > stopped
+
+    stopped = stops(network)
+    wait_until(flap, LIMIT_S, "the address is stopped", 1.5)
+    ip(network.switch, "link set to-node1 up")
+    network["node1"].shell("--wait", "resource", "cleanup").ok()
 
 
 def test_the_addresses_follow_the_links_and_outlive_a_restart_of_the_switch(network: Network):
-    await_only(network, "node1")
+    await_idle(network)
     ip(network.switch, "link set to-node1 down")
     await_only(network, "node2")
     before = log(network, "node3")

@@ -120,7 +120,7 @@ EVENTS = {
     "commands for agents removed": Event("rm -r /var/lib/hashell/shims", then_moves=True),
     "tmp full": full("/tmp"),
     "run full": full("/run"),
-    "address removed": Event(f"ip address del {FLOATING}/24 dev eth0", restarts=("ip",)),
+    "address removed": Event(f"ip address del {FLOATING}/24 dev eth0"),
     "addresses flushed": Event(
         "ip -4 address save dev eth0 primary >/srv/saved; ip -4 address flush dev eth0",
         "ip address restore </srv/saved",
