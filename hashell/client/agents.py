@@ -24,9 +24,10 @@ from hashell.files import NotWritten, install_file, make_folder
 from hashell.settings import DEMO_FOLDER
 from hashelld.agents.classes import invocation
 from hashelld.agents.fence import EXTERNAL, GLUE_PATH, timeout_of
-from hashelld.agents.kinds import SYSTEM_PATH, AgentRefused
-from hashelld.agents.ocf import as_variables
+from hashelld.agents.kinds import AgentRefused
+from hashelld.agents.ocf import as_variables, home_of
 from hashelld.config.plugins import external_dir
+from hashelld.config.programs import base_variables
 from hashelld.config.reading import content_of
 from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
@@ -223,8 +224,8 @@ class InstalledAgents:
         if agent.standard == "stonith":
             return self._device_check(path, agent, operation, parameters)
         environment = {
-            "PATH": SYSTEM_PATH,
-            "LC_ALL": "C",
+            **base_variables(),
+            **home_of(agent),
             "OCF_ROOT": str(self._places.ocf_root),
             "OCF_RA_VERSION_MAJOR": "1",
             "OCF_RA_VERSION_MINOR": "1",
@@ -274,9 +275,7 @@ class InstalledAgents:
             return None
         path = self.file_of(agent)
         command = called.argv if path is None else (str(path), *called.argv[1:])
-        return AgentCall(
-            command=command, environment={"PATH": SYSTEM_PATH, "LC_ALL": "C"} | called.environment, action=action
-        )
+        return AgentCall(command=command, environment=base_variables() | called.environment, action=action)
 
     def _read_metadata(self, agent: Agent) -> Metadata | None:
         path = self.file_of(agent)
@@ -310,7 +309,7 @@ class InstalledAgents:
 
     def _written(self, agent: Agent, path: Path) -> str | None:
         """Run the agent's meta-data operation."""
-        environment = {"PATH": SYSTEM_PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
+        environment = base_variables() | {"OCF_ROOT": str(self._places.ocf_root)}
         if agent.provider == OWN_PROVIDER:
             command, environment["HASHELL_PYTHON"] = ["/bin/sh", str(path), "meta-data"], sys.executable
         elif agent.standard == "ocf":
@@ -389,7 +388,7 @@ def title_of(metadata: Metadata) -> str:
 
 def _plugin_metadata(agent: Agent, path: Path) -> Metadata | None:
     """A script of cluster-glue describes only its parameters, or at least names them."""
-    environment = {"PATH": GLUE_PATH, "LC_ALL": "C"}
+    environment = base_variables() | {"PATH": GLUE_PATH}
     told = _run([str(path), "getinfo-xml"], environment, METADATA_TIMEOUT_S) or ""
     title = (_run([str(path), "getinfo-devname"], environment, METADATA_TIMEOUT_S) or "").strip()
     if told.strip():

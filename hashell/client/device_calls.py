@@ -11,7 +11,7 @@ import msgspec
 from hashell.client.port import AgentCall
 from hashell.errors import Refused
 from hashelld.agents import fence
-from hashelld.agents.kinds import BASE_ENVIRONMENT, AgentRefused, Invocation, Surroundings
+from hashelld.agents.kinds import AgentRefused, Invocation, Surroundings
 from hashelld.agents.outlet import plug_of
 from hashelld.config import plugins
 from hashelld.model.device import SBD_PLUGIN
@@ -88,12 +88,13 @@ def pacemaker_caller(node: NodeId) -> DeviceCaller:
 
 def call_of(called: Invocation) -> AgentCall:
     """An invocation with what the daemon adds when it starts the agent."""
+    from hashelld.config.programs import base_variables
     from hashelld.config.sbd_file import told_disks
 
     environment, text = told_disks(called.disks_parameter, called.environment, called.stdin)
     return AgentCall(
         command=called.argv,
-        environment=BASE_ENVIRONMENT | environment,
+        environment=base_variables() | environment,
         text=text,
         parameters=called.parameters,
         timeout_s=called.timeout_ms / 1000,

@@ -6,6 +6,7 @@ import os
 import select
 import time
 from collections.abc import Mapping, Sequence
+from functools import partial
 from subprocess import PIPE, Popen, TimeoutExpired  # noqa: TID251 - the shell runs what its user asks for
 from typing import IO, Final
 
@@ -26,7 +27,14 @@ def output_of(
     limit: int = BYTES_MAX,
 ) -> Ended:
     """Run a program with `text` as its standard input. Raises `OSError` if it cannot be started."""
-    with Popen(list(command), stdin=PIPE, stdout=PIPE, stderr=PIPE, env=environment) as process:  # noqa: S603 - no shell
+    start = partial(Popen, stdin=PIPE, stdout=PIPE, stderr=PIPE, env=environment)
+    try:
+        process = start(list(command))
+    except OSError as failure:
+        from hashelld.config.programs import through_shell
+
+        process = start(through_shell(command, failure))
+    with process:
         try:
             return collected(process, command[0], text=text, timeout_s=timeout_s, limit=limit)
         finally:

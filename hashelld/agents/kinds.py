@@ -18,7 +18,7 @@ from hashelld.model.secret import Parameters
 
 
 SYSTEM_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-BASE_ENVIRONMENT: Final = {"PATH": SYSTEM_PATH, "LC_ALL": "C", "HOME": "/"}
+BASE_ENVIRONMENT: Final = {"PATH": SYSTEM_PATH, "LC_ALL": "C"}
 REASON_SHOWN_MAX: Final = 400
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]+")
 

@@ -22,6 +22,7 @@ from hashelld.model.databases import PAF
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId
 from hashelld.model.names import OPERATION
+from hashelld.model.resource import Agent
 from hashelld.model.secret import Parameters
 
 
@@ -56,15 +57,20 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
     if action.agent is not None and action.agent.provider == OWN_PROVIDER:
         argv = ("/bin/sh", *argv)
         environment["HASHELL_PYTHON"] = sys.executable
-    elif action.agent is not None and action.agent.type == PAF:
-        # PAF changes the user, but not HOME. If that is empty, PostgreSQL looks for .pgpass in its user's home.
-        environment["HOME"] = ""
     return Invocation(
         argv=argv,
         environment=checked_environment(environment),
         parameters=as_variables(action.parameters),
         timeout_ms=action.timeout_ms,
     )
+
+
+def home_of(agent: Agent) -> dict[str, str]:
+    """PAF changes the user, but not HOME. If that is empty, PostgreSQL looks for .pgpass in its own user's home.
+
+    That is no rule for all agents: with an empty HOME, Python and shells expand `~` to the root directory.
+    """
+    return {"HOME": ""} if agent.type == PAF else {}
 
 
 def as_variables(names: Iterable[str]) -> Parameters:
@@ -95,6 +101,7 @@ def _environment(action: Action, node: NodeId, around: Surroundings) -> dict[str
         "op_target_rc": str(action.expected_rc),
     }
     return {
+        **home_of(action.agent),
         "OCF_ROOT": around.ocf_root,
         "OCF_RA_VERSION_MAJOR": "1",
         "OCF_RA_VERSION_MINOR": "1",

@@ -17,6 +17,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX
+from hashelld.config.programs import base_variables
 from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.hanging import Hanging, changed_by
@@ -130,7 +131,9 @@ class Processes:
         self._grace_ms = grace_ms
         self._probed_ms: Millis = 0
         calls = Calls(self._ring)
-        self._launcher = Launcher(calls, journal, self._secrets, Accounts(calls), self._files, self.oom_score)
+        self._launcher = Launcher(
+            calls, journal, self._secrets, Accounts(calls), self._files, self.oom_score, base_variables()
+        )
         self._launches: dict[int, Launch] = {}
         self._hanging = Hanging(journal)
         self._looked_ms: Millis = 0

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pwd
 from pathlib import Path
 
 import pytest
@@ -79,6 +80,11 @@ def test_it_goes_on_with_the_state_of_an_earlier_release(node: Node, tmp_path: P
 )
 def test_the_command_runs_as_its_user(node: Node, parameters: dict[str, str], ids: str):
     assert node.after("start", command=f'[ "$(id -u) $(id -G)" = "{ids}" ]', **parameters) == "1"
+
+
+@pytest.mark.needs("root")
+def test_the_command_of_another_user_does_not_get_the_home_of_root(node: Node):
+    assert node.after("start", command=f'[ "$HOME" = {pwd.getpwnam("daemon").pw_dir} ]', user="daemon") == "1"
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from hashelld.agents.classes import interpret, invocation
-from hashelld.agents.kinds import BASE_ENVIRONMENT, REASON_SHOWN_MAX, AgentRefused
+from hashelld.agents.kinds import REASON_SHOWN_MAX, AgentRefused
 from hashelld.agents.ocf import reloadable
 from hashelld.model.ids import ResourceId
 from tests.agents.build import NODE, Around, action
@@ -197,6 +197,6 @@ def test_a_logged_error_is_a_reason_if_there_is_no_other():
     assert interpret(action("ocf:heartbeat:Dummy"), *ended) == (1, "ERROR: disk full")
 
 
-@pytest.mark.parametrize(("agent", "home"), [("pgsqlms", ""), ("IPaddr2", "/")])
+@pytest.mark.parametrize(("agent", "home"), [("pgsqlms", ""), ("IPaddr2", "/root")])
 def test_agents_have_a_home_unless_it_would_hide_the_password_file_of_postgresql(agent: str, home: str):
-    assert (BASE_ENVIRONMENT | invocation(action(f"ocf:heartbeat:{agent}"), NODE, Around()).environment)["HOME"] == home
+    assert invocation(action(f"ocf:heartbeat:{agent}"), NODE, Around()).environment.get("HOME", "/root") == home

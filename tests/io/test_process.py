@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import pwd
 import random
 import signal
 import sys
@@ -292,3 +293,44 @@ def test_an_agent_is_found_although_the_journal_is_damaged(
     assert is_alive(daemon)
     os.kill(daemon, signal.SIGKILL)
     ended(processes)
+
+
+def test_an_agent_finds_the_profiles_of_its_user(processes: Processes, tmp_path: Path) -> None:
+    expanded = f'{sys.executable} -I -c "import os; print(os.path.expanduser(\\"~/.aws\\"))"'
+    run(processes, script(tmp_path, f'set -u; echo "$HOME/.aws"; {expanded}'))
+    assert ended(processes)[0].stdout.split() == [str(Path(pwd.getpwuid(os.geteuid()).pw_dir, ".aws"))] * 2
+
+
+@pytest.mark.needs("root")
+def test_an_unprivileged_agent_does_not_get_the_home_of_root(processes: Processes) -> None:
+    run(processes, "/bin/sh", argv=("/bin/sh", "-c", 'echo "$HOME"; id -u'), is_unprivileged=True)
+    home, uid = ended(processes)[0].stdout.split()
+    assert (uid != "0", home in ("/", pwd.getpwuid(int(uid)).pw_dir)) == (True, True)
+
+
+def test_sh_runs_a_script_without_a_first_line(processes: Processes, tmp_path: Path) -> None:
+    path = script(tmp_path, "")
+    Path(path).write_text('# An agent.\necho "$0 $1"; exit 7\n')
+    run(processes, path, argv=(path, "monitor"))
+    (found,) = ended(processes)
+    assert (found.rc, found.stdout) == (7, f"{path} monitor\n")
+
+
+@pytest.mark.parametrize(
+    ("content", "mode", "message"),
+    [
+        (b"", 0o755, "Exec format error"),
+        (b" \n\n", 0o755, "Exec format error"),
+        (bytes(4096), 0o755, "Exec format error"),
+        (b"\x7fELF\x02\x01\x01\0\0\0for another processor", 0o755, "Exec format error"),
+        (b"exit 0\n", 0o644, "Permission denied"),
+    ],
+    ids=["empty", "blank", "zeros", "binary", "not executable"],
+)
+def test_sh_gets_no_damaged_file(processes: Processes, tmp_path: Path, content: bytes, mode: int, message: str) -> None:
+    """It would report success for an empty one, so that a service would count as stopped while it runs."""
+    path = Path(script(tmp_path, ""))
+    path.write_bytes(content)
+    path.chmod(mode)
+    refusal = processes.spawn(CLOCK.now(), RunAgent(run=1, argv=(str(path),), timeout_ms=20_000))
+    assert message in (refusal or ended(processes)[0]).error

@@ -9,6 +9,7 @@ In the daemon and the library that both programs share:
 - Ask what a resource needs or what needs it; open sets, tags and templates: `hashelld/cib/relations.py`
 - Ask which nodes can be fenced, and by what: `hashelld/takeover/coverage.py`
 - Call a fencing agent: `hashelld/agents/fence.py`; the shell through `hashell/client/device_calls.py`
+- Give an agent its basic environment, and run a script without `#!`: `hashelld/config/programs.py`
 - Ask a status which daemons lack a feature: `hashelld/wire/lacking.py`
 - Read a name in a line of `blocked` or `fencing` of a status: `hashelld/wire/work.py`
 - A regular expression that a user wrote: `hashelld/model/regex/matching.py`

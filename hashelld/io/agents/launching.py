@@ -43,6 +43,8 @@ class Launcher(NamedTuple):
     accounts: Accounts
     files: OpenFiles
     oom_score: OomScore
+    variables: dict[str, str]
+    """What every agent gets."""
 
 
 class Started(NamedTuple):
@@ -108,7 +110,8 @@ class Launch:
         mark = "" if effect.marked_as is None else mark_of(state, effect.marked_as)
         if mark:
             own |= mark_variables(mark)
-        environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
+        home = {} if account is None else {"HOME": account.home}
+        environment = {**launcher.variables, **home, **resolved.environment, **own}
         launcher.journal.writer.wait()
         if not self._decision.acquire(blocking=False):
             return AgentEnded(run=effect.run, rc=None)

@@ -14,6 +14,7 @@ from functools import cache
 from typing import Final
 
 from hashelld.config.marks import MARK_HANDLE, MARK_PREFIX
+from hashelld.config.programs import through_shell
 
 
 _NUMBERS: Final = (0, 1, 2, MARK_HANDLE)
@@ -41,15 +42,22 @@ def spawn(
     """
     if "" in environment or "=" in "".join(environment):
         raise ValueError("illegal environment variable name")
-    arguments = _strings(argv)
     variables = _strings(list(map("=".join, environment.items())))
     actions, attributes, pid = _Opaque(), _attributes(), ctypes.c_int()
+
+    def start(words: Sequence[str]) -> None:
+        arguments = _strings(words)
+        before()
+        _check(_POSIX_SPAWN(ctypes.byref(pid), arguments[0], actions, attributes, arguments, variables))
+
     _check(_LIBC.posix_spawn_file_actions_init(actions))
     try:
         for number, handle in zip(_NUMBERS, streams, strict=False):
             _check(_LIBC.posix_spawn_file_actions_adddup2(actions, handle, number))
-        before()
-        _check(_POSIX_SPAWN(ctypes.byref(pid), arguments[0], actions, attributes, arguments, variables))
+        try:
+            start(argv)
+        except OSError as failure:
+            start(through_shell(argv, failure))
     finally:
         _LIBC.posix_spawn_file_actions_destroy(actions)
     return pid.value

@@ -54,6 +54,7 @@ class Account(msgspec.Struct, frozen=True):
     name: str
     uid: int
     gid: int
+    home: str = "/"
 
     def launcher(self) -> tuple[str, ...]:
         """The command that becomes this user, and then the program that `launcher_input` describes."""
@@ -79,7 +80,7 @@ class Accounts:
 def _usual_account() -> Account | None:
     with suppress(KeyError):
         found = pwd.getpwnam(ALERT_USER)
-        return Account(found.pw_name, found.pw_uid, found.pw_gid)
+        return Account(found.pw_name, found.pw_uid, found.pw_gid, found.pw_dir or "/")
     return None
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import pwd
 from pathlib import Path
 
 import pytest
@@ -63,6 +64,14 @@ def places(tmp_path: Path) -> Places:
         unit_folders=(tmp_path / "units", tmp_path / "absent"),
         cache=tmp_path / "cache",
     )
+
+
+def test_the_shell_also_runs_an_agent_without_a_first_line_with_a_home(places):
+    text = """set -u; echo "<resource-agent name='A'><shortdesc>$HOME</shortdesc></resource-agent>"\n"""
+    program(places.ocf_root / "resource.d/acme/Bare", text)
+    here, bare, home = InstalledAgents(places), Agent("ocf", "acme", "Bare"), pwd.getpwuid(os.geteuid()).pw_dir
+    assert here.metadata(bare).shortdesc == home
+    assert home in LocalPrograms().run_agent(here.call(bare, "monitor", "bare", {})).out
 
 
 def test_installed_agents_are_listed(places):
