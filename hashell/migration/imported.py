@@ -31,6 +31,8 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     notices: tuple[str, ...] = ()
     remarks: tuple[Remark, ...] = ()
     """Those of the notices that need no decision."""
+    repeats: tuple[str, ...] = ()
+    """Those that only repeat one for another file."""
     errors: tuple[str, ...] = ()
     losses: tuple[str, ...] = ()
     """What the old cluster protected and the result does not. It is written only if the user accepts these."""
@@ -46,7 +48,7 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def warnings(self) -> tuple[str, ...]:
         """The notices that need a decision."""
-        others = set(map(str, self.remarks))
+        others = {*map(str, self.remarks), *self.repeats}
         return tuple(one for one in self.notices if one not in others)
 
     @property
@@ -78,6 +80,7 @@ def imported(toml: str, configuration: str, account: Account) -> Imported:
         configuration=configuration,
         notices=notices,
         remarks=account.remarks,
+        repeats=tuple(account.repeats),
         losses=account.losses,
         stopped=stopped,
         lines=lines,

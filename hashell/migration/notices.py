@@ -21,6 +21,9 @@ class Messages:
     def __init__(self) -> None:
         self._errors: list[str] = []
         self._notices: dict[str, Remark | None] = {}
+        self._first_files: dict[str, str] = {}
+        self.repeats: list[str] = []
+        """The notices that another file has caused before, as the files of two nodes do."""
 
     def error(self, where: str, text: str) -> None:
         """Add an error that heartbeat or hashelld would report. `where` is `FILE` or `FILE:LINE`."""
@@ -32,6 +35,9 @@ class Messages:
         It `warns` unless it leaves the user nothing to decide.
         """
         self._notices[f"{where}: {text}"] = None if warns else Remark(where, text)
+        file = where.rpartition(":")[0] or where
+        if self._first_files.setdefault(text, file) != file:
+            self.repeats.append(f"{where}: {text}")
 
     @property
     def errors(self) -> tuple[str, ...]:

@@ -156,3 +156,9 @@ def test_a_password_never_shows(lines: str):
     made = imported(instance(lines))
     assert ADDRESS in made.configuration
     assert "s3cret" not in repr(made)
+
+
+def test_a_warning_is_not_repeated_for_the_file_of_each_node():
+    made = imported(instance("priority 150; use_vmac"), instance("priority 100; use_vmac; made_up 1"))
+    assert [sum("use_vmac" in one for one in texts) for texts in (made.warnings, made.notices)] == [1, 2]
+    assert any("made_up" in one for one in made.warnings)
