@@ -6,7 +6,6 @@ import os
 import select
 import time
 from collections.abc import Mapping, Sequence
-from functools import partial
 from subprocess import PIPE, Popen, TimeoutExpired  # noqa: TID251 - the shell runs what its user asks for
 from typing import IO, Final
 
@@ -27,9 +26,12 @@ def output_of(
     limit: int = BYTES_MAX,
 ) -> Ended:
     """Run a program with `text` as its standard input. Raises `OSError` if it cannot be started."""
-    start = partial(Popen, stdin=PIPE, stdout=PIPE, stderr=PIPE, env=environment)
+
+    def start(words: Sequence[str]) -> Popen[bytes]:
+        return Popen(list(words), stdin=PIPE, stdout=PIPE, stderr=PIPE, env=environment)  # noqa: S603 - no shell
+
     try:
-        process = start(list(command))
+        process = start(command)
     except OSError as failure:
         from hashelld.config.programs import through_shell
 

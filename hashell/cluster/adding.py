@@ -15,6 +15,7 @@ from typing import Final
 from hashell.cluster import config_files
 from hashell.cluster.by_hand import RESTARTS, table_of
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, RECORD_NAME, Member
+from hashell.cluster.daemon_config import config_of
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.facts import Facts
@@ -28,12 +29,12 @@ from hashell.cluster.reconfigure.nodes import Nodes, text_in
 from hashell.cluster.reconfigure.plan import ReconfigureRequest
 from hashell.cluster.reconfigure.record import digest_of
 from hashell.cluster.reconfigure.run import reconfigure
-from hashell.cluster.reconfigure.texts import config_of
 from hashell.configuration.connections import as_nodes
 from hashell.errors import Refused, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
 from hashell.refusals import refuse, refuse_missing
+from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld import __version__
@@ -216,7 +217,7 @@ class _Addition:
         for member in (member for member in new if member.name in facts):
             run.turn(member.name)
             self._start(member, facts[member.name])
-        await_members(session, self._plan, [member for member in new if member.name in facts])
+        await_members(session, self._plan, [member for member in new if member.name in facts], Clock())
         by_hand = [member.name for member in new if member.name not in facts]
         return self._answer(self._result(list(facts), by_hand), by_hand=by_hand, warnings=(*warnings, *dropped))
 

@@ -1,4 +1,4 @@
-"""Reads the key of this node's cluster, for a machine that is to join it."""
+"""Reads hashelld.toml as the daemon does, and the key that it names."""
 
 from __future__ import annotations
 
@@ -7,13 +7,18 @@ from hashell.errors import Refused
 from hashell.files import read_file
 from hashelld.config.file import DEFAULT_PATH, parse
 from hashelld.config.problems import ConfigError
+from hashelld.config.values import DaemonConfig
 from hashelld.model.text import LINES
+
+
+def config_of(text: str, node: str, called: str) -> DaemonConfig:
+    """A file as the daemon of this node reads it. `Refused` has its problems, with `called` as the file's name."""
+    try:
+        return parse(text, DEFAULT_PATH, node)
+    except ConfigError as error:
+        raise Refused(str(ConfigError(called, error.problems))) from None
 
 
 def key_of_cluster(toml: str, node: str) -> str:
     """All key files that this node's hashelld.toml names, as the text of one."""
-    try:
-        paths = parse(toml, DEFAULT_PATH, node).keys
-    except ConfigError as error:
-        raise Refused(str(ConfigError(CONFIG_NAME, error.problems))) from None
-    return "".join(f"{read_file(path, LINES).strip()}\n" for path in paths)
+    return "".join(f"{read_file(path, LINES).strip()}\n" for path in config_of(toml, node, CONFIG_NAME).keys)

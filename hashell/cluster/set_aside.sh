@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Keeps the daemon from starting at boot, and moves the stores into a folder beside them.
 # The lock is held meanwhile, so no daemon has the store open, or opens a half of it.
-: "${unit?}" "${states?}" "${aside?}" "${mark_name?}"
+: "${unit?}" "${states?}" "${aside?}" "${replaces?}" "${mark_name?}"
 set -eu
 umask 077
 
@@ -12,6 +12,7 @@ set_aside() {
     set -- "$state"/hashelld.sqlite*
     [ -e "$1" ] || return 0
     mkdir -p "$state/$aside"
+    [ -z "$replaces" ] || rm -f "$state/$aside"/hashelld.sqlite*
     flock -n "$state" mv -t "$state/$aside" "$@" || fail "the store in $state cannot be moved"
     sync -f "$state"
     say kept "$state/$aside"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from hashell.errors import HashellError
 from hashell.session.retry import Clock, NotYet, wait_until
@@ -11,7 +11,28 @@ from hashell.session.session import Session
 from hashelld.wire.client import StatusIs
 
 
+STEADY_S: Final = 2.0
+"""A cluster that has just changed must stay in a state for so long before that counts."""
+
 T = TypeVar("T")
+
+
+class Streak:
+    """Measures for how long a condition has been true at every look."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
+        self._since: float | None = None
+
+    def end(self) -> None:
+        """It is false."""
+        self._since = None
+
+    def go_on(self) -> float:
+        """It is true. Returns the seconds for which it has been."""
+        if self._since is None:
+            self._since = self._clock.now()
+        return self._clock.now() - self._since
 
 
 def await_status(

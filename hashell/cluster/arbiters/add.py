@@ -12,9 +12,9 @@ from hashell.cluster.arbiters.change import refuse_older
 from hashell.cluster.arbiters.request import ArbiterRequest, called, removal
 from hashell.cluster.arbiters.votes import electorate_of
 from hashell.cluster.config_files import Member
+from hashell.cluster.daemon_config import config_of
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import edit_config
-from hashell.cluster.reconfigure.texts import config_of
 from hashell.errors import Refused, Unreachable
 from hashell.files import read_file
 from hashell.outcomes import Message

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -11,7 +10,7 @@ import msgspec
 from hashell.cluster.config_files import Member
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.init.steps import InitPlan
-from hashell.cluster.waiting import await_status
+from hashell.cluster.waiting import STEADY_S, Streak, await_status
 from hashell.errors import TimedOut
 from hashell.session.retry import Clock, NotYet
 from hashell.session.session import Session
@@ -22,27 +21,27 @@ from hashelld.wire.self_check import SelfCheck
 
 
 JOIN_S: Final = 180.0
-STEADY_S: Final = 2.0
-"""A node with an empty store may join before the DC takes its old vote away and gives it a new one."""
 REPORT_S: Final = 30.0
 NOT_COPIED: Final = (
     "The programs, files and data of the services were not copied. Check them: hashell cluster readiness --deep"
 )
 
 
-def await_members(session: Session, plan: InitPlan, members: Sequence[Member]) -> None:
-    """Wait until these nodes have joined, and have their votes; else raise `TimedOut`."""
-    since: list[float] = []
+def await_members(session: Session, plan: InitPlan, members: Sequence[Member], clock: Clock) -> None:
+    """Wait until these nodes have joined, and have their votes; else raise `TimedOut`.
+
+    A node with an empty store may join before the DC takes its old vote away and gives it a new one.
+    """
+    joined = Streak(clock)
     names = listed(member.name for member in members)
 
     def judge(status: StatusIs) -> NotYet | None:
         if reasons := [reason for member in members if (reason := why_no_member(status, member))]:
-            since.clear()
+            joined.end()
             return NotYet("; ".join(reasons))
-        since[:] = since or [time.monotonic()]
-        return None if time.monotonic() - since[0] >= STEADY_S else NotYet(f"{names} did not stay in the cluster")
+        return None if joined.go_on() >= STEADY_S else NotYet(f"{names} did not stay in the cluster")
 
-    if members and (late := await_status(session, f"waiting until {names} can run services", judge, JOIN_S, Clock())):
+    if members and (late := await_status(session, f"waiting until {names} can run services", judge, JOIN_S, clock)):
         raise TimedOut(
             f"{late.reason} after {JOIN_S:g} s. Does a firewall block port {members[0].port or plan.port}, "
             "TCP and UDP? See there: journalctl -u hashelld. You can run this command again."

@@ -18,13 +18,13 @@ import msgspec
 
 from hashell.cluster import config_files
 from hashell.cluster.config_files import Member
+from hashell.cluster.daemon_config import key_of_cluster
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, is_same_cluster
 from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
 from hashell.cluster.init.packages import can_install, install, reason_of
 from hashell.cluster.init.timers import timer_settings
 from hashell.cluster.instances import cluster_of
-from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import key_to_keep, write_node_files
 from hashell.cluster.sbd.one_node import NewNode, like_this_node, shared_disks
@@ -262,10 +262,14 @@ class Steps:
             self._progress.event(f"{member.name}: sbd is set up, and has its slot")
         return kept
 
-    def set_store_aside(self, member: Member) -> list[str]:
-        """Disable a daemon that does not run, and move its store away. Returns where that is now."""
-        service, aside = self._plan.service_of(member), f"replaced-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
-        script = setting_aside((service.state,), aside, service)
+    def set_store_aside(self, member: Member, name: str = "") -> list[str]:
+        """Disable a daemon that does not run, and move its store away. Returns where that is now.
+
+        With a `name` for the folder, the store replaces the one that is kept there.
+        """
+        service = self._plan.service_of(member)
+        aside = name or f"replaced-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}"
+        script = setting_aside((service.state,), aside, service, replaces=bool(name))
         kept = self.run(member, "looking for an old store", script).texts("kept")
         for folder in kept:
             self._progress.event(f"{member.name}: its old store is kept in {folder}")

@@ -12,6 +12,7 @@ import msgspec
 
 from hashell.cluster import instances
 from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_node
+from hashell.cluster.daemon_config import config_of
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord, digest_of
@@ -98,9 +99,9 @@ class Planner:
 
     def plan(self, here: Survey) -> ReconfigurePlan:
         """The plan; `Refused` names all that stands in its way."""
-        own = str(texts.config_of(text_in(here.config, here.host), here.host, DEFAULT_PATH).node)
+        own = str(config_of(text_in(here.config, here.host), here.host, DEFAULT_PATH).node)
         if self._request.text is not None:
-            texts.config_of(self._request.text, own, self._request.called)
+            config_of(self._request.text, own, self._request.called)
         if here.record is None:
             self._session.status()  # Without a daemon, that error is the answer.
         with suppress(HashellError):
@@ -355,7 +356,7 @@ def _texts(files: Mapping[str, bytes]) -> dict[str, str]:
 
 
 def _configs(files: Mapping[str, bytes]) -> dict[str, DaemonConfig]:
-    return {node: texts.config_of(text, node, f"{node}:{DEFAULT_PATH}") for node, text in _texts(files).items()}
+    return {node: config_of(text, node, f"{node}:{DEFAULT_PATH}") for node, text in _texts(files).items()}
 
 
 def _have_other_timings(configs: Mapping[str, DaemonConfig]) -> bool:

@@ -9,8 +9,7 @@ import msgspec
 
 from hashell.cluster.config_files import Key, tables_in, timer_set_in, timers_in, with_values
 from hashell.errors import Refused
-from hashelld.config.file import DEFAULT_PATH, parse, to_settings
-from hashelld.config.problems import ConfigError
+from hashelld.config.file import to_settings
 from hashelld.config.timers import RESTART_GRACE_MS, TIMER_KEYS, TIMER_SETS
 from hashelld.config.values import DaemonConfig
 from hashelld.model.duration import format_duration, parse_duration
@@ -44,14 +43,6 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
     old: str
     new: str
     nodes: tuple[str, ...]
-
-
-def config_of(text: str, node: str, called: str) -> DaemonConfig:
-    """A file as the daemon of this node reads it. `Refused` has its problems, with `called` as the file's name."""
-    try:
-        return parse(text, DEFAULT_PATH, node)
-    except ConfigError as error:
-        raise Refused(str(ConfigError(called, error.problems))) from None
 
 
 def for_nodes(given: str, present: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:

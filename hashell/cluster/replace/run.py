@@ -31,6 +31,7 @@ from hashell.cluster.ssh.script import Script
 from hashell.configuration.secret_references import references
 from hashell.errors import Refused
 from hashell.outcomes import Message
+from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.procedures import Procedure
@@ -76,7 +77,7 @@ class _Replacement:
         # A boot removes the mark, and the end of the command removes the record.
         if (is_started or has_joined) if run.earlier else (is_started and has_joined):
             session.intend(f"wait until {node}, which is set up already, is a member")
-            await_members(session, self._plan, (self._member,))
+            await_members(session, self._plan, (self._member,), Clock())
             return self._answer(is_changed=False)
         self._check_cluster()
         facts = self._check_machine(seen if seen.code == 0 else self._after_login(seen))
@@ -89,7 +90,7 @@ class _Replacement:
         )
         run.turn(node)
         self._set_up(facts)
-        await_members(session, self._plan, (self._member,))
+        await_members(session, self._plan, (self._member,), Clock())
         return self._answer(is_changed=True)
 
     def _look(self) -> Answer:

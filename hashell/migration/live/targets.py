@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, timer_set_in, with_values
+from hashell.cluster.daemon_config import config_of
 from hashell.cluster.distributions import how_to_install
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
@@ -16,7 +17,6 @@ from hashell.cluster.init.run import check_new_cluster, set_up
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.overwriting import edit_config
-from hashell.cluster.reconfigure.texts import config_of
 from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
 from hashell.configuration.files import as_xml, from_xml

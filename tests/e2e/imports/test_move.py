@@ -64,6 +64,7 @@ def test_a_service_that_hashelld_cannot_start_goes_back_to_the_old_cluster(pair:
     assert ("no licence" if pair.program == "heartbeat" else f"{pair.service} has not started") in failed.err
     pair.assert_old_alone()
     for name in NAMES:
+        assert pair.sh(name, "cd /var/lib/hashell; ls */hashelld.sqlite").split() == ["failed-import/hashelld.sqlite"]
         pair.sh(name, f"cp /srv/httpd {HTTPD}")
 
 

@@ -2,7 +2,17 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
+import pytest
+
+from hashell.cluster.config_files import Member
 from hashell.cluster.init.incomplete import why_incomplete
+from hashell.cluster.init.joining import await_members
+from hashell.errors import TimedOut
+from tests.shell.cluster.new_machines import plan_in
+from tests.shell.memory import Shell
+from tests.shell.patience import Hasty
 from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import status_of
 from tests.sim.world import SimWorld
@@ -37,3 +47,8 @@ def test_heartbeats_without_messages_name_what_an_election_needs() -> None:
     world = SimWorld(2)
     world.cut_way("n1", "n2", [MESSAGES])
     assert "have not begun to elect a DC" in told(world)
+
+
+def test_a_new_node_that_does_not_join_may_lack_tcp(tmp_path: Path) -> None:
+    with pytest.raises(TimedOut, match=r"node4 has not joined after 180 s\. .* block port 5409, TCP and UDP"):
+        await_members(Shell().session, plan_in(tmp_path), [Member("node4", ("10.0.0.4",))], Hasty())

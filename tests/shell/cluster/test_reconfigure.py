@@ -8,10 +8,11 @@ from msgspec.structs import replace
 from hashell.client.pacemaker.refusals import refusal
 from hashell.client.port import Ended
 from hashell.cluster.config_files import tables_in
+from hashell.cluster.daemon_config import config_of
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import Survey, read_survey
 from hashell.cluster.reconfigure.record import Before
-from hashell.cluster.reconfigure.texts import config_of, differences, for_nodes, with_timers, written_out
+from hashell.cluster.reconfigure.texts import differences, for_nodes, with_timers, written_out
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
 from hashell.planning.preview import active

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection
 from typing import Final
 
@@ -10,7 +9,7 @@ from hashell.cluster.fitness import Concern, Snapshot
 from hashell.cluster.init.incomplete import why_incomplete
 from hashell.cluster.init.steps import InitPlan
 from hashell.cluster.reconfigure.watch import places_of
-from hashell.cluster.waiting import await_status
+from hashell.cluster.waiting import STEADY_S, Streak, await_status
 from hashell.errors import Failed
 from hashell.migration.live.serving.places import rising_s, services_in
 from hashell.planning.failures import failures_of
@@ -31,12 +30,8 @@ from hashelld.wire.client import Cleanup, Done, StatusIs
 
 
 LOOK_S: Final = 0.05
-FORM_S: Final = 60.0
-"""Beside the time for which new daemons listen before they elect a DC."""
 WORK_S: Final = 900.0
 """For the operations of all resources. Each has its own timeout."""
-STEADY_S: Final = 2.0
-"""The services have to run for so long, or the cluster to stay idle for so long, before that counts."""
 QUIET_S: Final = 5.0
 """An idle cluster gets this long to start a service, beside the time that its checks need to succeed."""
 _BORNE: Final = frozenset(set(Concern) - {Concern.BUSY, Concern.NO_DC, Concern.JOINING, Concern.UNPLANNED})
@@ -48,7 +43,7 @@ class Daemons:
     def __init__(self, session: Session) -> None:
         self._session = session
 
-    def await_formed(self, plan: InitPlan, deadtime_s: float) -> None:
+    def await_formed(self, plan: InitPlan, limit_s: float) -> None:
         """Wait until all nodes are online under a DC."""
 
         def judge(status: StatusIs) -> NotYet | None:
@@ -56,7 +51,7 @@ class Daemons:
             return NotYet(reason) if reason else None
 
         doing = "waiting until the daemons have elected a DC"
-        if late := await_status(self._session, doing, judge, FORM_S + 3 * deadtime_s, Clock()):
+        if late := await_status(self._session, doing, judge, limit_s, Clock()):
             raise Failed(f"hashelld has not formed a cluster: {late.reason}")
 
     def present(self) -> Cib:
@@ -116,16 +111,15 @@ class Daemons:
         session = self._session
         wanted = {member.id for members in services_in(cib).values() for member in members}
         watched = {one.id for one in cib.resources} - {*fencing_devices(cib)}
-        idle_since: list[float] = []
+        idle = Streak(Clock())
 
         def judge(status: StatusIs) -> NotYet | None:
             if failures := self.failures(watched):
                 raise Failed("; ".join(failures))
             if busy := _busy(status, fencing_devices(cib)):
-                idle_since.clear()
+                idle.end()
                 return NotYet(busy)
-            idle_since[:] = idle_since or [time.monotonic()]
-            idle_s = time.monotonic() - idle_since[0]
+            idle_s = idle.go_on()
             missing = sorted(wanted - {resource for resource, _node, _role in places_of(session)})
             if missing and idle_s >= QUIET_S + rising_s(cib):
                 raise Failed("; ".join((stated(missing, "has not started"), *status.blocked)))
@@ -136,14 +130,13 @@ class Daemons:
 
     def await_stopped(self) -> None:
         """Wait until nothing runs, or the cluster has given up. `probe` tells which."""
-        idle_since: list[float] = []
+        idle = Streak(Clock())
 
         def judge(status: StatusIs) -> NotYet | None:
             if _busy(status):
-                idle_since.clear()
+                idle.end()
                 return NotYet()
-            idle_since[:] = idle_since or [time.monotonic()]
-            return NotYet() if places_of(self._session) and time.monotonic() - idle_since[0] < STEADY_S else None
+            return NotYet() if idle.go_on() < STEADY_S and places_of(self._session) else None
 
         await_status(self._session, "waiting until the services have stopped", judge, WORK_S, Clock())
 

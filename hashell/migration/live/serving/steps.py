@@ -30,7 +30,7 @@ from hashell.interrupts import INTERRUPTING, handled, uninterrupted
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.serving import places
-from hashell.migration.live.serving.daemons import FORM_S, Daemons
+from hashell.migration.live.serving.daemons import Daemons
 from hashell.migration.live.serving.old import OLD_STACKS, OldNode, addresses_of, looking, old_node_of, restoring
 from hashell.migration.live.serving.record import FILE, ImportRecord
 from hashell.migration.live.stacks import HASHELLD_STACK, Stack
@@ -51,6 +51,10 @@ from hashelld.model.wording import listed, stated
 
 PREPARE, STOP, START, PROTECT = "prepare", "stop", "start", "protect"
 WITHDRAW, RETURN = "withdraw", "return"
+FORM_S: Final = 60.0
+"""For an election, beside the time for which new daemons listen before it."""
+FAILED_STORE: Final = "failed-import"
+"""The folder for the store of the last attempt that was given up."""
 RETURN_S: Final = 180.0
 """For the old cluster to start its services again."""
 _FAILURES: Final = (HashellError, Unplannable, OSError)
@@ -101,6 +105,7 @@ class Handover:
         self._cib = read_cib(record.configuration)[0]
         self._has_resumed = PREPARE in record.done
         self.warnings: list[str] = []
+        self._has_new_stores = False
         self.is_unprotected = False
         """The services run, but a fencing device or the watchdog does not."""
 
@@ -141,9 +146,10 @@ class Handover:
             edit_config(self._session, plan.folder / CONFIG_NAME, plan.toml)
         set_up(steps, plan, {member.name: steps.ask(member)[0] for member in plan.members}, progress)
         self._set_stores_aside()  # An earlier configuration would bring back the right to act.
+        self._has_new_stores = True
         for member in plan.members:
             steps.start(member)
-        daemons.await_formed(plan, self._deadtime_s)
+        daemons.await_formed(plan, self._form_s)
         daemons.load(places.frozen(self._cib))
         self._run.turn(holds_maintenance=True)
         lacking = [text for name in self._nodes.workers for text in reported_lacks(self._session, name)[1]]
@@ -171,7 +177,7 @@ class Handover:
     def _revive(self) -> None:
         """A node may have rebooted, or a daemon may have been stopped, since the interruption."""
         self._everywhere(self._nodes.workers, service_script("enable --now"))
-        self._daemons.await_formed(self._plan, self._deadtime_s)
+        self._daemons.await_formed(self._plan, self._form_s)
 
     def _stop_old(self) -> None:
         for names in _stop_order(self._record):
@@ -214,7 +220,7 @@ class Handover:
         self._session.progress.heading("Give the watchdog to hashelld")
         try:
             self.warnings += reconfigure(
-                self._session, ReconfigureRequest(text=self._record.toml), FORM_S + 3 * self._deadtime_s
+                self._session, ReconfigureRequest(text=self._record.toml), self._form_s
             ).warnings
         except (Refused, Failed) as failure:
             if is_unfinished(self._session):
@@ -295,20 +301,21 @@ class Handover:
 
     def _give_up(self) -> None:
         self._stop_hashelld()
-        self._set_stores_aside()
+        is_own = self._has_new_stores or PREPARE in self._record.done
+        self._set_stores_aside(FAILED_STORE if is_own else "")
         records.forget(FILE)
 
-    def _set_stores_aside(self) -> None:
+    def _set_stores_aside(self, name: str = "") -> None:
         steps = Steps(self._session, self._plan)
         for member in self._plan.members:
-            steps.set_store_aside(member)
+            steps.set_store_aside(member, name)
 
     def _unfinished(self, reason: str) -> Failed:
         return Failed(f"{reason}\nTo continue, run this again on {self._plan.own}: hashell {self._record.again}")
 
     @property
-    def _deadtime_s(self) -> float:
-        return config_files.timer_set_in(self._record.toml).deadtime_ms / 1000
+    def _form_s(self) -> float:
+        return FORM_S + 3 * config_files.timer_set_in(self._record.toml).deadtime_ms / 1000
 
     def _everywhere(self, names: Iterable[str], script: Script) -> None:
         answers = on_each(names, lambda name: self._nodes.on(name, script))
