@@ -6,7 +6,7 @@ from hashelld.agents import fence, heartbeat, lsb, ocf, systemd
 from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings, agent_type, exists_nowhere
 from hashelld.agents.signs import MarkedSign, Sign, address_sign, pid_files, process_sign
 from hashelld.model.action import Action
-from hashelld.model.floating import ADDRESS
+from hashelld.model.floating import ADDRESS, address_parameter
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, REFUSALS, ActionResult
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
@@ -14,10 +14,8 @@ from hashelld.model.unsupported import never_run
 
 
 STANDARDS = ("ocf", "systemd", "lsb", "service", "heartbeat", "stonith")
-_UNMARKED = frozenset(Agent("ocf", ocf.OWN_PROVIDER, name) for name in ("Address", "Process", "Check", "Track", "Vrrp"))
+_UNMARKED = frozenset(Agent("ocf", ocf.OWN_PROVIDER, name) for name in ("Process", "Check", "Track", "Vrrp"))
 """These agents name their sign themselves, or only call the user's scripts."""
-_ANNOUNCING = frozenset({"IPaddr", "IPaddr2", "IPv6addr"})
-"""These agents leave only a program behind that announces the address, and then ends."""
 _LEAVING = frozenset({"start", "promote", "demote", "notify", "migrate_from", "reload", "reload-agent"})
 """Operations that may start a server. Not the monitor: the end of what it leaves would make it run again."""
 
@@ -91,7 +89,9 @@ def sign_of(action: Action, result: ActionResult, stdout: str, exists: Exists = 
 def marked_sign(action: Action, exists: Exists) -> MarkedSign | None:
     """What to watch of a resource whose monitor names nothing."""
     is_script = _standard(action, exists) in ("ocf", "lsb", "heartbeat")
-    if not is_script or action.agent in _UNMARKED or agent_type(action) in _ANNOUNCING:
+    if not is_script or action.agent in _UNMARKED:
+        return None
+    if address_parameter(action.agent) is not None:  # It leaves only a program that announces the address, and ends.
         return None
     return MarkedSign(pid_files(action.parameters))
 

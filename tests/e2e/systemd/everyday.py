@@ -124,12 +124,10 @@ EVENTS = {
     "addresses flushed": Event(
         "ip -4 address save dev eth0 primary >/srv/saved; ip -4 address flush dev eth0",
         "ip address restore </srv/saved",
-        ALL,
     ),
     "interface renamed": Event(
         "ip link set eth0 down; ip link set eth0 name lan0 up",
         "ip link set lan0 down; ip link set lan0 name eth0 up",
-        ALL,
     ),
     "host renamed": Event(f"hostname other; {SIGNAL} KILL", "hostname -F /etc/hostname"),
     "hosts file emptied": edited("/etc/hosts", ""),
