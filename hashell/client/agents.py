@@ -5,11 +5,11 @@ from __future__ import annotations
 import os
 import stat
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from hashlib import blake2b
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -38,6 +38,10 @@ from hashelld.model.names import FILE
 from hashelld.model.resource import Agent
 from hashelld.model.units import UNIT_SUFFIXES, is_listed, short_name, unit_name
 from hashelld.wire.undecodable import UNDECODABLE
+
+
+if TYPE_CHECKING:
+    from hashell.client.units import UnitFacts
 
 
 STANDARDS: Final = ("heartbeat", "lsb", "ocf", "service", "stonith", "systemd")
@@ -213,6 +217,12 @@ class InstalledAgents:
         if found not in self._metadata:
             self._metadata[found] = self._read_metadata(found)
         return self._metadata[found]
+
+    def unit_facts(self, names: Iterable[str], limit_s: float) -> tuple[UnitFacts, ...] | None:
+        """What systemd says about these units and their relatives; None if it has not said all in time."""
+        from hashell.client.units import read_units
+
+        return read_units(str(self._places.systemctl), names, limit_s)
 
     def call(self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]) -> AgentCall | None:
         """How to run an operation of an agent here; None if it is not installed, or does not have the operation."""

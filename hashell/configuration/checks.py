@@ -22,7 +22,7 @@ from hashelld.cib.edit import Edit, EditRefused
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, all_rendered, errors, render
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
-from hashelld.cib.resources import is_device
+from hashelld.cib.resources import effective_agent, is_device
 from hashelld.cib.unsupported import UNSUPPORTED, unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
@@ -34,6 +34,7 @@ from hashelld.model.abilities import abilities_of
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
+from hashelld.model.units import may_be_unit
 from hashelld.model.unplannable import Unplannable
 from hashelld.takeover.coverage import coverage_warnings
 from hashelld.takeover.devices import configured_devices
@@ -148,7 +149,7 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     changed = {o.id for o in after.objects if old.get(o.id) != o}
     agents = _agent_diagnostics(session, after, _concerned(after, changed), _clones(after) & changed)
     both = (*found, *agents, *(d for d in _secret_diagnostics(session, after) if d.object in changed))
-    both += _demo_diagnostics(session, before, after)
+    both += (*_demo_diagnostics(session, before, after), *_unit_diagnostics(session, after, before))
     return Checked(
         errors=[d for d in errors(found) if (d.code, d.message) not in known],
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
@@ -205,7 +206,7 @@ def check_all(session: Session, cib: Cib) -> Checked:
     found = [*_verified(cib), *_cluster_diagnostics(session, cib)]
     all_: set[str] = {p.id for p in cib.resources if isinstance(p, Primitive | Template)}
     agents = _agent_diagnostics(session, cib, all_, _clones(cib))
-    both = (*found, *agents, *_secret_diagnostics(session, cib))
+    both = (*found, *agents, *_secret_diagnostics(session, cib), *_unit_diagnostics(session, cib))
     return Checked(
         errors=errors(found),
         objections=[d for d in both if d.is_objection],
@@ -248,6 +249,15 @@ def _demo_diagnostics(session: Session, before: Cib, after: Cib) -> tuple[Diagno
         for name, text in stand_ins(after, demo)
         if (name, text) not in known
     )
+
+
+def _unit_diagnostics(session: Session, cib: Cib, before: Cib | None = None) -> list[Diagnostic]:
+    """What the units of resources would leave behind, repeat or hide. With `before`, only what is new."""
+    if not any(may_be_unit(effective_agent(cib, one)) for one in cib.resources):
+        return []  # The modules for units need not be loaded.
+    from hashell.configuration.units.diagnostics import of_all, of_change
+
+    return of_all(session, cib) if before is None else of_change(session, before, cib)
 
 
 def _secret_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:

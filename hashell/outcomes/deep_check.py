@@ -19,6 +19,8 @@ class DeepKind(enum.Enum):
     """The mode or the owner."""
     FILE = "file"
     """A file that was not compared."""
+    UNIT = "unit"
+    """What a systemd unit would leave behind or repeat after a move, or that its death would not be noticed."""
 
 
 class DeepEffect(enum.Enum):

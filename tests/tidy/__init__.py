@@ -33,6 +33,7 @@ In the daemon and the library that both programs share:
 In the shell:
 
 - Ask what a node lacks for a resource or device: `hashell/planning/lacks.py`
+- Judge a systemd unit: `hashell/configuration/units/flaws.py`
 - Ask whether there is a quorum without some nodes: `hashell/planning/readiness/voters.py`
 - Ask whether a node's copy of a disk or database is up to date: `hashell/planning/stale_copies.py`
 - Ask whether the cluster is fit to be disturbed: `hashell/cluster/fitness.py`

@@ -6,6 +6,7 @@ import enum
 
 import msgspec
 
+from hashell.client.units import UnitFacts
 from hashelld.model.action import Action
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
@@ -117,3 +118,5 @@ class NodeReport(msgspec.Struct, frozen=True, kw_only=True):
     """The files that were found, and the folders above all that was named."""
     real_paths: dict[str, str] = {}
     """Where symbolic links lead, also if nothing is there."""
+    units: tuple[UnitFacts, ...] | None = None
+    """The units of the tasks with their relatives. None if systemd has not answered, and from 0.3.0 and before."""

@@ -39,12 +39,14 @@ from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secret import SecretRefused, path_of, referred
+from hashelld.model.units import may_be_unit, unit_name
 from hashelld.wire.undecodable import UNDECODABLE
 
 
 AT_ONCE: Final = 4
 """The node runs services meanwhile."""
 KILL_AFTER_S: Final = 2
+UNITS_S: Final = 20
 _TIMED_OUT: Final = (124, 137, -9)
 _NO_TARGET: Final = NodeId("no-such-node")
 """Fencing agents demand a target even for a validation."""
@@ -97,7 +99,9 @@ class NodeCheck:
             task.resource: replace(result, named=tuple(map(look_at, self._named(task))))
             for task, result in zip(tasks, validated, strict=True)
         }
-        return NodeReport(results=results, files=files.states, real_paths=files.real_paths)
+        names = (unit_name(task.agent.type) for task in tasks if may_be_unit(task.agent))
+        units = self._agents.unit_facts(names, UNITS_S)
+        return NodeReport(results=results, files=files.states, real_paths=files.real_paths, units=units)
 
     def _with_references(self, task: Task) -> Task:
         """Pacemaker's secrets are read and masked like ours. Each has the name of its parameter."""
@@ -116,7 +120,7 @@ class NodeCheck:
             with suppress(SecretRefused):  # The validation tells that the name is wrong.
                 path = path_of(self._secrets_of(task), name)
                 yield Named(origin=Origin.SECRET, path=path, parameter=parameter, is_required=True)
-        if agent.standard in ("systemd", "service"):
+        if may_be_unit(agent):
             yield from files_of_unit(agent.type, self._places.unit_folders)
         for file in filter(None, map(self._agents.file_of, _candidates(agent))):
             if agent.provider != OWN_PROVIDER:

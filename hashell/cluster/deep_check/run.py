@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.deep_check.messages import NodeReport, NodeRequest
-from hashell.cluster.deep_check.on_node import AT_ONCE
+from hashell.cluster.deep_check.on_node import AT_ONCE, UNITS_S
 from hashell.cluster.deep_check.plan import DeepCheckPlan
 from hashell.cluster.deep_check.verdict import judge
 from hashell.cluster.fence_check.plan import FenceCheckPlan
@@ -48,13 +48,13 @@ def check_deeply(session: Session) -> DeepCheck:
         jobs = [(node, partial(_ask, runner, requests[node])) for node in online]
         reports = watch_each(jobs, lambda left: session.progress.update(f"{doing} on {listed(left)}"))
     answers = dict(zip(online, reports, strict=True))
-    return judge(requests, {node: answers.get(node, "it is not online") for node in requests}, plan.bundles)
+    return judge(requests, {node: answers.get(node, "it is not online") for node in requests}, plan.bundles, view.cib)
 
 
 def _ask(runner: Runner, request: NodeRequest) -> NodeReport | str:
     """The report of a node, or why there is none. Agents run as root: what fails for another user says nothing."""
     timeouts_s = [task.action.timeout_ms / 1000 for task in request.tasks]
-    limit_s = round(READ_S + max(timeouts_s) + sum(timeouts_s) / AT_ONCE)
+    limit_s = round(READ_S + UNITS_S + max(timeouts_s) + sum(timeouts_s) / AT_ONCE)
     script = _CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=limit_s)
     answer = runner.read(request.node, script, limit_s=limit_s + READ_S, rights=Rights.ROOT)
     if answer.code == Usage.exit_code:

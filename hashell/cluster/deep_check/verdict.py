@@ -8,8 +8,11 @@ from msgspec.structs import replace
 
 from hashell.cluster.deep_check.compare import compare_files
 from hashell.cluster.deep_check.messages import NodeReport, NodeRequest, Task, TaskResult, Validation
+from hashell.configuration.units.flaws import UnitFlaw, flaws_of
+from hashell.configuration.units.resources import UnitResources
 from hashell.outcomes import Readiness
 from hashell.outcomes.deep_check import DeepCheck, DeepEffect, DeepFinding, DeepKind
+from hashelld.cib.document import Cib
 from hashelld.model.ids import NodeId
 from hashelld.model.options import COMPARE_FILES
 from hashelld.model.wording import counted, listed
@@ -17,7 +20,10 @@ from hashelld.wire.self_check import Lack
 
 
 def judge(
-    requests: Mapping[NodeId, NodeRequest], answers: Mapping[NodeId, NodeReport | str], bundles: tuple[str, ...] = ()
+    requests: Mapping[NodeId, NodeRequest],
+    answers: Mapping[NodeId, NodeReport | str],
+    bundles: tuple[str, ...] = (),
+    cib: Cib | None = None,
 ) -> DeepCheck:
     """The findings, the worst first. An answer is a report, or the reason why there is none."""
     reports = {node: answer for node, answer in answers.items() if isinstance(answer, NodeReport)}
@@ -29,6 +35,7 @@ def judge(
         *of_files,
         *filter(None, (_of_validation(requests[node], task, result, of_active) for node, task, result in results)),
         *_of_lists(task for _, task, _ in results),
+        *(_of_units(UnitResources(cib), requests, reports) if cib is not None else ()),
     ]
     if bundles:
         text = "the agents and files inside containers"
@@ -91,6 +98,34 @@ def _of_validation(
     return DeepFinding(
         kind=DeepKind.VALIDATION, effect=effect, text=text, node=node, resources=(task.resource,), advice=advice
     )
+
+
+def _of_units(
+    resources: UnitResources, requests: Mapping[NodeId, NodeRequest], reports: Mapping[NodeId, NodeReport]
+) -> Iterator[DeepFinding]:
+    """Each flaw once. It names its nodes only if another one is without it."""
+    looked: dict[str, list[NodeId]] = {}
+    flawed: dict[tuple[str, UnitFlaw], list[NodeId]] = {}
+    for node, report in reports.items():
+        names = tuple(task.resource for task in requests[node].tasks if task.resource in resources.agents)
+        if report.units is not None:
+            for name in names:
+                looked.setdefault(name, []).append(node)
+                for flaw in flaws_of(name, resources, report.units):
+                    flawed.setdefault((name, flaw), []).append(node)
+        elif names:
+            text = f"what the units start on {node}: systemd has not answered, or hashell there is 0.3.0 or older"
+            yield DeepFinding(kind=DeepKind.UNIT, effect=DeepEffect.NOT_CHECKED, text=text, node=node, resources=names)
+    for (name, flaw), nodes in flawed.items():
+        is_partial = nodes != looked[name]
+        yield DeepFinding(
+            kind=DeepKind.UNIT,
+            effect=DeepEffect.UNKNOWN,
+            text=f"on {listed(nodes)}, {flaw.text}" if is_partial else flaw.text,
+            node=nodes[0] if len(nodes) == 1 else "",
+            resources=(name,),
+            advice=f"{flaw.advice}; to accept it, add: op validate-all enabled=false",
+        )
 
 
 def _of_lists(tasks: Iterable[Task]) -> Iterator[DeepFinding]:

@@ -36,7 +36,7 @@ def _parts(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
 
 
 PartName = Annotated[str, Kind(name="part", help="a node, link, fencing device, SBD disk or arbiter", offer=_parts)]
-Deep = Annotated[bool, flag("also validate the resources on all nodes and compare their files, by ssh")]
+Deep = Annotated[bool, flag("also check the resources, their files and units on all nodes, by ssh")]
 
 
 @command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1", "cluster readiness --deep"))
@@ -48,7 +48,8 @@ def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> 
     Nothing is changed.
 
     The exit code is 1 if a loss would leave a service down or a node unfenced; the loss of the cluster's only link does
-    not count. With --deep, it is also 1 if files differ or a node cannot be checked. See hashell-readiness(7).
+    not count. With --deep, it is also 1 if files differ, a systemd unit is not fit to move, or a node cannot be
+    checked. See hashell-readiness(7).
     """
     from hashell.cluster.deep_check.verdict import lacks_in, with_deep_check
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
