@@ -72,6 +72,7 @@ DEVICE_TOPICS: Final = {
              'identity_file=/root/.ssh/fence ssh_path="ssh -o BatchMode=yes" pcmk_host_map="node1:vm1;node2:vm2" '
              f"{_OF_DEVICE}"),
             _TEST,
+            ("To run guests as resources instead, with VirtualDomain, see", "help guests"),
         ),
         manual="hashell-fencing",
     ),
@@ -104,6 +105,73 @@ TOPICS: Final = (
             ("Or read about an agent, and define a resource with it", "ra info ocf:hashell:Dummy",
              "configure primitive test ocf:hashell:Dummy op monitor interval=10s"),
             ("Look at it, and delete it", "describe test", "configure delete test"),
+            ("For other kinds of services, see", "help containers", "help guests", "help cron", "help servers"),
+        ),
+        manual="hashell-services",
+    ),
+    Topic(
+        name="containers",
+        summary="Run a Docker or Podman container, or Compose.",
+        synonyms="docker podman compose docker-compose",
+        text="Only the cluster may start a container, so give it no restart policy. Every node needs the image, and "
+        "the data belongs on a shared or replicated disk.",
+        steps=(
+            ("Add a container; ocf:heartbeat:podman takes the same parameters",
+             'configure primitive shop ocf:heartbeat:docker params image=nginx:1.26 run_opts="-p 8080:80" '
+             "op start timeout=90s op stop timeout=90s op monitor interval=30s timeout=30s"),
+            ("For Compose, write a unit that stays in the foreground, with `docker compose up "
+             "--abort-on-container-exit`. After `up -d`, nobody would notice that a container has died. Add the unit",
+             "script run service id=wiki unit=wiki ip=192.0.2.10"),
+        ),
+        manual="hashell-services",
+    ),
+    Topic(
+        name="guests",
+        summary="Run a virtual machine, and move it by live migration.",
+        synonyms="vm virtual-machine virtualdomain live-migration libvirt-guests",
+        text="Configure fencing first. Every node needs the guest's XML file and disks under the same paths. Before "
+        "any guest runs, disable libvirt-guests.service and the guest's autostart.",
+        steps=(
+            ("Add the guest. For live migration, root needs ssh between the nodes",
+             "configure primitive vm1 ocf:heartbeat:VirtualDomain params config=/etc/guests/vm1.xml "
+             "hypervisor=qemu:///system migration_transport=ssh meta allow-migrate=true op start timeout=90s "
+             "op stop timeout=180s op migrate_to timeout=300s op migrate_from timeout=60s "
+             "op monitor interval=30s timeout=30s"),
+            ("Migrate it", "resource move vm1 node2"),
+            ("To fence nodes that are guests themselves, see", "help libvirt", "help proxmox", "help vmware"),
+        ),
+        manual="hashell-services",
+    ),
+    Topic(
+        name="cron",
+        summary="Run a scheduled job on one node only.",
+        synonyms="crontab cronjob cron-job timers systemd-timer job",
+        text="Write the job as a systemd timer and service on every node, and do not enable them. Keep "
+        "Persistent=false, or a move repeats the job.",
+        steps=(
+            ("Add the timer to the group of the service",
+             "configure primitive backup systemd:backup.timer op monitor interval=60s",
+             "configure modgroup apps add backup"),
+            ("Or let the cluster link a crontab into /etc/cron.d",
+             "configure primitive jobs ocf:heartbeat:symlink params link=/etc/cron.d/shop target=/etc/shop/crontab "
+             "op monitor interval=60s", "configure modgroup apps add jobs"),
+            ("For the cluster's own timers, such as deadtime, see", "help cluster reconfigure"),
+        ),
+        manual="hashell-services",
+    ),
+    Topic(
+        name="servers",
+        summary="Find the agent for Samba, MySQL, DHCP, routes, VLANs.",
+        synonyms="samba smb cifs mysql mariadb dhcp dhcpd route gateway vlan",
+        text="Most servers only need their systemd unit, in a group after their disk and address. The agents below "
+        "are in the package resource-agents.",
+        steps=(
+            ("Samba: add its unit, and keep the shares and /var/lib/samba on a shared disk",
+             "script run service id=files unit=smbd ip=192.0.2.10"),
+            ("MySQL or MariaDB: replicate with Galera, or run one server on a shared disk", "script show galera",
+             "ra info ocf:heartbeat:mysql"),
+            ("A DHCP server", "ra info ocf:heartbeat:dhcpd"),
+            ("A route, or a VLAN interface", "ra info ocf:heartbeat:Route", "ra info ocf:heartbeat:iface-vlan"),
         ),
         manual="hashell-services",
     ),

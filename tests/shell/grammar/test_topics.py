@@ -10,10 +10,11 @@ from hashell.grammar.complete import complete
 from hashell.grammar.search import OPTIONS
 from hashell.grammar.topics import TOPICS, topic_of
 from hashell.run import run_line
+from hashell.session.session import Session
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from tests.shell.commands.undo.site import Site, User
-from tests.shell.memory import Shell
+from tests.shell.memory import MemoryClient, Shell
 from tests.tidy.sources import ROOT
 
 
@@ -28,6 +29,7 @@ location web-home web 50: node1
 property stonith-enabled=false
 """
 NEED_MACHINES = ("demo", "cluster init", "cluster import", "cluster rolling", "cluster run", "node fence")
+NEED_PACKAGES = ("ra info ocf:heartbeat:",)
 """These examples are only parsed."""
 each_topic = pytest.mark.parametrize("topic", TOPICS, ids=lambda topic: topic.name)
 
@@ -60,14 +62,20 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
     for line in (
         line.replace("cluster.crm", f"{tmp_path}/a.crm") for _sentence, *lines in topic.steps for line in lines
     ):
-        if line.startswith(NEED_MACHINES):
+        if line.startswith(NEED_MACHINES + NEED_PACKAGES):
             assert call_of(line, shell.session)
         else:  # The cluster in memory has other agents.
-            run_line(
-                shell.session,
-                line.replace("ocf:hashell:", "ocf:test:")
-                + " --force" * line.startswith(("script run", "resource param", "configure primitive fence-")),
-            )
+            is_forced = line.startswith(("script run", "resource param", "configure primitive"))
+            is_forced &= "ocf:hashell:" not in line
+            run_line(shell.session, line.replace("ocf:hashell:", "ocf:test:") + " --force" * is_forced)
+
+
+@pytest.mark.needs("heartbeat:VirtualDomain")
+def test_the_examples_fit_the_real_agents():
+    lines = (line for topic in TOPICS for _sentence, *lines in topic.steps for line in lines)
+    for line in (line for line in lines if " ocf:heartbeat:" in line):
+        session = Session(MemoryClient(LIKE_THE_DEMO))
+        assert not getattr(run_line(session, line).outcome, "warnings", ()), line
 
 
 @pytest.mark.parametrize(
@@ -78,6 +86,20 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
         ("Proxmox", "stonith:fence_pve"),
         ("vCenter", "stonith:fence_vmware_rest"),
         ("kvm", "stonith:fence_virsh"),
+        ("kvm", "help guests"),
+        ("libvirt", "stonith:fence_virsh"),
+        ("libvirt", "VirtualDomain"),
+        ("live migration", "allow-migrate=true"),
+        ("docker", "ocf:heartbeat:docker"),
+        ("podman", "ocf:heartbeat:podman"),
+        ("compose", "foreground"),
+        ("cron", "Persistent=false"),
+        ("timers", "help cluster reconfigure"),
+        ("samba", "unit=smbd"),
+        ("mysql", "script show galera"),
+        ("route", "ocf:heartbeat:Route"),
+        ("vlan", "ocf:heartbeat:iface-vlan"),
+        ("dhcp", "ocf:heartbeat:dhcpd"),
         ("redfish", "stonith:fence_redfish"),
         ("STONITH", "cluster health --fencing"),
         ("split brain", "node fence node2"),
