@@ -77,6 +77,7 @@ LIBRARY = (
     "hashelld.forecast",
     "hashelld.config",
     "hashelld.io.plans.effort",
+    "hashelld.io.stored.copies",
     "hashelld.linux_only",
 )
 """The parts of the daemon that the shell may use."""
@@ -106,6 +107,7 @@ ONLY_FOR_THE_SHELL = (
     "hashelld.cib.verify.ignored",
     "hashelld.cib.xml.document",
     "hashelld.cib.xml.oldest",
+    "hashelld.io.stored.copies",
     "hashelld.policy.action_text",
     "hashelld.policy.certainty",
     "hashelld.policy.explain",

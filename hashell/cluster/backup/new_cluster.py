@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from typing import Final
 
 from msgspec.structs import replace
@@ -15,6 +16,7 @@ from hashell.cluster.waiting import await_status
 from hashell.configuration.changes import with_agents_values
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
+from hashell.planning.holds import holds_in
 from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
@@ -24,12 +26,14 @@ from hashelld.cib.agents_values import without_bans
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
+from hashelld.cib.holds import marks_of
 from hashelld.cib.procedures import records_in, with_records_of, without_records
 from hashelld.cib.properties import MAINTENANCE, NoQuorum, properties
 from hashelld.cib.setting import unset_property
 from hashelld.model.node import Node
 from hashelld.model.wording import counted, listed, stated
 from hashelld.wire.client import ChangeQuorum, Done, StatusIs
+from hashelld.wire.marks import RELEASE
 
 
 START_S: Final = 120.0
@@ -47,7 +51,7 @@ class NewCluster:
         self._backup = backup
         self._layout = layout
 
-    def load(self) -> None:
+    def load(self, configuration: Cib) -> None:
         """Give it the configuration and the quorum modes, and wait until it has looked for all resources."""
         session = self._session
         status = self._await_all()
@@ -55,7 +59,9 @@ class NewCluster:
         session.progress.event(f"all nodes are online; the DC is {status.dc}")
         now = without_records(session.applied().cib)
         if all(one == Node(id=one.id, kind=one.kind) for one in now.nodes) and len(now.nodes) == len(now.objects):
-            self._commit(self._layout.configuration)
+            # Only with this flag does the DC accept marks from a shell.
+            with session.marking.flagged(RELEASE) if marks_of(configuration) else nullcontext():
+                self._commit(configuration)
         elif not self._is_loaded(now):
             raise Refused(
                 "The cluster of an earlier restore runs, and its configuration was changed since. To restore anyway, "
@@ -83,7 +89,7 @@ class NewCluster:
     def _is_loaded(self, now: Cib) -> bool:
         """Has an earlier run made the commit? Agents may have written attributes and properties since."""
         wanted = self._layout.configuration
-        is_same = (now.resources, now.constraints) == (wanted.resources, wanted.constraints)
+        is_same = (now.resources, without_bans(now).constraints) == (wanted.resources, wanted.constraints)
         return is_same and (properties(now).is_in_maintenance or self._run.earlier is not None)
 
     def _await_all(self) -> StatusIs:
@@ -152,7 +158,8 @@ class NewCluster:
             "To see what it would start: hashell maintenance off --dry-run",
             f"{'Only after the grant:' if danger else 'To end the maintenance:':<28}hashell maintenance off --wait",
         )
-        warnings = (*filter(None, (danger, about_agents(self._backup))), *self._failures())
+        holds = tuple(holds_in(self._session.applied().cib))
+        warnings = (*filter(None, (danger, about_agents(self._backup, holds))), *self._failures())
         return Message(text="\n".join(text), data={**data, "is_in_maintenance": True}, warnings=warnings)
 
     def end_maintenance(self) -> Message:

@@ -6,7 +6,7 @@ The order makes it safe, wherever it is interrupted:
    the old cluster can run.
 2. Every node gets its files, and then a mark. A daemon that runs while all nodes have the mark is one of the new
    cluster, so the same command can go on from here.
-3. The daemons found a cluster without resources. One commit brings the configuration together with maintenance.
+3. The daemons found a cluster without resources. One commit brings the configuration, maintenance and the old holds.
 4. The marks say that this is done. While that cluster runs unchanged, the same command restores nothing again.
 """
 
@@ -15,16 +15,18 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Iterator
+from functools import partial
 
 from msgspec.structs import replace
 
 from hashell.client.connect import BackEnd, connect
 from hashell.cluster.backup import disk, scripts
 from hashell.cluster.backup.contents import Backup, File
+from hashell.cluster.backup.holds import OldCluster, old_cluster
 from hashell.cluster.backup.layout import Layout, layout_of
 from hashell.cluster.backup.new_cluster import NewCluster
 from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
-from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
+from hashell.cluster.backup.words import about_agents, about_hold, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.sbd.hosts import Hosts
@@ -41,6 +43,7 @@ from hashell.outcomes import Message
 from hashell.session.restore_mark import DONE
 from hashell.session.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
+from hashelld.cib.holds import holding
 from hashelld.cib.procedures import Procedure
 from hashelld.cib.properties import properties
 from hashelld.model.wording import listed
@@ -67,13 +70,13 @@ def _check_and_restore(session: Session, backup: Backup, work: _Restore, *, ends
         )
         return Message(text=text, data={**contents_data(backup), "changed": False})
     if ends_maintenance and backup.by_agents and not session.options.force:
-        found.append(f"{about_agents(backup)} Leave out --end-maintenance and look first, or add --force.")
+        found.append(f"{about_agents(backup, work.holds)} Leave out --end-maintenance and look first, or add --force.")
     warnings = (*backup.missing, *work.cautions())
     if session.options.dry_run:
         deeds = [] if found else work.deeds(ends_maintenance=ends_maintenance)
         verdict = "A restore would be refused:" if found else "Nothing was changed. A restore would:"
         text = "\n".join((contents_text(backup), "", verdict, *(f"  {line}" for line in (*found, *deeds))))
-        data = {**contents_data(backup), "obstacles": found, "deeds": deeds}
+        data = {**contents_data(backup), "obstacles": found, "deeds": deeds, "holds": work.holds_data}
         return Message(text=text, data=data, warnings=warnings, is_bad=bool(found))
     if found:
         raise Refused("\n".join(("Nothing was changed, because of this:", *found)))
@@ -119,7 +122,7 @@ class _Restore:
         self._runner = machines_of(session).runner()
         self._cluster = NewCluster(session, backup, layout, run)
         self._mark = f"{backup.made_ms}-{backup.digest}"
-        self._aside = f"before-restore-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
+        self._aside = f"{scripts.ASIDE}{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
         self._kept: dict[str, str] = {}
         """For each machine, the folder with what was replaced."""
         self._sbd: tuple[Hosts, Preparation] | None = None
@@ -133,6 +136,17 @@ class _Restore:
         self._config = layout.nodes[self._survey.own].config
         self._is_begun = self._survey.is_begun(self._mark)
         self.is_done = self._survey.is_done(self._mark)
+        self._old = self._read_stores()
+        self.holds = self._old.holds(layout.configuration)
+        self.holds_data = [{"resource": one.clone, "node": one.node, "command": one.command} for one in self.holds]
+
+    def _read_stores(self) -> OldCluster:
+        machines = belonging({**self._survey.former, **self._survey.nodes}, self._backup)
+        is_old_running = not self._is_begun and any(one.has_daemon for one in machines.values())
+        if not holding(self._backup.configuration) or self.is_done or is_old_running:
+            return OldCluster()
+        with self._session.progress.waiting("reading the old stores"):
+            return old_cluster(self._backup, machines, partial(self._runner.read, rights=Rights.ROOT))
 
     def obstacles(self) -> list[str]:
         """Why the restore is refused."""
@@ -176,8 +190,10 @@ class _Restore:
                 yield name, self._survey.nodes[name].place or self._runner.own, node.config.disk.path
 
     def cautions(self) -> Iterator[str]:
-        """Where the files differ from the saved ones, and what may keep the daemons from meeting."""
+        """Where the files differ from the saved ones, the holds, and what may keep the daemons from meeting."""
         yield from self._layout.notes
+        yield from self._old.unread
+        yield from map(about_hold, self.holds)
         for name, machine in self._survey.nodes.items():
             if machine.facts.firewall:
                 yield f"On {name}, {machine.facts.firewall} blocks port {self._layout.nodes[name].config.own.port}."
@@ -206,7 +222,7 @@ class _Restore:
             if not self._is_begun:
                 self._prepare()
             self._start()
-            cluster.load()
+            cluster.load(self._old.applied_to(self._layout.configuration))
             for name, node in self._layout.nodes.items():
                 self._on(name, "ending the restore", scripts.marking(node.config.state, self._mark + DONE))
         except HashellError as error:
@@ -215,7 +231,7 @@ class _Restore:
             self._session.progress.warn(unfinished)
             raise
         told = cluster.end_maintenance() if ends_maintenance else cluster.in_maintenance()
-        data = {**contents_data(self._backup), **told.data, "kept": self._kept}
+        data = {**contents_data(self._backup), **told.data, "kept": self._kept, "holds": self.holds_data}
         return Message(text=f"\n{told.text}", data=data, warnings=told.warnings, is_bad=told.is_bad)
 
     def _prepare(self) -> None:

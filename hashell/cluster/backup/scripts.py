@@ -22,9 +22,12 @@ from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.wire.sector import PLACES_MAX, image_bytes
 
 
+ASIDE: Final = "before-restore-"
+"""Begins the name of the folder with what a restore has replaced. The time follows."""
 ADDRESSES: Final = Script.beside(__file__, "addresses.sh")
 _READ_FILES: Final = Script.beside(__file__, "read_files.sh").given(bytes_max=CONFIG_BYTES_MAX)
 _LOOK_AT_STORES: Final = Script.beside(__file__, "look_at_stores.sh").given(mark_name=MARK_NAME)
+_READ_STORE: Final = Script.beside(__file__, "read_store.sh").given(prefix=ASIDE)
 _WRITE_FILES: Final = Script.beside(__file__, "write_files.sh")
 _MARK: Final = Script.beside(__file__, "mark.sh")
 _READ_DISK: Final = Script.beside(__file__, "read_disk.sh").given(size=image_bytes(PLACES_MAX))
@@ -77,6 +80,11 @@ def _owned(file: File, owners: list[str]) -> File:
 def looking(states: Iterable[str], service: Service = PLAIN) -> Script:
     """Tell whether a daemon runs, and what these state directories hold. The first is that of the new cluster."""
     return IS_BUSY.given(unit=service.unit) + _LOOK_AT_STORES.given(states=list(states))
+
+
+def reading_store(state: str, number: int) -> Script:
+    """Tell a store of this state directory, if it has so many. The latest has the number 1."""
+    return _READ_STORE.given(state=state, number=number)
 
 
 def writing(state: str, aside: str, private: str, files: Mapping[str, File], service: Service = PLAIN) -> Script:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, SavedNode
 from hashell.cluster.config_files import CONFIG_NAME
-from hashell.planning.holds import holds_in
+from hashell.planning.holds import Hold, holds_in
 from hashell.views.times import local_time
 from hashelld.cib.properties import properties
 from hashelld.model.wording import counted, shortened
@@ -60,11 +62,21 @@ def contents_data(backup: Backup) -> dict[str, object]:
     }
 
 
-def about_agents(backup: Backup) -> str:
-    """The warning that facts about data may be out of date; empty if the backup has none."""
+def about_hold(hold: Hold) -> str:
+    """The warning that a restore keeps a hold, with the ways out."""
+    text = f"{hold.clone} stays held on {hold.node}, which the old cluster had lost as the primary."
+    release = f"resource release {hold.clone} {hold.node}"
+    if hold.is_copied_by_hand:
+        return f"{text} When it has the right data, run: {release}"
+    return f"{text} When a primary runs: {hold.command}. If {hold.node} has the right data already: {release}"
+
+
+def about_agents(backup: Backup, kept: Collection[Hold]) -> str:
+    """The warning that facts about data may be out of date; empty if the backup has none but these holds."""
     holds = [
         f"{one.clone} was held on {one.node}, which is not restored: replace any old data there first."
         for one in holds_in(backup.configuration)
+        if one not in kept
     ]
     values = (
         f"The backup has what agents knew of the data at {made_text(backup)}: {shortened(backup.by_agents, 6)}. "
