@@ -80,6 +80,17 @@ def test_a_rebuild_ends_beside_a_trouble_and_status_tells_of_a_hang_up(day: Day,
     day.live("rebuild", Day.settle)
 
 
+def test_a_copy_that_has_finished_in_the_background_is_used(day: Day) -> None:
+    node = day.successors[0]
+    day.hashell("resource", "ban", CLONE, node, "--wait")
+    interrupt_rebuild(day, node, "HUP")
+    day.wait(lambda: day.stack.run(node, "test", "-d", f"{DATA}.hashell-ready").code == 0, "the copy has finished")
+    day.database.sh(node, f"touch {DATA}.hashell-ready/first")
+    assert f"{node} now replicates" in rebuild(day, node, "--yes").ok().out
+    day.database.sh(node, f"rm {DATA}/first")
+    day.live("rebuild", Day.settle)
+
+
 def test_a_held_node_with_another_database_needs_force_and_gets_its_daemon_started(day: Day) -> None:
     node = day.primary
     day.live("power-cut", STEPS["power-cut"])

@@ -30,6 +30,8 @@ _OLDEST_VERSION: Final = 12
 """The first with standby.signal."""
 _WAL_KIB: Final = 64 * 1024
 """A copy needs this much and a tenth of its size for the WAL that is written meanwhile."""
+_TIMELINE_DIGITS: Final = 8
+"""They begin the name of a WAL file."""
 _BY_HAND: Final = "Copy the data by hand: see man hashell-databases."
 
 
@@ -89,6 +91,27 @@ def _has_failed(view: ClusterView, primitive: str, node: NodeId) -> bool:
 def is_other_database(primary: Answer, target: Answer) -> bool:
     """Does the target hold data that is no copy of the primary's? Missing or unreadable data does not count."""
     return target.text("identifier") not in ("", primary.text("identifier"))
+
+
+def can_follow(primary: Answer, target: Answer) -> bool:
+    """Has the target a finished copy from an earlier run, and the primary all WAL since the end of that copy?
+
+    A copy from another timeline may have commits that the present primary never got.
+    """
+    last, oldest = target.text("ready_wal"), primary.text("oldest_wal")
+    is_same_timeline = bool(last) and last[:_TIMELINE_DIGITS] == oldest[:_TIMELINE_DIGITS]
+    return target.text("ready_identifier") == primary.text("identifier") and is_same_timeline and oldest <= last
+
+
+def lacking_wal(node: str, primary: Answer) -> str:
+    """The warning that the primary may delete WAL which a copy still needs; empty if it keeps some."""
+    if primary.number("keeps_wal") != 0:
+        return ""
+    setting = "wal_keep_segments" if primary.number("version") == _OLDEST_VERSION else "wal_keep_size"
+    return (
+        f"{node} keeps no WAL for standbys, so under load the copy may fail, or be unable to catch up. "
+        f"To prevent that, set {setting} on all nodes, and reload the servers."
+    )
 
 
 def defects(node: str, primary: Answer, target: Answer, *, is_active: bool) -> Iterator[str]:

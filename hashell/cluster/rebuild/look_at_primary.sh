@@ -12,4 +12,8 @@ printf '%s\n' "$rows" | while read -r kind name state position; do say "${kind:-
 say identifier "$(identifier "$data")"
 say version "$(cat "$data/PG_VERSION")"
 say size_kib "$(du -sk --apparent-size --exclude=pg_wal "$data" 2>/dev/null | cut -f1)"
+say keeps_wal "$(ask "SELECT setting FROM pg_settings WHERE name IN ('wal_keep_size', 'wal_keep_segments')")"
+# The name of a WAL file has 8 digits of the timeline, and 16 of the position.
+say oldest_wal "$(ask "SELECT min(name COLLATE \"C\") FROM pg_ls_waldir()
+    WHERE name ~ ('^' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '[0-9A-F]{16}\$')")"
 [ -z "$(ls "$data/pg_tblspc")" ] || say tablespaces

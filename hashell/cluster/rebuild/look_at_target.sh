@@ -10,6 +10,8 @@ done
 say data "$data"
 say version "$("$bindir/postgres" --version | sed 's/^[^0-9]*\([0-9]*\).*/\1/')"
 say identifier "$(identifier "$data")"
+say ready_identifier "$(identifier "$ready")"
+say ready_wal "$(find "$ready/pg_wal" -maxdepth 1 -printf '%f\n' 2>/dev/null | grep -x '[0-9A-F]\{24\}' | LC_ALL=C sort | tail -n 1)"
 say free_kib "$(df -k --output=avail "${data%/*}/" | tail -n 1)"
 say leftover_kib "$(du -skc "$new" "$ready" 2>/dev/null | tail -n 1 | cut -f1)"
 { findmnt -lno TARGET; findmnt --fstab -lno TARGET; } 2>/dev/null | while read -r mount; do

@@ -4,7 +4,7 @@
 - The copy is made beside the old data, which is renamed only for a complete copy of the present primary.
 - The hold and the old promotion score go before the constraint does.
 
-The same command does all steps again, except on nodes that replicate.
+The same command does all steps again, except on nodes that replicate. It uses a finished copy that can still catch up.
 """
 
 from __future__ import annotations
@@ -68,6 +68,8 @@ class Rebuild:
         )
         started = [node for node in targets if node not in self._resting]
         deeds += [f"wait for the replication to {listed(started)}"] if started else []
+        if due and (warning := checks.lacking_wal(source, seen)):
+            session.progress.warn(warning)
         session.intend(*deeds, question=question if due else "")
         kept = {}
         for node, target in targets.items():
@@ -161,9 +163,11 @@ class Rebuild:
                 tenths.add(percent // 10)
                 progress.event(f"{node}: {percent}% copied")
 
-        progress.event(doing)
+        is_copied = checks.can_follow(primary.as_primary(is_thorough=True), target.as_target())
+        progress.event(f"{node}: using the copy that an earlier run has made" if is_copied else doing)
         with progress.waiting(doing):
-            target.copy(report)
+            if not is_copied:
+                target.copy(report)
             self._require_primary(primary)
             self._require_stopped(node)
             kept = target.swap(seen.text("identifier"))

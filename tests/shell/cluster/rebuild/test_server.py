@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from hashell.client.programs import LocalPrograms
-from hashell.cluster.rebuild.checks import defects
+from hashell.cluster.rebuild.checks import can_follow, defects, lacking_wal
 from hashell.cluster.rebuild.server import Server, layout_of, replication_of
 from hashell.cluster.ssh.runner import Runner
 from hashell.errors import Refused
@@ -104,6 +104,33 @@ def test_it_goes_on_after_an_interruption_between_the_renames(folder: Path, data
     server(data).copy(print)
     assert Path(swap(data)[0], "old").exists()
     assert "application_name=node2" in (data / "postgresql.conf").read_text()
+
+
+def test_a_finished_copy_is_good_as_long_as_the_primary_has_its_wal(folder: Path, data: Path) -> None:
+    def is_good() -> bool:
+        return can_follow(server(folder / "primary").as_primary(is_thorough=True), server(data).as_target())
+
+    assert not is_good()
+    server(data).copy(print)
+    assert is_good()
+    turn = "-c 'SELECT pg_switch_wal()' -c CHECKPOINT"
+    as_postgres(folder, f"psql -h $PWD {turn} {turn} {turn}")
+    assert not is_good()
+
+    server(data).copy(print)
+    assert is_good()
+    as_postgres(folder, "touch primary/standby.signal; pg_ctl -D primary -l log restart; pg_ctl -D primary promote")
+    assert not is_good(), "the copy may have commits that the new primary lacks"
+
+
+def test_a_primary_that_keeps_no_wal_is_warned_of(folder: Path) -> None:
+    def warning(size: str) -> str:
+        as_postgres(folder, f"""psql -h $PWD -c "ALTER SYSTEM SET wal_keep_size = '{size}'" """)
+        as_postgres(folder, "pg_ctl -D primary -l log restart")
+        return lacking_wal("node1", server(folder / "primary").as_primary(is_thorough=True))
+
+    assert warning("1GB") == ""
+    assert "set wal_keep_size" in warning("0")
 
 
 def test_a_link_to_the_data_directory_stays(folder: Path, data: Path) -> None:
