@@ -28,7 +28,7 @@ from hashelld.cib.resources import (
 )
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location
-from hashelld.model.databases import DRBD, GALERA, PAF, PGSQL, REDIS
+from hashelld.model.databases import DRBD, GALERA, LAGGING_SCORE, PAF, PGSQL, REDIS
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
@@ -43,6 +43,7 @@ from hashelld.policy.history.report import active
 SETTLING_MONITORS: Final = 2
 """After a start or a promotion, a copy gets so many intervals of the slowest monitor to connect and to be seen."""
 _SCORE: Final = "master-"
+_ADVISED_LAG_BYTES: Final = 16 << 20
 _DEFAULT_SCORES: Final = (0, 10, 1000, 10000)
 """DRBD's `adjust_master_score`: only consistent, only a peer is up to date, a peer is unknown, and all is well."""
 _NOT_SEEN: Final = "the primary has not seen it replicate yet"
@@ -105,10 +106,15 @@ def unconfirmed(view: ClusterView) -> Iterator[str]:
 
 
 def unchecked(view: ClusterView) -> Iterator[str]:
-    """A sentence for each clone of Redis of whose replicas nothing is known."""
-    for copies in _all(view.cib, view.nodes):
-        if copies.agent == REDIS and copies.followers and not any(map(copies.data_status, copies.roles)):
+    """A sentence for each clone whose replicas may be behind without a sign."""
+    for copies in (one for one in _all(view.cib, view.nodes) if one.followers):
+        if not copies.agent:
+            yield f"the replicas of {copies.clone} are not judged: check yourself that they are up to date"
+        elif copies.agent == REDIS and not any(map(copies.data_status, copies.roles)):
             yield f"nothing checks whether the replicas of {copies.clone} replicate; see man hashell-databases"
+        elif copies.agent == PAF and copies.params.get("maxlag", "") in ("", "0"):
+            command = f"resource param {copies.name} set maxlag {_ADVISED_LAG_BYTES}"
+            yield f"nothing checks how far the standbys of {copies.clone} lag; to restart with a limit: {command}"
 
 
 def blocked_writes(view: ClusterView) -> dict[str, BlockedWrites]:
@@ -153,12 +159,19 @@ def mirrored(cib: Cib) -> frozenset[str]:
 def with_stale_unpromotable(view: ClusterView, stale: Sequence[StaleCopy]) -> ClusterView:
     """The view in which no plan promotes these copies, whatever a location prefers."""
     stale = [one for one in stale if not one.may_hang]
+    return _with_score(view, [(one.primitive, one.node) for one in stale if one.agent], "-INFINITY")
 
-    def rated(node: NodeView) -> NodeView:
-        scores = {_SCORE + one.primitive: "-INFINITY" for one in stale if one.node == node.node and one.agent}
-        return replace(node, status=replace(node.status, attributes={**node.status.attributes, **scores}))
 
-    return replace(view, nodes=tuple(map(rated, view.nodes))) if stale else view
+def with_unjudged_promotable(view: ClusterView) -> ClusterView:
+    """The view in which the replicas of an agent without a rule have the lowest positive score, if they have none.
+
+    Such an agent may give a score only to the winner of an election, as that of MariaDB does. So a missing score says
+    nothing, as long as the primary's shows that the agent sets them at all.
+    """
+    unjudged = (one for one in _all(view.cib, view.nodes) if not one.agent)
+    scoring = (one for one in unjudged if any(one.score(node) is not None for node in one.primaries))
+    unscored = [(one.name, node) for one in scoring for node in one.followers if one.score(node) is None]
+    return _with_score(view, unscored, "1")
 
 
 def after_catching_up(view: ClusterView) -> ClusterView:
@@ -300,6 +313,8 @@ class _Copies:
             absent = [name for name, one in self._nodes.items() if not one.online]
             command = f"cluster start {' '.join(absent)}" if absent else f"resource why {self.clone}"
             return command, "bring back a node that has the current data"
+        if self.agent == PAF and self.score(node) == LAGGING_SCORE:
+            return f"resource why {self.clone}", f"wait, or find what slows the link or the disk of {node}; see"
         if self.agent in (PAF, PGSQL):
             return (
                 f"resource rebuild {self.clone} {node}",
@@ -313,6 +328,16 @@ class _Copies:
 
 def _all(cib: Cib, nodes: Sequence[NodeView], now_ms: int = 0) -> Iterator[_Copies]:
     return (_Copies(cib, nodes, primitive, now_ms) for primitive in cib.derived(promotable_primitives))
+
+
+def _with_score(view: ClusterView, instances: Collection[tuple[str, NodeId]], score: str) -> ClusterView:
+    """The view in which these primitives have this promotion score on these nodes; the same object without any."""
+
+    def rated(node: NodeView) -> NodeView:
+        scores = {_SCORE + name: score for name, at in instances if at == node.node}
+        return replace(node, status=replace(node.status, attributes={**node.status.attributes, **scores}))
+
+    return replace(view, nodes=tuple(map(rated, view.nodes))) if instances else view
 
 
 def _diskless(view: ClusterView, copy: StaleCopy) -> set[NodeId]:
@@ -339,6 +364,8 @@ def _of_paf(copies: _Copies, node: NodeId) -> str:
     score = copies.score(node)
     if score is None or score == -1:
         return _NOT_SEEN if copies.primaries else ""
+    if score == LAGGING_SCORE:
+        return "it lags by more than maxlag" if copies.primaries else ""
     return f"{_NOT_CONNECTED}, or has not caught up" if score < 0 else ""
 
 

@@ -10,3 +10,6 @@ GALERA: Final = "galera"
 PAF: Final = "pgsqlms"
 PGSQL: Final = "pgsql"
 REDIS: Final = "redis"
+
+LAGGING_SCORE: Final = 2
+"""The promotion score of a synchronous standby of PAF that lags. It is positive, and none that PAF gives."""

@@ -18,6 +18,7 @@ from tests.databases.judge import Broken, check_rows, is_whole, longest_wait
 from tests.databases.servers import Servers
 from tests.databases.timeline import timeline
 from tests.labs.hosts.client import Watch
+from tests.labs.hosts.fenced import THREE
 from tests.labs.stacks.servers import PacemakerLab
 from tests.labs.stacks.stack import Setup, Stack
 from tests.labs.waiting import TookTooLong, wait_until
@@ -100,6 +101,10 @@ class Day:
             failure.add_note(self._describe())
             raise
 
+    def await_readiness(self) -> None:
+        """On a busy machine, a late monitor may make the cluster not ready for a moment."""
+        self.wait(lambda: hashell(self.stack, "cluster", "readiness").code == 0, "the cluster is ready")
+
     def check_rows(self) -> int:
         """The primary has every acknowledged row at once, and the others soon. Returns how many there are."""
         writes = self.client.writes[:]
@@ -166,10 +171,14 @@ class Day:
 
 
 @contextmanager
-def morning(kind: type[Database], software: type[Stack], folder: Path, deadtime_s: int) -> Iterator[Day]:
-    """Three hosts with the database, set up as the manual prints it. The client has begun to write."""
+def morning(
+    kind: type[Database], software: type[Stack], folder: Path, deadtime_s: int, names: tuple[str, ...] = THREE
+) -> Iterator[Day]:
+    """Hosts with the database, set up as the manual prints it. The client has begun to write."""
     prepare = partial(kind.prepare, software)
-    setup = Setup(own=kind.own, prepare=prepare, at_boot=kind.at_boot, deadtime_s=deadtime_s, restart_grace_s=60)
+    setup = Setup(
+        names=names, own=kind.own, prepare=prepare, at_boot=kind.at_boot, deadtime_s=deadtime_s, restart_grace_s=60
+    )
     with software(folder, setup) as stack:
         database = kind(stack)
         if isinstance(stack, PacemakerLab):  # It cannot hold a lost primary.

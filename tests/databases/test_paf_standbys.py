@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
 from tests.databases.controls import hashell
 from tests.databases.day import Day, morning
-from tests.databases.postgresql import PROGRAMS, Paf
-from tests.databases.steps import standby
+from tests.databases.postgresql import PROGRAMS, PSQL, Paf
+from tests.databases.steps import power_cut, standby
 from tests.labs.hosts.netns import FLOATING
 from tests.labs.stacks.servers import HashelldLab
 
@@ -40,6 +41,71 @@ def test_the_only_good_standby_is_lost_with_the_primary(tmp_path: Path) -> None:
         day.stack.boot(primary)
         day.settle()
         day.check_rows()
+
+
+@pytest.mark.release
+@pytest.mark.needs(*HashelldLab.needs, *Paf.needs)
+def test_a_standby_that_lags_far_is_behind_but_a_burst_prevents_no_failover(tmp_path: Path) -> None:
+    with morning(Paf, HashelldLab, tmp_path, deadtime_s=8) as day:
+        standbys = day.successors
+        receivers = {node: _patient_receiver(day, node) for node in standbys}
+        day.settle()
+
+        slow = standbys[0]
+        day.database.sh(slow, f"kill -STOP {receivers[slow]}")
+        _write_burst(day)
+        _await_status(day, f"on {slow} is not up to date")
+        assert slow in day.servers.look()[day.primary].feeds
+        assert hashell(day.stack, "check").code == 1
+        assert "Not ready" in hashell(day.stack, "cluster", "readiness").out
+        day.database.sh(slow, f"kill -CONT {receivers[slow]}")
+        day.wait(lambda: "BEHIND" not in hashell(day.stack, "status").out, f"{slow} has caught up")
+        day.await_readiness()
+
+        receivers = {node: _patient_receiver(day, node) for node in standbys}
+        for node in standbys:
+            day.database.sh(node, f"kill -STOP {receivers[node]}")
+        _write_burst(day)
+        for node in standbys:
+            _await_status(day, f"on {node} is not up to date")
+        day.may_be_fenced.add(day.primary)
+        day.stack.cut_power(day.primary)
+        for node in standbys:
+            day.database.sh(node, f"kill -CONT {receivers[node]}")
+        print(day.live("power-cut", power_cut))
+
+
+@pytest.mark.release
+@pytest.mark.needs(*HashelldLab.needs, *Paf.needs)
+def test_a_cluster_without_maxlag_gets_it_by_the_command_that_readiness_names(tmp_path: Path) -> None:
+    with morning(Paf, HashelldLab, tmp_path, deadtime_s=8) as day:
+        day.hashell("--wait", "resource", "param", "db", "delete", "maxlag")
+        day.settle()
+        notes = json.loads(hashell(day.stack, "--json", "cluster", "readiness").out)["notes"]
+        (command,) = (note.rpartition(": ")[2] for note in notes if "maxlag" in note)
+        day.hashell("--wait", *command.split())
+        day.settle()
+        assert "maxlag" not in hashell(day.stack, "cluster", "readiness").out
+        assert day.check_rows()
+        assert not day.failures
+
+
+def _sql(day: Day, node: str, *statements: str) -> str:
+    return day.stack.run(node, *PSQL, *(f"--command={one}" for one in statements)).ok().out.strip()
+
+
+def _patient_receiver(day: Day, node: str) -> str:
+    """The process of a new receiver, whose connection lasts however long it is silent."""
+    connection = f"host={FLOATING} application_name={node} keepalives_idle=1 options=--wal_sender_timeout=0"
+    _sql(day, node, f"ALTER SYSTEM SET primary_conninfo = '{connection}'", "SELECT pg_reload_conf()")
+    question = "SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming' AND conninfo LIKE '%sender_timeout=0%'"
+    day.wait(lambda: _sql(day, node, question), f"{node} has connected again")
+    return _sql(day, node, question)
+
+
+def _write_burst(day: Day) -> None:
+    """60 MB of WAL, for which no standby is awaited."""
+    _sql(day, day.primary, "SELECT pg_logical_emit_message(false, 'burst', repeat('x', 60000000))", "CHECKPOINT")
 
 
 def _connect_without_catching_up(day: Day, node: str) -> None:

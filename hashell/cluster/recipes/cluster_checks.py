@@ -12,6 +12,7 @@ from hashell.cluster.recipes.node_checks import address_of
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device
+from hashelld.model.number import is_number
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import counted, listed
 from hashelld.takeover.coverage import Coverage, Means
@@ -46,6 +47,17 @@ def nodes(cluster: Cluster, least: str) -> None:
         raise Unmet(f"'{least}' is not a number of nodes")
     if len(cluster.nodes) < float(least):
         raise Unmet(f"the cluster has {counted(len(cluster.nodes), 'node')}, not {least} or more")
+
+
+def spare_standby(cluster: Cluster, standbys: str) -> None:
+    """Commits that wait for so many standbys go on after the loss of any node."""
+    if not is_number(standbys):
+        raise Unmet(f"'{standbys}' is not a number of standbys")
+    if len(cluster.nodes) < int(standbys) + 2:
+        raise Unmet(
+            f"each commit waits for {counted(int(standbys), 'standby')}, so with "
+            f"{counted(len(cluster.nodes), 'node')}, the loss of any one blocks all commits"
+        )
 
 
 def address(cluster: Cluster, ip: str, bits: str = "") -> None:

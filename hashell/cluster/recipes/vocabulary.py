@@ -45,6 +45,12 @@ TERMS: Final = {
         in_cluster=cluster_checks.fencing,
     ),
     "nodes": Term("COUNT", "the cluster has at least {0} nodes", "add nodes first", in_cluster=cluster_checks.nodes),
+    "spare-standby": Term(
+        "COUNT",
+        "a primary and {0} of its standbys are left after the loss of a node",
+        "add nodes first",
+        in_cluster=cluster_checks.spare_standby,
+    ),
     "address": Term(
         "IP [BITS]",
         lambda words: f"{'/'.join(filter(None, words))} is in a network of every node, and no resource or node has it",

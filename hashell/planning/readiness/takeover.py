@@ -23,6 +23,7 @@ from hashell.planning.stale_copies import (
     mirrored,
     stale_copies,
     with_stale_unpromotable,
+    with_unjudged_promotable,
 )
 from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import NoQuorum, properties
@@ -103,7 +104,7 @@ class Cluster:
             self.running = running_in(self.view)
         self.stale = stale_copies(self.view.cib, self.view.nodes)
         """The copies that cannot take over, whatever their scores say."""
-        self.view = with_stale_unpromotable(self.view, self.stale)
+        self.view = with_unjudged_promotable(with_stale_unpromotable(self.view, self.stale))
         self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
         """The nodes that are online."""
         self.full_nodes = tuple(name for name in self.nodes if not _is_remote(self.view, name))

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts, absence_of, once_for_a_state, rest_of, some, trouble_of
 from hashell.views.times import local_time
+from hashelld.cib.resources import promotable_primitives
 from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
@@ -16,7 +17,7 @@ from hashelld.policy.incident_text import failure_on
 
 
 if TYPE_CHECKING:
-    from hashelld.policy.prospects import Stranded
+    from hashelld.policy.prospects import Prospects, Stranded
 
 
 TRIED_MAX: Final = 300
@@ -50,7 +51,7 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
     if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):
         return
     alike: dict[tuple[str, bool], list[Stranded]] = {}
-    stranded = bounded(lambda: list(facts.prospects.stranded(_indispensable(facts))))
+    stranded = bounded(lambda: list(_prospects(facts).stranded(_indispensable(facts))))
     for one in _confirmed(facts, stranded):
         if facts.states.get(one.node) not in ("UNCLEAN", "pending", "offline"):
             goal = "no other instance that could be promoted" if one.role else "no other node to go to"
@@ -74,6 +75,17 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
             advice=advice,
             causes=_causes(facts, ones[0]),
         )
+
+
+def _prospects(facts: Facts) -> Prospects:
+    """Those after the loss of a node, when agents give the scores that they keep for an election."""
+    if not facts.cib.derived(promotable_primitives):
+        return facts.prospects
+    from hashell.planning.stale_copies import with_unjudged_promotable
+    from hashelld.policy.prospects import Prospects, located
+
+    view = with_unjudged_promotable(facts.view)
+    return facts.prospects if view is facts.view else Prospects(located(view))
 
 
 def _causes(facts: Facts, stranded: Stranded) -> tuple[str, ...]:

@@ -18,7 +18,7 @@ from hashelld.cib.restarts import restarting
 from hashelld.cib.unsupported import unsupported
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_RUNNING_PROMOTED
-from hashelld.model.ids import without_number
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
@@ -361,7 +361,11 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
             continue
         why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first) or _awaited_fencing(facts)
         text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"
-        yield replace(_about(name, running, CRITICAL, "stopped", "DOWN", text), advice=_last_resort(first, why))
+        down = _about(name, running, CRITICAL, "stopped", "DOWN", text)
+        if resting := _awaited_standbys(facts, first):
+            yield replace(down, command=f"node online {' '.join(resting)}")
+        else:
+            yield replace(down, advice=_last_resort(first, why))
 
 
 def _held_primaries(facts: Facts, primitive: str) -> list[str]:
@@ -372,6 +376,16 @@ def _held_primaries(facts: Facts, primitive: str) -> list[str]:
         for view, mark in marks
         if view.online and mark.rc == OCF_RUNNING_PROMOTED and without_number(mark.resource) == primitive
     ]
+
+
+def _awaited_standbys(facts: Facts, primitive: str) -> list[NodeId]:
+    """The nodes in standby, if the end of that is enough to get an instance promoted."""
+    resting = [NodeId(node) for node, state in facts.states.items() if state == "standby"]
+    if not resting or facts.status.is_restricted:
+        return []
+    from hashell.planning.successors import is_promoted_with
+
+    return resting if is_promoted_with(facts.view, primitive, resting) else []
 
 
 def _last_resort(primitive: str, why: str) -> str:

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from hashelld.agents.shims.paf import WITHHELD
+from hashelld.agents.shims.paf import LAGGING, WITHHELD
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import (
     ERROR,
@@ -20,7 +20,7 @@ from hashelld.agents.shims.requests import (
     Set,
     Tell,
 )
-from hashelld.answers.crm_attribute import OF_NODES, asked_value, edits_of, no_owner, printed
+from hashelld.answers.crm_attribute import OF_NODES, asked_value, configured_value, edits_of, no_owner, printed
 from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.crossing import Disturbance, crossing
@@ -31,7 +31,9 @@ from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import MAINTENANCE, MANAGED_BY_DEFAULT, properties
 from hashelld.core.properties import counts_on_watchdogs
 from hashelld.core.requests.unknown import nodes_of
+from hashelld.model.databases import LAGGING_SCORE
 from hashelld.model.ids import NodeId, without_number
+from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_words
 from hashelld.policy.placing.succession import is_paf
 from hashelld.takeover.at_risk import is_any_at_risk
@@ -58,7 +60,7 @@ class AgentCommands:
 
     def resolve(self, ask: AgentAsk) -> AgentTold | MakeCommit | Get | Set:
         """The answer, the commit to make instead, or what is wanted of a transient attribute."""
-        match understand(ask.words[:-1] if _is_withheld(ask) else ask.words, ask.resource):
+        match understand(ask.words[:-1] if _correction(ask) else ask.words, ask.resource):
             case FixedAnswer(code=code, out=out, err=err):
                 return AgentTold(code, out, err)
             case ForShell():
@@ -87,7 +89,7 @@ class AgentCommands:
         if isinstance(wish, Set):
             if is_paf(self._cib, without_number(ask.resource)):
                 self._unread[ask.resource] = wish
-            return AgentTold() if _is_withheld(ask) else self._set(ask, wish)
+            return self._set_corrected(ask, wish)
         if unread is not None and unread.slot == wish.slot:
             return _told(printed(ask.words[0], wish, unread.value, self._own))
         return self._get(ask.words[0], wish)
@@ -155,6 +157,14 @@ class AgentCommands:
             change = Disturbance(edits=edits_of(self._cib, wish, self._own) or ())
         return crossing(self._cib, change, has_force=False)
 
+    def _set_corrected(self, ask: AgentAsk, wish: Set) -> AgentTold | MakeCommit:
+        if not _correction(ask):
+            return self._set(ask, wish)
+        old = parse_score(configured_value(self._cib, wish.slot, self._own) or "") or 0
+        if _correction(ask) == LAGGING and old > 0:
+            return self._set(ask, msgspec.structs.replace(wish, value=str(LAGGING_SCORE)))
+        return AgentTold()
+
     def _set(self, ask: AgentAsk, wish: Set) -> AgentTold | MakeCommit:
         edits = edits_of(self._cib, wish, self._own)
         if edits is None:
@@ -193,8 +203,9 @@ class AgentCommands:
         )
 
 
-def _is_withheld(ask: AgentAsk) -> bool:
-    return bool(ask.resource) and ask.words[-1:] == (WITHHELD,)
+def _correction(ask: AgentAsk) -> str:
+    """The word that the check of PAF's scores has added; empty if there is none."""
+    return ask.words[-1] if ask.resource and ask.words[-1:] in ((WITHHELD,), (LAGGING,)) else ""
 
 
 def _told(found: FixedAnswer) -> AgentTold:

@@ -135,6 +135,49 @@ def test_a_negative_score_of_any_agent_is_reported() -> None:
     assert BEHIND in findings(replace(PAF, agent="ocf:test:Dummy").cluster("-5"))["BEHIND"]
 
 
+def test_a_standby_of_paf_that_lags_is_behind() -> None:
+    cluster = PAF.cluster("2")
+    assert "lags by more than maxlag" in findings(cluster)["BEHIND"]
+    assert not readiness(cluster).is_ready
+
+
+@pytest.mark.parametrize(("params", "is_told"), [("", True), ("params maxlag=0", True), ("params maxlag=9000", False)])
+def test_readiness_says_if_paf_does_not_look_at_the_lag(params: str, *, is_told: bool) -> None:
+    found = readiness(replace(PAF, agent=f"{PAF.agent} {params}").cluster("990"))
+    assert found.is_ready
+    assert any("resource param db set maxlag" in note for note in found.notes) == is_told
+
+
+@pytest.mark.parametrize("agent", ["ocf:heartbeat:mariadb", "ocf:heartbeat:mysql", "ocf:vendor:store"])
+@pytest.mark.parametrize("score", ["", "1"])
+def test_replicas_that_are_not_judged_raise_no_alarm(agent: str, score: str) -> None:
+    cluster = Kind(agent, "100", score, "", score, RESTART).cluster(score)
+    found = readiness(cluster)
+    assert (findings(cluster), found.is_ready) == ({}, True)
+    assert any("the replicas of dbs are not judged" in note for note in found.notes)
+
+
+@pytest.mark.parametrize(
+    ("score", "more"),
+    [
+        ("-1", ""),
+        ("", "\nlocation alone dbs rule -inf: #uname ne node1"),
+        ("", "\nlocation only dbs rule role=Promoted -inf: #uname ne node1"),
+    ],
+    ids=["the agent refuses", "none runs", "a constraint forbids"],
+)
+def test_an_agent_that_is_not_judged_still_needs_a_replica_to_promote(score: str, more: str) -> None:
+    cluster = Kind("ocf:heartbeat:mariadb", "100", score, "", score, RESTART, more).cluster(score)
+    assert ("the agent of dbs does not offer" in findings(cluster)["EXPOSED"]) == bool(score)
+    assert not readiness(cluster).is_ready
+
+
+@each_kind
+def test_a_known_agent_is_judged_and_needs_its_scores(kind: Kind) -> None:
+    assert "not judged" not in printed(kind.cluster(kind.current), "cluster readiness")
+    assert not readiness(replace(kind, third="").cluster("")).is_ready
+
+
 def test_adding_a_clone_of_drbd_warns_of_nothing() -> None:
     cluster = Cluster("", BASE)
     cluster.enter("configure")

@@ -6,7 +6,7 @@ import pytest
 
 from hashell.outcomes import StatusReport
 from hashell.views.as_json import to_json
-from hashelld.agents.shims.paf import WITHHELD
+from hashelld.agents.shims.paf import LAGGING, WITHHELD
 from hashelld.wire.client import AgentTold
 from tests.sim.options.trial import outcomes
 from tests.sim.scenarios.hold_steps import MONITORS, Database
@@ -127,6 +127,39 @@ def test_paf_also_reads_a_score_that_is_withheld() -> None:
     say(cluster.world, "n2", f"{line} --update 990 {WITHHELD}")
     answers = [say(cluster.world, "n2", f"{line} --get-value") for _ in range(2)]
     assert answers == [AgentTold(out="990\n"), AgentTold(out="-1000\n")]
+
+
+@pytest.mark.parametrize(("before", "after"), [(1000, 2), (-1, -1), (-1000, -1000)])
+def test_a_synchronous_standby_that_lags_stays_as_promotable_as_it_was(before: int, after: int) -> None:
+    cluster = Database(meta=META)
+    cluster.configure(PAF)
+    cluster.score("n1", 1000)
+    cluster.score("n3", before)
+    line = "crm_master --lifetime forever --quiet --node"
+    for node in ("n1", "n3"):
+        say(cluster.world, "n2", f"{line} {node} --update -990 {LAGGING}")
+        assert say(cluster.world, "n2", f"{line} {node} --get-value") == AgentTold(out="-990\n")
+    assert say(cluster.world, "n2", f"{line} n3 --get-value") == AgentTold(out=f"{after}\n")
+    cluster.cut("n2")
+    cluster.world.run(15_000)
+    assert len(cluster.promoted()) == (before != -1)
+
+
+@pytest.mark.parametrize(("score", "is_enough"), [(-1000, True), (990, False)])
+def test_the_status_names_the_end_of_a_standby_if_that_is_enough(score: int, *, is_enough: bool) -> None:
+    """A standby that was rated before its stop cannot be compared after its start."""
+    cluster = Database(meta=META)
+    cluster.run("node standby n3")
+    cluster.score("n3", score)
+    cluster.cut("n2")
+    cluster.world.run(10_000)
+    status = cluster.run("status")
+    assert isinstance(status, StatusReport)
+    down = next(one for one in status.findings if one.label == "DOWN")
+    assert (down.command == "node online n3", "accept the loss" in down.advice) == (is_enough, not is_enough)
+    cluster.run("node online n3")
+    cluster.world.run(10_000)
+    assert cluster.promoted() == ["n1"] * is_enough
 
 
 def test_paf_counts_as_synchronous_unless_the_clone_says_otherwise() -> None:

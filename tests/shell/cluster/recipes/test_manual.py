@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from itertools import chain
 from pathlib import Path
 from textwrap import indent
 
@@ -126,3 +127,15 @@ def test_a_server_whose_log_would_be_discarded_is_refused(nodes: Nodes, name: st
     nodes.write({"postgresql.conf": ""})
     found = nodes.findings("port=5432: x", f"confdir={EACH}: x", *lines, nodes=("node1",))
     assert "on node1: logging_collector is not set in postgresql.conf" in found
+
+
+@pytest.mark.parametrize(("count", "standbys", "is_warned"), [(2, 1, True), (3, 1, False), (3, 2, True), (2, 0, False)])
+def test_paf_warns_if_commits_would_wait_for_a_lost_node(
+    nodes: Nodes, count: int, standbys: int, *, is_warned: bool
+) -> None:
+    lines = re.findall(
+        r"(?m)^#: (advises spare-standby .*)\n#: (else .*)", (Path(BUILT_IN) / "postgresql.crm").read_text()
+    )
+    names = ("node1", "node2", "node3")[:count]
+    found = nodes.survey(f"sync-standbys={standbys}: x", *chain(*lines), nodes=names).diagnostics()
+    assert [(one.is_warning, "postgresql-pgsql" in one.hint) for one in found] == [(True, True)] * is_warned

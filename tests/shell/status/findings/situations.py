@@ -220,9 +220,10 @@ def _promote_fails() -> Scene:
 
 
 def _promoted_alone() -> Scene:
+    """A missing score would not be enough: the agent may give one in an election."""
     scene = _database()
     promote(scene.world, "n1", 10)
-    return scene.wait()
+    return scene.run("configure location only dbs rule role=Promoted -inf: '#uname' ne n1").wait()
 
 
 def fencing_fails() -> Scene:
