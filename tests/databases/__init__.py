@@ -1,8 +1,8 @@
 """Real database servers behind a cluster, with a client that proves that nothing acknowledged is lost. Needs root.
 
 `tests/databases/` runs PostgreSQL (with PAF and with pgsql), MariaDB Galera and Redis from Debian's packages on three
-hosts in namespaces, with fencing. It types the commands of hashell-databases(7) as printed; only `apt-get` is replaced.
-It needs root.
+hosts in namespaces, with fencing. `test_pair.py` runs pgsql on two. It types the commands of hashell-databases(7) as
+printed; only `apt-get` is replaced. It needs root.
 
 A client outside of the hosts writes through the floating address all the time. After each step of a day, every row that
 was acknowledged must be on every server, and `status` must agree with what the servers say. At no time may two servers

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 
 from tests.labs.hosts.netns import FLOATING, NET
 from tests.labs.loopback import ROOT
@@ -37,10 +38,12 @@ def commands_under(*headings: str) -> str:
     return "".join(block for one in headings for block in re.findall(r"(?s)```sh\n(.*?)```", sections[one]))
 
 
-def type_in(stack: Stack, *headings: str) -> str:
+def type_in(stack: Stack, *headings: str, instead: Mapping[str, str] | None = None) -> str:
     """Run them in one shell on the first node, and return what they print. Each must succeed."""
     for node in stack.names:
         stack[node].write("/usr/local/bin/apt-get", APT_GET, 0o755)
-    text = commands_under(*headings).replace("10.0.0.9", FLOATING).replace("10.0.0.", f"{NET}.")
+    text = commands_under(*headings)
+    for printed, typed in {**(instead or {}), "10.0.0.9": FLOATING, "10.0.0.": f"{NET}."}.items():
+        text = text.replace(printed, typed)
     script = f"PATH=/usr/local/bin:$PATH\n{text.replace('PASSWORD', PASSWORD)}"
     return stack.run(stack.names[0], "bash", "-eo", "pipefail", "-c", f"exec 2>&1\n{script}", limit_s=LIMIT_S).ok().out

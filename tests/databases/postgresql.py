@@ -80,7 +80,7 @@ class PostgreSQL(Database):
 
 class Paf(PostgreSQL):
     name = "paf"
-    headings = ("POSTGRESQL", "With PAF")
+    headings = ("POSTGRESQL", "Three nodes: PAF")
     needs = ("pg_createcluster", "heartbeat:pgsqlms")
 
     def successors(self, primary: str, standbys: list[str]) -> list[str]:
@@ -92,7 +92,7 @@ class Paf(PostgreSQL):
 
 class Pgsql(PostgreSQL):
     name = "pgsql"
-    headings = ("POSTGRESQL", "With pgsql")
+    headings = ("POSTGRESQL", "Two nodes: pgsql")
     needs = ("pg_createcluster", "heartbeat:pgsql")
     failures_of_a_crash = 2  # The monitors of both roles.
     stops_former_primary = True
@@ -106,6 +106,11 @@ class Pgsql(PostgreSQL):
         functions = Path(SHELL_FUNCTIONS).read_text()
         named = functions.replace("crm_attribute -p $@", "crm_attribute -p ${OCF_RESOURCE_INSTANCE%%:*} $@")
         host.write(SHELL_FUNCTIONS, named)
+
+    def set_up(self) -> None:
+        super().set_up()
+        for node in self.stack.names[2:]:
+            self.rebuild(node)
 
     def successors(self, primary: str, standbys: list[str]) -> list[str]:
         states = self.attribute(f"{RESOURCE}-data-status")

@@ -8,7 +8,6 @@ import pytest
 
 from tests.databases.day import morning
 from tests.databases.judge import Broken
-from tests.databases.manual import type_in
 from tests.databases.postgresql import PSQL, Paf
 from tests.databases.steps import STEPS
 from tests.labs.stacks.servers import HashelldLab
@@ -26,15 +25,3 @@ def test_no_acknowledged_row_is_lost(tmp_path: Path) -> None:
         day.stack.run(day.primary, *PSQL, f"--command=DELETE FROM written WHERE n = {row}").ok()
         with pytest.raises(Broken, match=rf"missing on {day.primary}: {row} \(1 in all\)"):
             day.check_rows()
-
-
-@pytest.mark.slow
-@pytest.mark.needs(*HashelldLab.needs, *Paf.needs)
-def test_a_setting_is_lowered_as_the_manual_says(tmp_path: Path) -> None:
-    with morning(Paf, HashelldLab, tmp_path, deadtime_s=6) as day:
-        print(type_in(day.stack, "Change settings under PAF"))
-        day.settle()
-        assert day.check_rows()
-        assert not day.failures
-        for node in day.stack.names:
-            assert day.stack.run(node, *PSQL, "--command=SHOW max_connections").ok().out == "80\n"

@@ -35,7 +35,7 @@ def assert_tests_pass(system: Debian, words: str) -> None:
 def test_the_page_on_databases(memory: Path, tester: Debian) -> None:
     """The hosts reach no mirror, so the page's calls of apt are made before."""
     system = tester.copy(memory / "databases")
-    page = commands_under("POSTGRESQL", "With PAF", "MARIADB GALERA", "REDIS")
+    page = commands_under("POSTGRESQL", "Three nodes: PAF", "MARIADB GALERA", "REDIS")
     for line in re.findall(r"cluster run '([^']*apt-get[^']*)'", page):
         system.run(line).ok()
     assert_tests_pass(system, "tests/databases/test_manual.py")
