@@ -123,6 +123,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "agent.done": (Level.INFO, "an operation ended as expected"),
     "agent.failed": (Level.WARNING, "an operation failed; exit code and reason"),
     "agent.callable": (Level.INFO, "an agent that could not be run can be run again"),
+    "agent.awaits-dc": (Level.WARNING, "a monitor timed out while its commit waited for a DC: it runs again"),
     "agent.tolerated": (Level.WARNING, "a monitor failed, but not more often than monitor-retries allows"),
     "agent.refused": (Level.ERROR, "an agent cannot be run; the reason"),
     "watch.still-running": (Level.WARNING, "a forced cleanup did not count a resource as stopped: its process runs"),

@@ -65,6 +65,7 @@ SENTENCES: Final = {
     "agent.done": "The {operation} of {resource} took {duration_ms} ms.",
     "agent.failed": "The {operation} of {resource} failed with exit code {rc}.",
     "agent.callable": "The agent of {resource} can be run again.",
+    "agent.awaits-dc": "The monitor of {resource} timed out while its commit waited for a DC, so it runs again.",
     "agent.tolerated": "The monitor of {resource} failed, and {reason}.",
     "agent.refused": "The {operation} of {resource} cannot be run: {reason}.",
     "watch.noticed": "{resource} is monitored at once: {reason}.",

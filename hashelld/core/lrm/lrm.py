@@ -164,6 +164,10 @@ class Lrm(Schedule):
         self._out += [*said(run, event), *note_restored(run.job, now, event)]
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
+        elif event.rc is None and run.awaits_dc and run.job.recurring is not None and run.job.key is None:
+            # Such a timeout says nothing of the service. The sole survivor of a pair would be fenced for it.
+            self._note("agent.awaits-dc", run.job.action, {})
+            queue.jobs.append(run.job)
         else:
             # A unit's monitor says nothing itself, and must not replace the lines of the failure that it has found.
             if run.job.recurring is None or not is_unit(run.job.action, self._exists):

@@ -57,6 +57,12 @@ class Schedule:
             if recurring.key is not None and recurring.due is not None:
                 self._drop(recurring.key, recurring)
 
+    def on_no_dc(self, resource: ResourceId) -> None:
+        """The agent that runs for this resource has tried to change the configuration, and there is no DC."""
+        queue = self._queues.get(resource)
+        if queue is not None and queue.run is not None:
+            self._runs[queue.run].awaits_dc = True
+
     def _queue(self, resource: ResourceId) -> Queue:
         return self._queues.setdefault(resource, Queue())
 

@@ -137,6 +137,8 @@ class Requests:
     def _carry_out(self, now: Millis, event: ClientAsked) -> None:
         ask = event.request
         meant = self._queries.answer(now, ask) or self._agents.resolve(ask) if isinstance(ask, AgentAsk) else ask
+        if isinstance(ask, AgentAsk) and isinstance(meant, MakeCommit) and self._machines.role.heard is None:
+            self._machines.lrm.on_no_dc(ResourceId(ask.resource))
         request = self._transient.begin(now, event, meant) if isinstance(meant, Get | Set) else meant
         if request is not None:
             self._pass(now, event, request)

@@ -19,8 +19,8 @@ from tests.shell.memory import TestAgents
 from tests.shell.patience import Hasty
 from tests.sim.checks.witness import SimClient
 from tests.sim.configuration import mark, with_attribute
-from tests.sim.scenarios.role_steps import say
-from tests.sim.scenarios.steps import settled, shown_by
+from tests.sim.scenarios.role_steps import add_database, promote, say
+from tests.sim.scenarios.steps import settled, shown_by, status_of
 from tests.sim.world import SimWorld
 
 
@@ -218,3 +218,24 @@ def test_only_the_command_of_an_agent_may_cross_a_procedure(words: str) -> None:
     assert isinstance(told, AgentTold)
     assert (told.code, "it is the turn of n2" in told.err) == (1, True)
     assert "rolling" not in repr(say(cluster.world, "n1", line))
+
+
+@pytest.mark.parametrize("waits_for_commit", [True, False])
+def test_a_monitor_that_waits_for_a_dc_has_not_failed(*, waits_for_commit: bool) -> None:
+    """pgsql repeats `crm_attribute` until the survivor of a pair has fenced its peer. Other timeouts count."""
+    world = settled(2)
+    add_database(world)
+    promote(world, "n1", 100)
+    agents = world.host("n1").agents
+    agents.slow_ms["n2", "reboot"] = 30_000
+    world.host("n2").power_cut()
+    world.run(3_000)
+    agents.slow_ms["db", "monitor"] = 60_000
+    for _ in range(20):
+        world.run(1_000)
+        if waits_for_commit:
+            assert isinstance(say(world, "n1", "crm_attribute -l forever -N n2 -n data -v DISCONNECT"), Refused)
+    del agents.slow_ms["db", "monitor"]
+    world.run(30_000)
+    own = next(view.status for view in status_of(world, "n1").nodes if view.node == "n1")
+    assert [one.operation for one in own.failures] == ([] if waits_for_commit else ["monitor"])
