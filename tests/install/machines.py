@@ -8,9 +8,10 @@ from pathlib import Path
 
 from tests.install.debian import PLAIN, Debian
 from tests.labs.hosts.bmc import Bmcs
-from tests.labs.hosts.netns import FLOATING, Host, Network
+from tests.labs.hosts.netns import Host, Network
 from tests.labs.loopback import Ran
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import USUAL, World
 
 
 HERE = Path(__file__).resolve().parent
@@ -24,6 +25,22 @@ printf '#!/bin/sh\nexec /usr/bin/ipmitool.distrib -C 3 "$@"\n' >/usr/bin/ipmitoo
 chmod 755 /usr/bin/ipmitool
 """
 """Unlike a real controller, ipmi_sim does not list its ciphers, and ipmitool would wait ten seconds for the list."""
+NETWORK = """\
+[Match]
+Name={world.interface}
+[Link]
+MACAddress={mac}
+[Network]
+Address={address}/{world.prefix}
+Gateway={world.gateway}
+"""
+SETTINGS = """\
+localedef -i {language} -f {charset} {world.locale}
+echo LANG={world.locale} >/etc/default/locale
+ln -sf /usr/share/zoneinfo/{world.zone} /etc/localtime
+echo session optional pam_umask.so umask={world.umask:04o} >>/etc/pam.d/common-session
+echo session optional pam_umask.so umask={world.umask:04o} >>/etc/pam.d/common-session-noninteractive
+"""
 
 
 class Machine(Host):
@@ -47,18 +64,29 @@ class Machine(Host):
         units.mkdir(parents=True)
         for unit in UNWANTED:
             (units / unit).symlink_to("/dev/null")
+        world = self._network.world
+        if world.has_networkd:
+            settings = NETWORK.format(world=world, mac=self._mac, address=self.address)
+            self.write("/etc/systemd/network/10-lan.network", settings)
+            wanted = "[Unit]\nWants=systemd-networkd.service\n"
+            self.write("/etc/systemd/system/multi-user.target.d/network.conf", wanted)
+
+    def configure_interface(self) -> None:
+        if not self._network.world.has_networkd:
+            super().configure_interface()
 
     def path(self, path: str) -> Path:
         """The path on the real machine for a file that this machine has changed."""
         return self.disk / f"upper{path}"
 
     def pid1(self) -> list[str]:
-        return [str(HERE / "boot"), self.name, str(self.disk), str(self._system.folder), self._cgroup.name]
+        return [str(HERE / "boot"), self.host_name, str(self.disk), str(self._system.folder), self._cgroup.name]
 
     def boot(self) -> None:
         """Switch the machine on, and wait until its services run."""
         super().boot()
         wait_until(self._is_up, UP_LIMIT_S, f"the services of {self.name} run", 0.1)
+        wait_until(lambda: self.has(self.address), UP_LIMIT_S, f"{self.name} has its address", 0.1)
 
     def _is_up(self) -> bool:
         with suppress(AssertionError):  # While its first process turns into systemd, the machine looks off.
@@ -83,7 +111,8 @@ class Machine(Host):
             text=True,
             check=False,
             timeout=limit_s,
-            env=PLAIN,
+            env=PLAIN | {"LC_ALL": "", "LANG": self._network.world.locale},
+            umask=self._network.world.umask,
         )
         return Ran(done.returncode, done.stdout, done.stderr)
 
@@ -96,9 +125,11 @@ class Lan(Network):
 
     shared_folders = ()
 
-    def __init__(self, folder: Path, names: tuple[str, ...], system: Debian, **others: Debian) -> None:
+    def __init__(
+        self, folder: Path, names: tuple[str, ...], system: Debian, world: World = USUAL, **others: Debian
+    ) -> None:
         self._systems = dict.fromkeys(names, system) | others
-        super().__init__(folder, names)
+        super().__init__(folder, names, world)
 
     def make_host(self, name: str, number: int) -> Host:
         return Machine(self, name, number, self._systems[name])
@@ -116,7 +147,14 @@ def addresses_of(lan: Lan, bmcs: Bmcs) -> dict[str, str]:
     """The address in the test for each one in the guide."""
     controllers = [bmc.address for (bmc,) in bmcs.of.values()]
     written = ("10.0.0.1", "10.0.0.2", "10.0.0.100", "10.0.0.201", "10.0.0.202")
-    return dict(zip(written, (lan["node1"].address, lan["node2"].address, FLOATING, *controllers), strict=True))
+    nodes = [host.address for host in lan.hosts.values()]
+    return dict(zip(written, (*nodes, lan.world.floating, *controllers), strict=True))
+
+
+def set_world_up(host: Host, world: World) -> None:
+    """Give each login, also by ssh or sudo, the language, the time zone and the umask of a world."""
+    language, _, charset = world.locale.partition(".")
+    host.run("sh", "-ec", SETTINGS.format(world=world, language=language, charset=charset)).ok()
 
 
 def trust(one: Host, other: Host) -> None:

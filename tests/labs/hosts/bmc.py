@@ -54,7 +54,7 @@ class Bmc:
         self._process: subprocess.Popen[bytes] | None = None
         self.host = host
         self.name = f"{host.name}-{supply}"
-        self.address = f"{network.power_net}.{200 + number}"
+        self.address = network.power_world.address(network.power_world.controllers_at + number - 1)
         self.folder = folder / self.name
         self.supply = folder / host.name / f"supply{supply}"
 
@@ -77,7 +77,7 @@ class Bmc:
         )
         (self.folder / "lan.conf").write_text(lan)
         (self.folder / "bmc.emu").write_text(EMULATION)
-        ip(self._network.switch, f"address add {self.address}/24 dev {self._network.power_bridge}")
+        ip(self._network.switch, self._network.power_world.adding(self.address, self._network.power_bridge))
         self.start()
         wait_until(self.answers, START_LIMIT_S, f"the controller {self.name} answers", 0.1)
         return self

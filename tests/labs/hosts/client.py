@@ -13,7 +13,7 @@ from typing import Self
 
 import msgspec
 
-from tests.labs.hosts.netns import FLOATING, HERE, Network, ip
+from tests.labs.hosts.netns import HERE, Network, ip
 from tests.labs.loopback import environment
 
 
@@ -73,7 +73,7 @@ class Probe(ClientProgram):
         """The time without answers at every change of the answering node, however short."""
         self.answers: list[tuple[float, str]] = []
         """The time and the new node for every change of the answering node."""
-        super().__init__(network, "probe.py", FLOATING, str(period_s))
+        super().__init__(network, "probe.py", network.world.floating, str(period_s))
 
     def on_line(self, kind: str, words: list) -> None:
         if kind == "gap":
@@ -101,6 +101,7 @@ class Watch:
     """
 
     def __init__(self, network: Network) -> None:
+        self._floating = network.world.floating
         self.held = set(network.holders())
         self.changes: list[tuple[float, frozenset[str]]] = []
         """The time and the new holders for every change."""
@@ -130,7 +131,7 @@ class Watch:
         with self._process.stdout as lines:
             for line in lines:
                 name = self._names.get(line[: line.find("]") + 1])
-                if name is not None and f" {FLOATING}/" in line:
+                if name is not None and f" {self._floating}/" in line:
                     self.held = self.held - {name} if "Deleted" in line else self.held | {name}
                     self.changes.append((time.monotonic(), frozenset(self.held)))
 

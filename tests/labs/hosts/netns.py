@@ -1,6 +1,7 @@
 """Hosts made of namespaces on one switch. Their power can be cut and their cables can be pulled. Needs root.
 
-node1 has 10.211.55.45, node2 .46, and so on. The switch is the gateway .1. A client .100 uses the floating address .24.
+In the usual world, node1 has 10.211.55.45, node2 .46, and so on. The switch is the gateway .1. A client .100 uses the
+floating address .24. The constants below are of that world; `tests/labs/worlds.py` has others.
 """
 
 from __future__ import annotations
@@ -20,11 +21,12 @@ from hashell.settings import SOCKET_DEFAULT
 from hashelld.io import keys
 from tests.labs.loopback import ROOT, SHELL_LIMIT_S, TIMERS, Ran, answer_at, environment, run_to_end
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import USUAL, World
 
 
 HERE = Path(__file__).resolve().parent
-NET = "10.211.55"
-GATEWAY, FLOATING, CLIENT = f"{NET}.1", f"{NET}.24", f"{NET}.100"
+NET = USUAL.network.rpartition(".")[0]
+GATEWAY, FLOATING, CLIENT = USUAL.gateway, USUAL.floating, USUAL.client
 SWITCH_MAC = "02:00:0a:d3:37:01"
 KEY = "/etc/hashell/cluster.key"
 SHARED_FOLDERS = ("/etc/hashell", "/var/lib/hashell", "/etc/init.d")
@@ -70,12 +72,13 @@ def file_of(
 class Host:
     """A machine: a network namespace, a folder as its disk, and (while it is on) a PID 1."""
 
-    __slots__ = ("_mac", "_network", "_plug", "address", "disk", "name", "namespace", "port")
+    __slots__ = ("_mac", "_network", "_plug", "address", "disk", "host_name", "name", "namespace", "port")
 
     def __init__(self, network: Network, name: str, number: int) -> None:
         self._network = network
         self.name = name
-        self.address = f"{NET}.{44 + number}"
+        self.host_name = name + network.world.domain
+        self.address = network.world.address(network.world.hosts_at + number - 1)
         self.namespace = f"{network.prefix}-{name}"
         self.port = f"port{number}"
         self.disk = network.folder / name
@@ -123,12 +126,7 @@ class Host:
             self._plug.wait(OFF_LIMIT_S)
         (self.disk / "booted").unlink(missing_ok=True)
         self._network.plug(self)
-        ip_lines(
-            self.namespace,
-            f"link set eth0 address {self._mac} up",
-            f"address add {self.address}/24 broadcast + dev eth0",
-            f"route add default via {GATEWAY}",
-        )
+        self.configure_interface()
         with (self.disk / "console").open("ab") as console:
             self._plug = subprocess.Popen(
                 self.first_program(),
@@ -140,6 +138,16 @@ class Host:
             )
         wait_until(lambda: self.pid, BOOT_LIMIT_S, f"{self.name} has booted")
 
+    def configure_interface(self) -> None:
+        """Give the interface of a booting host its address and its route."""
+        world = self._network.world
+        ip_lines(
+            self.namespace,
+            f"link set {world.interface} address {self._mac} up",
+            world.adding(self.address, world.interface),
+            f"route add default via {world.gateway}",
+        )
+
     def first_program(self) -> list[str]:
         """The command line that runs for as long as the host is on."""
         return ["ip", "netns", "exec", self.namespace, *self.pid1()]
@@ -147,7 +155,7 @@ class Host:
     def pid1(self) -> list[str]:
         """The command line that starts the host's PID 1 in namespaces of its own."""
         alone = ["unshare", "--mount", "--uts", "--ipc", "--pid", "--kill-child"]
-        return [*alone, sys.executable, "-IS", str(HERE / "pid1.py"), self.name, str(self.disk)]
+        return [*alone, sys.executable, "-IS", str(HERE / "pid1.py"), self.host_name, str(self.disk)]
 
     @property
     def wire(self) -> tuple[str, str]:
@@ -183,9 +191,10 @@ class Host:
 
     def run(self, *arguments: str, text: str = "", limit_s: float = SHELL_LIMIT_S) -> Ran:
         """Run a program on this host and wait for its end."""
-        words = self.inside(*arguments)
+        words, world = self.inside(*arguments), self._network.world
+        login = {"env": environment(**world.variables()), "umask": world.umask}
         # A session of its own, as after a login. Otherwise a `kill 0` on the host would end the tests.
-        return run_to_end(words, text=text, limit_s=limit_s, env=environment(), start_new_session=True)
+        return run_to_end(words, text=text, limit_s=limit_s, start_new_session=True, **login)
 
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""
@@ -206,13 +215,15 @@ class Host:
             log = Path(f"/proc/{self.pid}/root/var/lib/hashell/log").open("ab")  # noqa: SIM115
         except OSError as failure:
             raise AssertionError(f"{self.name} has just been switched off") from failure
+        world = self._network.world
+        login = {"env": environment(root, **world.variables()), "umask": world.umask}
         with log:
-            starter = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment(root))
+            starter = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, **login)
         assert starter.wait(SHELL_LIMIT_S) == 0
 
     def has(self, address: str) -> bool:
         """Does the host have this address now?"""
-        return f" {address}/" in ip(self.namespace, "-4 -o address show", check=False)
+        return f" {address}/" in ip(self.namespace, "-o address show", check=False)
 
     def pids_of(self, name: str) -> list[int]:
         """The real pids of this host's processes with that name."""
@@ -239,15 +250,16 @@ class Network:
     shared_folders: tuple[str, ...] = SHARED_FOLDERS
     """Folders of the real machine that hosts mount their own ones over."""
 
-    def __init__(self, folder: Path, names: tuple[str, ...] = ("node1", "node2")) -> None:
+    def __init__(self, folder: Path, names: tuple[str, ...] = ("node1", "node2"), world: World = USUAL) -> None:
         self.folder = folder
+        self.world = world
         self.prefix = f"hs{os.getpid()}-{next(_NETWORKS)}"
         self.switch = f"{self.prefix}-switch"
         self.client = f"{self.prefix}-client"
         self.hosts: dict[str, Host] = {}
         for number, name in enumerate(names, start=1):
             self.hosts[name] = self.make_host(name, number)
-        self.power_net, self.power_bridge = NET, "br0"
+        self.power_world, self.power_bridge = world, "br0"
         self._is_cut = False
         self._made: list[Path] = []
 
@@ -293,11 +305,11 @@ class Network:
             self.switch,
             f"link add br0 address {SWITCH_MAC} type bridge forward_delay 0 mcast_snooping 0",
             "link set br0 up",
-            f"address add {GATEWAY}/24 dev br0",
+            self.world.adding(self.world.gateway, "br0"),
             f"link add client type veth peer eth0 netns {self.client}",
             "link set client master br0 up",
         )
-        ip_lines(self.client, "link set eth0 up", f"address add {CLIENT}/24 dev eth0")
+        ip_lines(self.client, "link set eth0 up", self.world.adding(self.world.client, "eth0"))
         for host in self.hosts.values():
             host.format()
 
@@ -320,8 +332,8 @@ class Network:
                 folder.rmdir()
 
     def plug(self, host: Host) -> None:
-        """Create `eth0` for a booting host."""
-        ip(self.switch, f"link add {host.port} type veth peer eth0 netns {host.namespace}")
+        """Create the interface of a booting host."""
+        ip(self.switch, f"link add {host.port} type veth peer {self.world.interface} netns {host.namespace}")
         ip(self.switch, f"link set {host.port} master br0 up")
         self.apply_cut(host)
 
@@ -352,7 +364,7 @@ class Network:
 
     def holders(self) -> list[str]:
         """The hosts that have the floating address now."""
-        return [name for name, host in self.hosts.items() if host.pid and host.has(FLOATING)]
+        return [name for name, host in self.hosts.items() if host.pid and host.has(self.world.floating)]
 
     def logs(self, lines: int = 60) -> str:
         """The end of every daemon's log."""

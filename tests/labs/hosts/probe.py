@@ -60,7 +60,7 @@ class Prober:
         print_list("end", self._answered, self._failed)
 
     def _begin(self, now: float) -> None:
-        sock = socket.socket()
+        sock = socket.socket(socket.AF_INET6 if ":" in self._target[0] else socket.AF_INET)
         sock.setblocking(False)
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET_ON_CLOSE)
         attempt = Attempt(sock, now)

@@ -16,6 +16,7 @@ from tests.labs.hosts.netns import SHARED_FOLDERS, Host, Network, command
 from tests.labs.hosts.systemd import cgroups, entering, in_group, remove_group, systemd_line
 from tests.labs.loopback import environment
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import USUAL
 
 
 UP_LIMIT_S = 240.0
@@ -38,7 +39,7 @@ MANAGER = "[Manager]\nDefaultEnvironment={variables}\nDefaultTimeoutStartSec=10m
 UNSET = ("OCF_ROOT", "CIB_shadow_dir", "SSH_AUTH_SOCK")
 """These variables of the tests name folders that the host does not have."""
 AS_LOGIN = ("env", *(word for name in UNSET for word in ("-u", name)), "HOME=/root")
-WRITE = 'mkdir -p "$(dirname "$1")" && cat >"$1" && chmod "$2" "$1"'
+WRITE = 'umask 022 && mkdir -p "$(dirname "$1")" && cat >"$1" && chmod "$2" "$1"'
 
 
 class Keys:
@@ -85,7 +86,10 @@ class Server(Host):
             self.path(folder).mkdir(parents=True)
         self.own(*SHARED_FOLDERS, "/etc/ssh", "/root/.ssh")
         names = ("PYTHONPATH", "PYTHONSAFEPATH", "PYTHONPYCACHEPREFIX")
-        variables = " ".join(f'"{name}={environment()[name]}"' for name in names)
+        world = self._network.world
+        values = {name: environment()[name] for name in names} | ({} if world == USUAL else world.variables())
+        variables = " ".join(f'"{name}={value}"' for name, value in values.items())
+        self.write(f"{UNITS}/ssh.service.d/umask.conf", f"[Service]\nUMask={world.umask:04o}\n")
         self.write("/etc/ssh/sshd_config", SSHD.format(variables=variables))
         self.write("/etc/default/ssh", "SSHD_OPTS=-r\n")  # sshd forks for a login, and does not start anew.
         self.write("/etc/ssh/ssh_config", "IdentityAgent none\n")
@@ -167,7 +171,7 @@ class Server(Host):
         return in_group(self.group(), *super().first_program())
 
     def pid1(self) -> list[str]:
-        return systemd_line(self.name, self.disk, *self._shared)
+        return systemd_line(self.host_name, self.disk, *self._shared)
 
     def inside(self, *arguments: str) -> list[str]:
         pid = self.pid

@@ -22,6 +22,7 @@ Defaults env_keep += "PYTHONPATH PYTHONSAFEPATH PYTHONPYCACHEPREFIX"
 {USER} ALL=(ALL) NOPASSWD: ALL
 """
 _HAND_OVER = f"""\
+umask 022
 useradd -M -d {HOME} -p '*' -s /bin/bash {USER}
 mkdir -p {HOME} /root/.ssh
 cp -a /root/.ssh {HOME}/ && find /root/.ssh -mindepth 1 -delete

@@ -12,6 +12,7 @@ from pathlib import Path
 from tests.labs.hosts.frames import CLEAR, Way
 from tests.labs.hosts.frameswitch import FrameSwitch
 from tests.labs.hosts.netns import NET, Host, Network, ip
+from tests.labs.worlds import World
 
 
 OUTSIDE = "outside"
@@ -25,7 +26,7 @@ class SwitchedNetwork(Network):
 
     def __init__(self, folder: Path, names: tuple[str, ...], seed: int = 1, links: int = 1) -> None:
         super().__init__(folder, names)
-        self.power_net, self.power_bridge = POWER_NET, POWER_BRIDGE
+        self.power_world, self.power_bridge = World(network=f"{POWER_NET}.0/24"), POWER_BRIDGE
         self.links = tuple(FrameSwitch(seed + number) for number in range(links))
         self._stack = ExitStack()
 

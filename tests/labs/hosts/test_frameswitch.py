@@ -34,7 +34,7 @@ def test_hosts_and_client_reach_each_other_through_the_switch(tmp_path):
         one, other = network.hosts.values()
         for host in (one, other):
             host.boot()
-        for address in (*network.addresses(other), CLIENT, f"{network.power_net}.46"):
+        for address in (*network.addresses(other), CLIENT, network.power_world.address(46)):
             wait_until(lambda a=address: answers(one.namespace, a) == 20, LIMIT_S, f"node1 reaches {address}")
         network.set_way_between(Way(loss=0.3))
         assert 100 < answers(one.namespace, other.address, 400) < 300

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from tests.labs.hosts.netns import Host, Network, ip
+from tests.labs.worlds import USUAL, World
 
 
 SIDES = ("near", "far")
@@ -13,8 +14,8 @@ SIDES = ("near", "far")
 class DividedNetwork(Network):
     """Each side has a bridge. Their links to the client's bridge are isolated ports, which cannot reach each other."""
 
-    def __init__(self, folder: Path, names: tuple[str, ...]) -> None:
-        super().__init__(folder, names)
+    def __init__(self, folder: Path, names: tuple[str, ...], world: World = USUAL) -> None:
+        super().__init__(folder, names, world)
         self._far: tuple[str, ...] = ()
 
     def __exit__(self, *_: object) -> None:

@@ -17,6 +17,7 @@ from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.network import DividedNetwork
 from tests.labs.stacks.pacemaker import Pacemaker
 from tests.labs.stacks.stack import Stack
+from tests.labs.worlds import USUAL, World
 
 
 NEEDS = ("cgroup2", "systemctl", "sshd", "ssh")
@@ -46,10 +47,10 @@ class LabNetwork(DividedNetwork):
 
     shared_folders = ()
 
-    def __init__(self, folder: Path, names: tuple[str, ...], shared: tuple[Path, ...]) -> None:
+    def __init__(self, folder: Path, names: tuple[str, ...], shared: tuple[Path, ...], world: World = USUAL) -> None:
         self._shared = shared
         self.servers: dict[str, Server] = {}
-        super().__init__(folder, names)
+        super().__init__(folder, names, world)
         self.laptop = self.make_host("laptop", LAPTOP_NUMBER)
 
     def make_host(self, name: str, number: int) -> Server:
@@ -127,7 +128,7 @@ class Lab(Stack):
         self.boot(name, with_daemon=False)
 
     def _make_network(self) -> LabNetwork:
-        return LabNetwork(self.folder / "net", self.names, (self.shared, self.folder / "rack"))
+        return LabNetwork(self.folder / "net", self.names, (self.shared, self.folder / "rack"), self.setup.world)
 
     def _format(self, host: Host) -> None:
         super()._format(host)

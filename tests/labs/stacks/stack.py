@@ -19,6 +19,7 @@ from tests.labs.hosts.rack import Rack
 from tests.labs.loopback import Ran
 from tests.labs.stacks.network import DividedNetwork
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import USUAL, World
 
 
 LIMIT_S = 240.0
@@ -36,6 +37,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     """What the hosts have, and how patient the cluster is."""
 
     names: tuple[str, ...] = THREE
+    world: World = USUAL
     deadtime_s: int = 8
     """After this silence a node is lost: `deadtime` of hashelld, `token` of Corosync, `ttl` of a tuned Patroni."""
     restart_grace_s: int = 20
@@ -191,7 +193,7 @@ class Stack(ABC):
         return "\n".join(parts)
 
     def _make_network(self) -> DividedNetwork:
-        return DividedNetwork(self.folder / "net", self.names)
+        return DividedNetwork(self.folder / "net", self.names, self.setup.world)
 
     def _show_logs(self, failure: type[BaseException] | None, *_: object) -> None:
         if failure is not None:
