@@ -12,6 +12,7 @@ from typing import Final, NoReturn
 from hashell.errors import report_of
 from hashell.interrupts import ending_by_signals
 from hashell.views.redaction.streams import complain
+from hashelld.utf8 import use_utf8
 
 
 EXIT_INTERRUPTED: Final = 130
@@ -68,12 +69,11 @@ def _report_thread(ended: threading.ExceptHookArgs) -> None:
 
 
 def run_program(main: Callable[[], int]) -> NoReturn:
-    """Run a program, and end the process with its exit code. Text is UTF-8, also where the locale is ASCII.
+    """Run a program, and end the process with its exit code.
 
     `main` should import what it needs itself: then Ctrl-C shows no traceback during the imports, either.
     """
-    if sys.getfilesystemencoding() == "ascii":
-        os.execv(sys.executable, [sys.executable, "-X", "utf8", *sys.orig_argv[1:]])  # noqa: S606 - this very program
+    use_utf8()
     collect_less_often()
     report_errors_of_threads()
     try:

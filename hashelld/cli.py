@@ -27,6 +27,7 @@ from hashelld.io.systemd import config_exit_code, template_text, unit_text
 from hashelld.io.watchdog import has_nowayout
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import counted
+from hashelld.utf8 import use_utf8
 
 
 _DONE, _FAILED = 0, 1
@@ -38,6 +39,7 @@ _LEVELS: Final = tuple(level.value for level in Level)
 
 def entry() -> None:
     """The entry point of the program."""
+    use_utf8()
     gc.freeze()  # The modules stay until the end, so searches for garbage can skip them.
     sys.exit(main(sys.argv[1:]))
 

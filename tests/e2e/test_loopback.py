@@ -17,6 +17,7 @@ from hashelld.wire.client import CibIs, Committed, Conflict, GetCib, MakeCommit
 from tests.e2e.tick import add_tick, signatures
 from tests.labs.loopback import PATIENT, LoopbackCluster, run_program
 from tests.labs.waiting import stays, wait_until
+from tests.labs.worlds import IPV6, SMALL, WIDE
 
 
 pytestmark = pytest.mark.slow
@@ -32,6 +33,14 @@ def cluster(tmp_path: Path) -> Iterator[LoopbackCluster]:
         yield made
 
 
+@pytest.fixture
+def pair(tmp_path: Path) -> Iterator[LoopbackCluster]:
+    with LoopbackCluster(tmp_path, IPV6.names[:2], "two_node = true") as made:
+        made.start()
+        yield made
+
+
+@pytest.mark.world(SMALL)
 def test_a_commit_on_one_node_takes_effect_on_all(cluster):
     add_tick(cluster, home="node2")
     for name, daemon in cluster.daemons.items():
@@ -39,7 +48,9 @@ def test_a_commit_on_one_node_takes_effect_on_all(cluster):
         wait_until(lambda d=daemon: "prefer-home" in d.shell("configure", "show").out, SETTLE_LIMIT_S, name, 0.1)
 
 
+@pytest.mark.world(WIDE)
 def test_a_failed_start_is_tried_again_when_the_parameter_was_corrected(cluster):
+    """The agent gets the parameter in UTF-8, although the daemon's locale has no such character."""
     configured = "configure\nproperty stonith-enabled=false\nprimitive tick ocf:hashell:Tick params file={}\ncommit\n"
     seer = cluster["node1"]
     seer.shell("-f", "-", text=configured.format(cluster.folder / "missing" / "ticks")).ok()
@@ -49,8 +60,8 @@ def test_a_failed_start_is_tried_again_when_the_parameter_was_corrected(cluster)
         "it failed everywhere",
         0.1,
     )
-    file = cluster.folder / "ticks"
-    seer.shell("resource", "param", "tick", "set", "file", str(file)).ok()
+    file = cluster.folder / "ticks-€"
+    seer.shell("-f", "-", text=f"resource param tick set file {file}\n").ok()
     wait_until(file.exists, SETTLE_LIMIT_S, "tick runs", 0.1)
 
 
@@ -136,13 +147,13 @@ def refusal(left) -> str:
     return ran.err if ran.code == 1 and "quorum" in ran.err else ""
 
 
-def test_terminate_moves_resources_away_and_leaves(cluster):
-    add_tick(cluster, home="node1")
-    assert cluster["node1"].end(signal.SIGTERM) == 0
-    wait_until(
-        lambda: cluster.places("tick", "node2") in (["node2"], ["node3"]), SETTLE_LIMIT_S, "tick away from node1", 0.1
-    )
-    assert cluster.online(cluster["node2"]) == {"node2", "node3"}
+@pytest.mark.world(IPV6)
+def test_terminate_moves_resources_away_and_leaves(pair):
+    leaver, other = pair.daemons
+    add_tick(pair, home=leaver)
+    assert pair[leaver].end(signal.SIGTERM) == 0
+    pair.await_place("tick", other)
+    assert pair.online(pair[other]) == {other}
 
 
 @pytest.mark.parametrize("leaver", ["node1", "the DC"])
@@ -187,6 +198,7 @@ def test_resources_of_a_lost_node_start_elsewhere(cluster):
     )
 
 
+@pytest.mark.world(SMALL)
 def test_the_configuration_survives_a_stop_of_the_cluster(cluster):
     add_tick(cluster, home="node1")
     for daemon in cluster.daemons.values():

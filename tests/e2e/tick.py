@@ -17,7 +17,7 @@ primitive tick ocf:hashell:Tick params file={file} op monitor interval=1s timeou
 location prefer-home tick 100: {home}
 commit
 """
-    cluster["node1"].shell("-f", "-", text=script).ok()
+    cluster[home].shell("-f", "-", text=script).ok()
     cluster.await_place("tick", home)
     return file
 

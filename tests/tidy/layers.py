@@ -40,7 +40,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("agents", "policy"),
         ("wire",),
         ("cib",),
-        ("model", "linux_only"),
+        ("model", "linux_only", "utf8"),
     ),
     "hashelld.core": (
         ("node",),
@@ -79,6 +79,7 @@ LIBRARY = (
     "hashelld.io.plans.effort",
     "hashelld.io.stored.copies",
     "hashelld.linux_only",
+    "hashelld.utf8",
 )
 """The parts of the daemon that the shell may use."""
 

@@ -17,6 +17,7 @@ from hashell.errors import Usage
 from hashell.main import main
 from hashelld.model.resource import value_of
 from hashelld.wire.client import GetCib
+from tests.labs.worlds import SMALL, WIDE
 
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -221,13 +222,24 @@ def test_what_configure_reads_is_committed_at_its_end(tmp_path):
     assert "n3" not in path.read_text()
 
 
-def test_text_is_utf8_where_the_locale_knows_only_ascii(tmp_path):
-    ascii_only = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0", "PATH": os.environ["PATH"]}
+@pytest.mark.world(WIDE)
+@pytest.mark.parametrize("locale", ["C", WIDE.locale])
+def test_text_is_utf8_whatever_the_locale_says(tmp_path, locale):
+    other = os.environ | {"LC_ALL": locale, "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
     path = tmp_path / "x.crm"
-    words = ("--cib", str(path), "configure", "node", "n1", "description=Büro")
-    assert in_a_process(*words, env=ascii_only).stderr == ""
-    shown = in_a_process("--cib", str(path), "configure", "show", env=ascii_only, encoding="utf-8")
-    assert shown.stdout == path.read_text(encoding="utf-8") == "node n1 description=Büro\n"
+    words = ("--cib", str(path), "configure", "node", "n1", "description=Büro€")
+    assert in_a_process(*words, env=other).stderr == ""
+    shown = in_a_process("--cib", str(path), "configure", "show", env=other, encoding="utf-8")
+    assert shown.stdout == path.read_text(encoding="utf-8") == 'node n1 description="Büro€"\n'
+
+
+@pytest.mark.world(SMALL)
+def test_a_byte_that_is_not_utf8_is_printed_in_any_language(tmp_path):
+    """Python refuses that in every locale but C and C.UTF-8."""
+    path = tmp_path / os.fsdecode(b"gr\xfcn.crm")
+    path.write_text("node n1\nproperty stonith-enabled=false\n")
+    shown = in_a_process("--cib", str(path), "simulate", errors="surrogateescape")
+    assert (shown.returncode, path.name in shown.stdout) == (0, True), shown.stderr
 
 
 def test_a_closed_pipe_is_not_an_error(tmp_path):
