@@ -300,6 +300,16 @@ def prepare_log(path: FilePath) -> None:
         os.fchmod(descriptor, PRIVATE)
 
 
+@contextmanager
+def usual_umask() -> Iterator[None]:
+    """For files of the machine that other users need, such as hashelld.toml: the user's umask must not hide them."""
+    before = os.umask(0o022)
+    try:
+        yield
+    finally:
+        os.umask(before)
+
+
 def make_folder(path: FilePath, mode: int = 0o777) -> None:
     """Create a folder and those above it if they are missing, or raise `NotWritten`."""
     with _reported(path):

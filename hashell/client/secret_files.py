@@ -8,7 +8,7 @@ import stat
 from typing import Final
 
 from hashell.client.agent_folders import CONFIG, agent_folder
-from hashell.files import NotWritten, install_file, make_folder
+from hashell.files import NotWritten, install_file, make_folder, usual_umask
 from hashelld.model.secret import SECRET_BYTES_MAX, SECRETS_DIR, SecretRefused, flaw, path_of, secret_in, value_in
 
 
@@ -39,7 +39,8 @@ def keep_secret(name: str, value: str, directory: str | None = None) -> tuple[st
     try:
         path = path_of(folder, name)
         value_in(value.encode())
-        make_folder(folder, 0o700)
+        with usual_umask():
+            make_folder(folder, 0o700)
         install_file(path, f"{value}\n")
     except (SecretRefused, NotWritten) as refusal:
         return "", str(refusal)

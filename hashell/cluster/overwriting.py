@@ -22,7 +22,7 @@ from hashell.client.demo_folder import demo_of
 from hashell.cluster import config_files
 from hashell.cluster.config_files import DEFAULT_DIR
 from hashell.errors import Refused
-from hashell.files import make_folder, publish_file, read_bytes, replace_file
+from hashell.files import make_folder, publish_file, read_bytes, replace_file, usual_umask
 from hashell.session.session import Session
 from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.wording import listed
@@ -46,7 +46,8 @@ def write_node_files(
             "(To set up another machine for this cluster, use cluster replace NODE.) Replace them?"
         )
     notes = tuple(note for path in replaced for note in _keep(session, Path(path)))
-    config_files.write_all(files, replaces=True)
+    with usual_umask():
+        config_files.write_all(files, replaces=True)
     return notes
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from hashell.errors import Refused
-from hashell.files import install_file, make_folder
+from hashell.files import install_file, make_folder, usual_umask
 from hashelld.agents.shims.scripts import MARK
 from hashelld.config.reading import content_of
 
@@ -44,7 +44,8 @@ def place_of(path: Path, script: str) -> Place:
 
 def write(folder: Path, scripts: Mapping[str, str]) -> None:
     """Write the scripts; whoever calls one at the same time gets the old or the new one."""
-    make_folder(folder)
+    with usual_umask():
+        make_folder(folder)
     for name, script in scripts.items():
         install_file(folder / name, script, mode=_MODE)
 

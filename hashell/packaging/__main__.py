@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 from pathlib import Path
 
@@ -16,6 +17,7 @@ def main(argv: list[str]) -> int:
     """Build the package and print its path."""
     parser = argparse.ArgumentParser(prog="python3 -m hashell.packaging", description="Build the Debian package.")
     parser.add_argument("--out", type=Path, default=SOURCE / "dist", metavar="FOLDER", help="default: %(default)s")
+    os.umask(0o022)  # The files keep their modes when they are installed.
     try:
         package = build(SOURCE, parser.parse_args(argv).out)
     except BuildFailed as failure:

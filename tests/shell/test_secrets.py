@@ -13,6 +13,7 @@ from hashell.errors import Refused
 from hashell.outcomes import Listing, Message, Table
 from hashell.session.options import Options
 from hashelld.model.secret import Parameters, SecretRefused, told
+from tests.labs.worlds import SMALL
 from tests.shell.cluster.frames import values_in
 from tests.shell.memory import WEB, Shell
 
@@ -164,12 +165,13 @@ def test_stash_asks_first() -> None:
     assert shell.programs.kept == {}
 
 
+@pytest.mark.world(SMALL)
 def test_only_the_owner_can_read_a_secret(tmp_path: Path) -> None:
     folder = tmp_path / "made" / "secrets"
     assert keep_secret("bmc", "s3cret", str(folder)) == (str(folder / "bmc"), "")
     assert keep_secret("bmc", "s3cret2", str(folder))[1] == ""
     assert read_secret("bmc", str(folder)) == "s3cret2"
-    assert (folder / "bmc").stat().st_mode & 0o777 == 0o600
+    assert [path.stat().st_mode & 0o777 for path in (folder.parent, folder, folder / "bmc")] == [0o755, 0o700, 0o600]
     assert [one.name for one in folder.iterdir()] == ["bmc"]
     assert "is not valid" in keep_secret("../bmc", "x", str(folder))[1]
     assert "one line" in keep_secret("two", "a\nb", str(folder))[1]

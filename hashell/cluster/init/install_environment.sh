@@ -7,4 +7,5 @@ eval "set -- $programs"
 for program; do
     command -v "$program" >/dev/null || fail "$program is missing, so the virtual environment cannot be copied there"
 done
+umask 022 # For the folders above it, which the archive does not have.
 attached | tar -C / -x

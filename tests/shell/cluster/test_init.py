@@ -13,6 +13,7 @@ from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.config.file import load
 from hashelld.io import keys
+from tests.labs.worlds import SMALL
 from tests.shell.memory import Shell
 
 
@@ -25,9 +26,12 @@ def said(shell: Shell, line: str) -> Message:
     return outcome
 
 
+@pytest.mark.world(SMALL)
 def test_init_writes_a_configuration_that_the_daemon_reads(tmp_path: Path) -> None:
-    said(Shell(), f"cluster init {THREE} --name 'my \"web\"' --own node2 --dir {tmp_path} --port 6000")
-    config = load(str(tmp_path / "hashelld.toml"))
+    """The shells of other users read it, too."""
+    folder = tmp_path / "new"
+    said(Shell(), f"cluster init {THREE} --name 'my \"web\"' --own node2 --dir {folder} --port 6000")
+    config = load(str(folder / "hashelld.toml"))
     assert (config.node, config.cluster_name) == ("node2", 'my "web"')
     assert [(n.name, n.addresses, n.port) for n in config.nodes] == [
         ("node1", ("127.0.0.1",), 6000),
@@ -36,7 +40,10 @@ def test_init_writes_a_configuration_that_the_daemon_reads(tmp_path: Path) -> No
     ]
     assert not config.founding.two_node
     assert len(keys.load(config.keys)) == 1
-    assert (tmp_path / "cluster.key").stat().st_mode & 0o777 == 0o600
+    modes = [(folder / name).stat().st_mode & 0o777 for name in ("", "hashelld.toml", "cluster.key")]
+    assert modes == [0o755, 0o644, 0o600]
+    (tmp_path / "own").touch()
+    assert (tmp_path / "own").stat().st_mode & 0o777 == 0o600, "the umask holds again"
 
 
 def test_a_new_cluster_gets_a_deadtime_of_three_seconds_and_is_told_what_that_means(tmp_path: Path) -> None:

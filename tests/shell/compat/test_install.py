@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 from pathlib import Path
 
@@ -11,12 +10,14 @@ import pytest
 from hashell.compat.install import path_advice
 from hashell.compat.programs import PROGRAMS
 from hashelld.agents.shims.scripts import MARK
+from tests.labs.worlds import SMALL
 from tests.shell.conftest import Run
 
 
 NAMES = [one.name for one in PROGRAMS]
 
 
+@pytest.mark.world(SMALL)
 def test_install_writes_all_programs_once(run: Run, tmp_path: Path):
     folder = tmp_path / "new" / "bin"
     code, out, _ = run("tools", "install", str(folder))
@@ -24,7 +25,7 @@ def test_install_writes_all_programs_once(run: Run, tmp_path: Path):
     assert f"Wrote {len(NAMES)} programs into {folder}" in out
     assert f'export PATH="{folder}:$PATH"' in out
     assert sorted(path.name for path in folder.iterdir()) == sorted(NAMES)
-    assert all(os.access(folder / name, os.X_OK) for name in NAMES)
+    assert {path.stat().st_mode & 0o777 for path in (folder.parent, folder, *folder.iterdir())} == {0o755}
     assert f"up to date: {len(NAMES)} programs" in run("tools", "install", str(folder))[1]
 
 
