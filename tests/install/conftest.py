@@ -11,6 +11,7 @@ from tests.install.debian import Debian
 from tests.install.guide import BLOCKS, script
 from tests.install.web import PACKAGES
 from tests.labs.loopback import ROOT
+from tests.labs.worlds import SMALL
 
 
 BUILD = """
@@ -58,11 +59,11 @@ def debian13(memory: Path) -> Debian:
 
 @pytest.fixture(scope="session")
 def builder13(memory: Path, debian13: Debian) -> Debian:
-    """A copy in which the first block of the guide has built the package."""
+    """A copy in which the first block of the guide has built the package, with a strict umask."""
     made = debian13.copy(memory / "builder13")
     give_source(made)
     made.install("python3-pip python3-venv")
-    made.run(f"cd /src\n{script(BLOCKS[0], {})}").ok()
+    made.run(f"cd /src\numask {SMALL.umask:o}\n{script(BLOCKS[0], {})}").ok()
     return made
 
 
@@ -78,7 +79,7 @@ def bare13(memory: Path, debian13: Debian, package: Path) -> Debian:
     """Like `bare`, for the guide on Debian 13."""
     made = debian13.copy(memory / "bare13")
     made.give(package, f"/root/{package.name}")
-    made.install("ipmitool")
+    made.install("ipmitool locales tzdata")
     made.run(f"apt-get install -q -y --download-only /root/{package.name} {GUIDE_PACKAGES} needrestart sudo").ok()
     return made
 
