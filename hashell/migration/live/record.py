@@ -9,6 +9,7 @@ import msgspec
 
 from hashell.cluster.config_files import Member, write_all
 from hashell.errors import Refused
+from hashell.files import usual_umask
 from hashelld.config.reading import content_of
 from hashelld.wire.undecodable import UNDECODABLE
 
@@ -51,7 +52,8 @@ def load(path: Path, kind: type[R]) -> R | None:
 
 def save(record: msgspec.Struct, path: Path = FILE) -> None:
     """Write it; only root can read it, because it contains the configuration with its passwords."""
-    write_all({path: (msgspec.json.encode(record), 0o600)}, replaces=True)
+    with usual_umask():  # It may be the first file in the folder of hashelld.toml.
+        write_all({path: (msgspec.json.encode(record), 0o600)}, replaces=True)
 
 
 def forget(path: Path = FILE) -> None:

@@ -20,6 +20,7 @@ from hashell.migration.live.targets import bound_resources, lasting_toml
 from hashell.migration.membership import Membership, Peer, toml_of
 from hashell.views.as_json import to_json
 from hashelld.cib.lang.lower import read_cib
+from tests.labs.worlds import SMALL
 from tests.shell.memory import Shell
 
 
@@ -149,11 +150,13 @@ def test_what_needs_the_old_software_cannot_move():
     assert [text.partition(" ")[0] for text in bound_resources(cib)] == ["dlm:"]
 
 
+@pytest.mark.world(SMALL)
 def test_the_record_is_for_root_alone(tmp_path: Path):
-    path = tmp_path / "move.json"
+    """Its folder is not: that gets hashelld.toml, too."""
+    path = tmp_path / "hashell" / "move.json"
     assert records.load(path, MoveRecord) is None
     records.save(record(original="<cib/>"), path)
-    assert path.stat().st_mode & 0o777 == 0o600
+    assert [one.stat().st_mode & 0o777 for one in (path.parent, path)] == [0o755, 0o600]
     assert records.load(path, MoveRecord) == record(original="<cib/>")
     records.forget(path)
     path.write_text("{")
