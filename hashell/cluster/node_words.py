@@ -14,6 +14,8 @@ def name_and_addresses(word: str, *, needs_address: bool = True) -> tuple[str, t
         raise Usage(f"'{word}' is not {'' if needs_address else 'NAME or '}NAME=ADDRESS[,ADDRESS…]")
     addresses = tuple(given.split(",")) if given else ()
     for address in addresses:
+        if address.startswith("[") and is_address(bare := address.strip("[]")):
+            raise Usage(f"'{address}' is not an IP address: write {bare}, without brackets")
         if not is_address(address):
             raise Usage(f"'{address}' is not an IP address: with host names the cluster would depend on DNS")
     return name, addresses

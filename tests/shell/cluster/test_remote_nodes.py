@@ -131,6 +131,7 @@ def test_with_a_folder_only_that_file_is_changed(folder: Path):
         ("far=10.0.0.2", "listed twice"),
         ("far=10.0.0.9 FAR=10.0.0.8", "named twice"),
         ("far=somewhere", "'somewhere' is not an IP address"),
+        ("far=[fd00::9]", "write fd00::9, without brackets"),
         ("far=", "is not NAME or NAME=ADDRESS"),
         (" ".join(f"r{at}=10.0.1.{at}" for at in range(1, 32)), "32"),
     ],
