@@ -144,11 +144,13 @@ class Lan(Network):
 
 
 def addresses_of(lan: Lan, bmcs: Bmcs) -> dict[str, str]:
-    """The address in the test for each one in the guide."""
+    """The name or address in the test for each one in the guide."""
     controllers = [bmc.address for (bmc,) in bmcs.of.values()]
     written = ("10.0.0.1", "10.0.0.2", "10.0.0.100", "10.0.0.201", "10.0.0.202")
     nodes = [host.address for host in lan.hosts.values()]
-    return dict(zip(written, (*nodes, lan.world.floating, *controllers), strict=True))
+    names = dict(zip(("node1", "node2"), lan.hosts, strict=True))
+    in_url = {"//10.0.0.100": f"//[{lan.world.floating}]"} if lan.world.is_ipv6 else {}
+    return names | in_url | dict(zip(written, (*nodes, lan.world.floating, *controllers), strict=True))
 
 
 def set_world_up(host: Host, world: World) -> None:

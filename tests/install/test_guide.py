@@ -24,6 +24,8 @@ from tests.labs.worlds import IPV6, SMALL, World
 FAILOVER_LIMIT_S = 60.0
 RETURN_LIMIT_S = 120.0
 PUT_BACK_LIMIT_S = 5.0
+HIDDEN = "find $(dpkg -L hashell) /etc/hashell /etc/hashell/hashelld.toml -maxdepth 0 ! -perm -o+r"
+"""Lists the files that other users need, and cannot read."""
 
 
 def log_of(host: Host) -> str:
@@ -82,10 +84,7 @@ def test_the_guide(lan: Lan, memory: Path, user: str) -> None:
             sudo_user.hand_over(host)
         first.run("sh", "-ec", f"cp /root/hashell*.deb {sudo_user.HOME}").ok()
     with Bmcs(lan, memory / f"power-{user}") as bmcs:
-        addresses = {"node1": first.name, "node2": second.name}
-        if lan.world.is_ipv6:
-            addresses["//10.0.0.100"] = f"//[{lan.world.floating}]"
-        addresses |= addresses_of(lan, bmcs)
+        addresses = addresses_of(lan, bmcs)
         assert f"user={USER} password={PASSWORD}" in GUIDE
         _build, *blocks, failover = BLOCKS  # The package was built by the first block.
         for block in blocks:
@@ -95,13 +94,11 @@ def test_the_guide(lan: Lan, memory: Path, user: str) -> None:
                 assert answer in (first.host_name, second.host_name)
             else:
                 typed(block).ok()
-        for host in lan.hosts.values():
-            hidden = "find $(dpkg -L hashell) /etc/hashell /etc/hashell/hashelld.toml -maxdepth 0 ! -perm -o+r -print"
-            assert host.run("sh", "-c", hidden).out == ""
         if lan.world.has_networkd:
             reconfigure_interface(lan)
         for host in lan.hosts.values():
             assert "lost" not in log_of(host)
+            assert host.run("sh", "-c", HIDDEN).ok().out == ""
         is_over = threading.Event()
         reviver = threading.Thread(target=revive, args=(lan, bmcs, is_over))
         reviver.start()
