@@ -19,6 +19,7 @@ from tests.labs.hosts.fenced import FENCING_LIMIT_S, SERVICE, THREE, Fenced
 from tests.labs.hosts.netns import Network
 from tests.labs.loopback import PATIENT, TIMERS, Ran
 from tests.labs.waiting import stays, wait_until
+from tests.labs.worlds import USUAL, WIDE, World
 
 
 pytestmark = [
@@ -36,8 +37,9 @@ def running(
     supplies: int = 1,
     quorum: str = "",
     timers: Mapping[str, str] = TIMERS,
+    world: World = USUAL,
 ) -> Iterator[Fenced]:
-    with Network(folder / "net", names) as network, Bmcs(network, folder / "power", supplies) as bmcs:
+    with Network(folder / "net", names, world) as network, Bmcs(network, folder / "power", supplies) as bmcs:
         made = Fenced(network, bmcs)
         made.found(quorum, timers)
         yield made
@@ -46,9 +48,9 @@ def running(
 @pytest.mark.gate
 def test_a_frozen_daemon_is_fenced_and_its_service_taken_over(tmp_path):
     """The host keeps running the service, and only its controller can stop that. After a reboot it joins again."""
-    with running(tmp_path, THREE) as cluster:
+    with running(tmp_path, THREE, world=WIDE) as cluster:
         network = cluster.network
-        cluster.start(SERVICE + cluster.bmcs.devices(power_wait="0") + "property stonith-action=reboot\n")
+        cluster.start(WIDE.moved(SERVICE) + cluster.bmcs.devices(power_wait="0") + "property stonith-action=reboot\n")
         with Probe(network) as probe, Watch(network) as watch:
             cluster.await_answer(probe, "node1")
             at = time.monotonic()

@@ -11,9 +11,10 @@ import pytest
 from tests.e2e.tick import add_tick, signatures
 from tests.labs.loopback import Daemon, LoopbackCluster, end_agents
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import SMALL
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.world(SMALL)]
 
 LIMIT_S = 60.0
 COMMANDS = ("failures", "outages", "fencings", "splits")

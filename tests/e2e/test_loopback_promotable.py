@@ -13,9 +13,10 @@ import pytest
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from tests.labs.loopback import PATIENT, LoopbackCluster
 from tests.labs.waiting import stays, wait_until
+from tests.labs.worlds import WIDE
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.world(WIDE)]
 
 NODES = ("node1", "node2", "node3")
 SETTLE_LIMIT_S = 30.0

@@ -11,9 +11,10 @@ import pytest
 
 from tests.labs.loopback import Daemon, LoopbackCluster, Ran
 from tests.labs.waiting import stays, wait_until
+from tests.labs.worlds import IPV6
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.world(IPV6)]
 
 LIMIT_S = 30.0
 STEP_S = 0.2

@@ -11,9 +11,10 @@ import pytest
 
 from tests.labs.loopback import LoopbackCluster
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import IPV6
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.world(IPV6)]
 LIMIT_S = 120.0
 SLOW = {"warntime": "2s", "deadtime": "4s", "initdead": "60s", "restart_grace": "4s"}
 AGENTS = """#!/bin/sh

@@ -18,10 +18,11 @@ from hashell.web.pages.health import health_page
 from hashell.web.pages.overview import overview
 from tests.labs.loopback import START_LIMIT_S, Daemon, LoopbackCluster, environment
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import WIDE
 from tests.web.pages.scene import ADMIN
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("fence_dummy")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("fence_dummy"), pytest.mark.world(WIDE)]
 TIMERS = {"warntime": "6s", "deadtime": "9s", "initdead": "60s", "restart_grace": "30s"}
 MEMBERS = ("shop-ip", "shop-unit", "disk", "db")
 SERVICES = """

@@ -10,5 +10,5 @@ All but the first need root.
 - `tests/labs/stacks/servers.py`: The same on hosts that run systemd and sshd, and can reboot or get a new disk. A
   laptop logs in to them.
 
-Tests wait for a condition with `tests/labs/waiting.py`.
+Tests wait for a condition with `tests/labs/waiting.py`. `tests/labs/worlds.py` has other networks, names and locales.
 """

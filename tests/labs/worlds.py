@@ -65,6 +65,11 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
         """The words for `ip` that add an address of this network, which can be used at once."""
         return f"address add {address}/{self.prefix} dev {device} {'nodad' if self.is_ipv6 else 'broadcast +'}"
 
+    def moved(self, configuration: str) -> str:
+        """A configuration for the usual world, with the floating address of this one."""
+        usual = f"ip={USUAL.floating} cidr_netmask={USUAL.prefix}"
+        return configuration.replace(usual, f"ip={self.floating} cidr_netmask={self.prefix}")
+
     def variables(self) -> dict[str, str]:
         """What gives a program the language and the time zone."""
         if self.locale == BUILT_IN_LOCALE:

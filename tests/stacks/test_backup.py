@@ -15,6 +15,7 @@ from tests.labs.loopback import Ran
 from tests.labs.stacks.servers import HashelldLab
 from tests.labs.stacks.stack import LIMIT_S, Setup
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import SMALL
 from tests.shell.cluster.backups import toml_of, with_configuration, with_file, with_votes
 
 
@@ -37,7 +38,7 @@ FILES = (
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[HashelldLab]:
     """A cluster in the middle of a change of its key, whose votes are not those of its files."""
-    with HashelldLab(tmp_path_factory.mktemp("backup"), Setup(deadtime_s=20)) as made:
+    with HashelldLab(tmp_path_factory.mktemp("backup"), Setup(world=SMALL, deadtime_s=20)) as made:
         for name in made.names:
             files = f"echo of {name} >secrets/token; echo tls >web.key; chown nobody web.key; echo {'A' * 42}E= >>{KEY}"
             sh(made, name, f"umask 077; cd /etc/hashell; mkdir -p secrets; {files}")

@@ -12,6 +12,7 @@ from tests.labs.hosts.bmc import PASSWORD, Bmcs
 from tests.labs.stacks.servers import HashelldLab, Lab, PacemakerLab
 from tests.labs.stacks.stack import LIMIT_S, Setup
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import IPV6, USUAL, World
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*PacemakerLab.needs, "ipmi_sim", "ipmitool", "fence_ipmilan")]
@@ -43,9 +44,9 @@ def problems(told: dict) -> list[str]:
     return [one["text"] for one in told["findings"] if one["state"] == "critical"]
 
 
-@pytest.mark.parametrize("kind", [HashelldLab, PacemakerLab])
-def test_every_node_asks_every_device(kind: type[Lab], tmp_path: Path) -> None:
-    with kind(tmp_path, Setup(deadtime_s=20)) as lab, Bmcs(lab.network, tmp_path / "bmc") as bmcs:
+@pytest.mark.parametrize(("kind", "world"), [(HashelldLab, IPV6), (PacemakerLab, USUAL)], ids=["hashelld", "pacemaker"])
+def test_every_node_asks_every_device(kind: type[Lab], world: World, tmp_path: Path) -> None:
+    with kind(tmp_path, Setup(world=world, deadtime_s=20)) as lab, Bmcs(lab.network, tmp_path / "bmc") as bmcs:
         reference, file = SECRETS[kind]
         for path in {file.format(node=node) for node in lab.names}:
             for name in lab.names:

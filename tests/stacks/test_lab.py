@@ -10,6 +10,7 @@ from tests.labs.hosts.client import Probe
 from tests.labs.stacks.servers import WEB, HashelldLab
 from tests.labs.stacks.stack import LIMIT_S, Setup
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import WIDE
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, "nginx", "heartbeat:IPaddr2")]
@@ -17,8 +18,11 @@ BOOT_ID = "/proc/sys/kernel/random/boot_id"
 
 
 def test_a_host_reboots_in_order_and_can_be_wiped(tmp_path: Path) -> None:
-    with HashelldLab(tmp_path, Setup(deadtime_s=20)) as lab, Probe(lab.network, 0.05) as client:
-        lab.configure(WEB)
+    with (
+        HashelldLab(tmp_path, Setup(names=WIDE.names, world=WIDE, deadtime_s=20)) as lab,
+        Probe(lab.network, 0.05) as client,
+    ):
+        lab.configure(WIDE.moved(WEB))
         name = wait_until(lambda: client.node, LIMIT_S, "the client gets an answer")
         host = lab[name]
         assert "httpd" in lab.laptop.run("ssh", name, "hashell", "status").ok().out

@@ -10,6 +10,7 @@ import pytest
 
 from tests.labs.loopback import LoopbackCluster
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import SMALL
 
 
 SAMPLE = "/usr/share/pacemaker/alerts/alert_file.sh.sample"
@@ -24,6 +25,7 @@ commit
 
 
 @pytest.mark.slow
+@pytest.mark.world(SMALL)
 @pytest.mark.needs("/usr/share/pacemaker/alerts/alert_file.sh.sample")
 def test_alert_agents_tell_of_operations_attributes_and_lost_nodes(tmp_path: Path):
     with tempfile.TemporaryDirectory() as shared, LoopbackCluster(tmp_path) as cluster:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 import sys
 import sysconfig
 import tomllib
@@ -55,9 +56,9 @@ class Walk:
             lab[name].write("/root/.ssh/config", settings)
 
     def install(self, *names: str) -> None:
-        """Give these hosts the virtual environment."""
+        """Give these hosts the virtual environment, for all users."""
         for name in names:
-            self.lab.run(name, sys.executable, "-m", "venv", "--without-pip", ENVIRONMENT).ok()
+            self.sh(name, f"umask 022; {shlex.quote(sys.executable)} -m venv --without-pip {ENVIRONMENT}")
             libraries = sysconfig.get_path("purelib", "venv", {"base": ENVIRONMENT})
             self.lab[name].write(f"{libraries}/tree.pth", f"{ROOT}\n{sysconfig.get_path('purelib')}\n")
             for program, (module, function) in _entry_points().items():
@@ -138,7 +139,7 @@ def _client_settings(host: Host, jump_host: Host) -> str:
     settings = {
         Kind.TERMINAL: "RequestTTY force",
         Kind.REMOTE_COMMAND: "RemoteCommand tmux new -A",
-        Kind.JUMP: f"ProxyJump root@{jump_host.address}",
+        Kind.JUMP: f"ProxyJump root@[{jump_host.address}]",
     }
     lines = "".join(f"    {line}\n" for kind, line in settings.items() if kind in LOGINS[host.name])
     return f"Host {host.name} {host.address}\n{lines}"

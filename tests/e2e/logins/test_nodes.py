@@ -12,10 +12,10 @@ import pytest
 from hashell.cluster.backup.contents import read_backup
 from tests.e2e.logins.lab import APP, ENVIRONMENT, HASHELL, NAMES, NEEDS, OTHERS, USER, Walk
 from tests.e2e.logins.table import OF_NODES
-from tests.labs.hosts.netns import NET
 from tests.labs.hosts.rack import DEVICE
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import IPV6
 from tests.stacks.sbd import lab as sbd
 
 
@@ -43,7 +43,9 @@ primitive {id} ocf:heartbeat:Dummy meta target-role=Stopped
 def walk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Walk]:
     folder = tmp_path_factory.mktemp("logins")
     with sbd.loop_devices(folder, 1) as (device,):
-        setup = Setup(at_boot=sbd.making(DISK, device), prepare=lambda host: host.write(sbd.FILE, sbd.OWN_LINES))
+        setup = Setup(
+            world=IPV6, at_boot=sbd.making(DISK, device), prepare=lambda host: host.write(sbd.FILE, sbd.OWN_LINES)
+        )
         with sbd.NewMachines(folder, setup) as lab:
             made = Walk(lab, OF_NODES)
             made.install("node1")
@@ -67,13 +69,13 @@ def test_the_logins_get_in_the_way_of_a_plain_ssh(walk: Walk) -> None:
 def test_init_installs_the_environment_and_keeps_the_last_line_of_the_hosts_file(walk: Walk) -> None:
     lab = walk.lab
     for name in OTHERS:
-        lab[name].write("/etc/hosts", f"127.0.0.1 localhost\n{NET}.9 storage")
+        lab[name].write("/etc/hosts", f"127.0.0.1 localhost\n{IPV6.address(9)} storage")
     told = walk.attempt("cluster", "init", *walk.members(*NAMES), "--ssh", "--timers", "vm").ok()
     assert "clock differs" not in told.out + told.err
     lab.await_idle(*NAMES)
     assert (
         walk.on_others("getent hosts storage node1 | tr -s ' '")
-        == [f"{NET}.9 storage\n{lab['node1'].address} node1"] * 2
+        == [f"{IPV6.address(9)} storage\n{lab['node1'].address} node1"] * 2
     )
     assert (
         walk.on_others(f"stat -c %u:%a {KEY} {HASHELL}; ls /usr/local/bin | grep -c hashell || true")

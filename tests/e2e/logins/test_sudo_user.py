@@ -12,8 +12,9 @@ from tests.labs.hosts import sudo_user
 from tests.labs.hosts.sudo_user import HOME, as_user, ask_for_password, hand_over
 from tests.labs.loopback import Ran
 from tests.labs.stacks.hashelld import FENCING
-from tests.labs.stacks.stack import LIMIT_S
+from tests.labs.stacks.stack import LIMIT_S, Setup
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import SMALL
 from tests.stacks.sbd.lab import NewMachines, await_app, sh, started
 
 
@@ -25,7 +26,7 @@ WHO = "cluster run 'id -un'"
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[NewMachines]:
     """No machine knows the name of another, and the user knows host keys only by address."""
-    with NewMachines(tmp_path_factory.mktemp("sudo")) as made:
+    with NewMachines(tmp_path_factory.mktemp("sudo"), Setup(world=SMALL)) as made:
         for name in made.names:
             hand_over(made[name])
             forget_names(made, name)

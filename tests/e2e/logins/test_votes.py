@@ -10,8 +10,9 @@ import pytest
 from tests.e2e.logins.lab import APP, NAMES, NEEDS, Walk
 from tests.e2e.logins.table import OF_VOTES
 from tests.labs.stacks.hashelld import FENCING
-from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
 from tests.labs.waiting import wait_until
+from tests.labs.worlds import WIDE
 from tests.stacks.sbd.lab import NewMachines
 
 
@@ -22,7 +23,7 @@ DAEMONS = "systemctl list-units --plain --no-legend --state=running 'hashelld*' 
 
 @pytest.fixture(scope="module")
 def walk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Walk]:
-    with NewMachines(tmp_path_factory.mktemp("logins")) as lab:
+    with NewMachines(tmp_path_factory.mktemp("logins"), Setup(world=WIDE)) as lab:
         made = Walk(lab, OF_VOTES)
         made.install(*NAMES)
         yield made

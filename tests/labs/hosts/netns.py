@@ -192,7 +192,7 @@ class Host:
     def run(self, *arguments: str, text: str = "", limit_s: float = SHELL_LIMIT_S) -> Ran:
         """Run a program on this host and wait for its end."""
         words, world = self.inside(*arguments), self._network.world
-        login = {"env": environment(**world.variables()), "umask": world.umask}
+        login = {"env": environment(**world.variables()), "umask": world.umask, "errors": "backslashreplace"}
         # A session of its own, as after a login. Otherwise a `kill 0` on the host would end the tests.
         return run_to_end(words, text=text, limit_s=limit_s, start_new_session=True, **login)
 
