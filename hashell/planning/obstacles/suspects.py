@@ -237,10 +237,10 @@ def _nodes(state: State, goal: Goal) -> Iterator[Suspect]:
             yield Suspect(Obstacle("offline", name, f"{name} is offline", command), _started(name))
         if is_needed and node.is_standby:
             obstacle = Obstacle("standby", name, f"{name} is in standby", f"node online {name}")
-            yield Suspect(obstacle, _without_attribute(name, "standby"))
+            yield Suspect(obstacle, without_attribute(name, "standby"))
         if node.is_maintenance and goal.want is not Want.UNMANAGED:
             obstacle = Obstacle("maintenance", name, f"{name} is in maintenance", f"node ready {name}")
-            yield Suspect(obstacle, _without_attribute(name, "maintenance"))
+            yield Suspect(obstacle, without_attribute(name, "maintenance"))
 
 
 def _tickets(view: ClusterView) -> Iterator[Suspect]:
@@ -290,7 +290,9 @@ def _without(*constraints: Location | Colocation) -> Event:
     return _edited(lambda _cib: [Delete(one.id) for one in constraints])
 
 
-def _without_attribute(node: NodeId, name: str) -> Event:
+def without_attribute(node: NodeId, name: str) -> Event:
+    """Delete an attribute of a node, both the permanent and the transient one."""
+
     def edits(cib: Cib) -> list[Put]:
         found = cib.node(node)
         return [] if found is None else [Put(replace(found, attributes=with_value(found.attributes, name, None)))]

@@ -383,7 +383,7 @@ def _awaited_standbys(facts: Facts, primitive: str) -> list[NodeId]:
     resting = [NodeId(node) for node, state in facts.states.items() if state == "standby"]
     if not resting or facts.status.is_restricted:
         return []
-    from hashell.planning.successors import is_promoted_with
+    from hashell.planning.obstacles.successors import is_promoted_with
 
     return resting if is_promoted_with(facts.view, primitive, resting) else []
 
