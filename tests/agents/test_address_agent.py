@@ -307,6 +307,12 @@ def test_a_stop_finds_its_address_on_a_renamed_interface(cable: Cable):
     assert cable.places("10.9.0.9") == []
 
 
+def test_a_probe_records_the_place_although_a_parameter_is_wrong(cable: Cable):
+    ip(cable.host, "address add 10.9.0.9/24 dev eth0")
+    assert cable.call("monitor", "ip=10.9.0.9 arp_count=many")[0] == 1
+    assert (cable.folder / "Address-10.9.0.9").read_text().endswith("/24\n")
+
+
 def test_it_starts_and_stops_if_its_place_cannot_be_recorded(cable: Cable):
     (cable.folder / "Address-10.9.0.9").mkdir()
     code, said = cable.call("start", "ip=10.9.0.9")

@@ -222,19 +222,21 @@ class Operation:
 
     def _monitor(self) -> Steps:
         places, record = self._places()
+        if record is None:
+            raise self._absence(record)
+        if places:
+            self._keep(record, (address for address, _ in places))
         try:
             wanted = floating_of(self._values)
         except BadParameter as flaw:
             raise (Failed(OCF_ERR_GENERIC, str(flaw)) if places else self._absence(record)) from None
-        assert record is not None
         was_away = bool(places and wanted.watches_link and places[0][1].flaw)
         if was_away:
-            yield from self._await_link(places[0][1])
+            yield from self._await_link(*places[0])
             places = places_of(wanted.identity, record.places)
         if not places:
             yield from self._put_back(wanted, record)
             return
-        self._keep(record, (address for address, _ in places))
         address, link = places[0]
         if address.ip.version == 6 and address.flags & netlink.DAD_FAILED:
             raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}")
@@ -244,12 +246,12 @@ class Operation:
         refreshes = wanted.announcements if was_away else wanted.refreshes  # A switch forgets what is behind a port.
         yield from self._hold(Held(wanted, address), link, 0 if is_probe else refreshes)
 
-    def _await_link(self, link: Link) -> Steps:
+    def _await_link(self, address: Assigned, link: Link) -> Steps:
         """Wait until the link has been back for as long as it was away, so that a loose cable also ends as a failure.
 
         An address that is removed meanwhile ends the wait as soon as the link is there.
         """
-        ip, owed_ms, looked_ms = identity_of(self._values).ip, 0, self._clock.now()
+        ip, owed_ms, looked_ms = address.ip, 0, self._clock.now()
         while looked_ms < self._until_ms:
             yield min(_LINK_LOOK_MS, self._until_ms - looked_ms)
             found, now = netlink.link(link.index), self._clock.now()
