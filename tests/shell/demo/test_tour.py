@@ -13,12 +13,15 @@ from pathlib import Path
 
 import pytest
 
+from hashell.client.agents import InstalledAgents, default_places
 from hashell.client.connect import choose, connect, keep_going
+from hashell.client.demo_folder import demo_of
 from hashell.demo.nodes import DemoCluster
 from hashell.grammar.complete import complete
 from hashell.planning.wait import settle_all
 from hashell.run import run_line
 from hashell.session.session import Session
+from hashell.settings import DEMO_FOLDER
 from hashell.terminal.prompt.cluster_events import Watch
 from hashell.terminal.prompt.toolbar import prompt_state
 from hashell.views.render import written
@@ -81,8 +84,11 @@ def on_the_command_line(socket: str, folder: Path, line: str) -> str:
 def test_the_examples_answer_as_the_page_shows(demo: DemoCluster, tmp_path: Path, page: str) -> None:
     socket, found = demo.nodes[0].socket, list(examples(page))
     assert len(found) >= 4
+    agents = InstalledAgents(default_places({DEMO_FOLDER: demo_of(socket)}))
     with closing(connect(choose({}, cib=None, socket=socket, cluster=None))) as client:
-        session = Session(client, ask_user=lambda question: pytest.fail(f"the page does not show: {question}"))
+        session = Session(
+            client, agents=agents, ask_user=lambda question: pytest.fail(f"the page does not show: {question}")
+        )
         keep_going(client, lambda _text: None)
         for prompt, level, line, shown in found:
             if level is None:
