@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.e2e.interrupted import LIMIT_S, Site
-from tests.e2e.released.releases import RELEASES, unpack
+from tests.e2e.released.releases import LAST_RELEASE, unpack
 from tests.labs.loopback import ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
 from tests.shell.api.host.laptop import Laptop
@@ -133,7 +133,7 @@ def test_status_shows_the_constraint_of_a_killed_move(site):
 
 
 def test_a_stop_by_the_shell_of_the_last_release_stays(site, tmp_path):
-    released, node = unpack(RELEASES[-1], tmp_path), site.cluster["node2"]
+    released, node = unpack(LAST_RELEASE, tmp_path), site.cluster["node2"]
     with site.shell(*RESTART) as shell:
         site.await_stop()
         node.shell("resource", "stop", "web", root=released).ok()
@@ -158,7 +158,7 @@ def test_a_restart_ends_after_the_dc_has_died_with_the_shell(tmp_path):
 def test_a_dc_of_the_last_release_restarts_and_its_successor_ends_a_stop(tmp_path):
     with LoopbackCluster(tmp_path, ("node1",), first_address=21) as cluster:
         node = cluster["node1"]
-        node.root = unpack(RELEASES[-1], tmp_path)
+        node.root = unpack(LAST_RELEASE, tmp_path)
         site = Site(cluster)
         node.shell(*RESTART[1:]).ok()
         assert site.calls() == ["start", "stop", "start"]

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.e2e.released.releases import RELEASES
+from tests.e2e.released.releases import LAST_RELEASE
 from tests.install.debian import Debian
 from tests.labs.loopback import ROOT
 
@@ -152,12 +152,11 @@ class Images:
         return self._today
 
     def _released(self) -> Path:
-        last = RELEASES[-1]
-        out = self._folder / last
+        out = self._folder / LAST_RELEASE
         if not any(out.glob("*.deb")):
-            self._tell(f"building the Debian package of {last[:8]}")
+            self._tell(f"building the Debian package of {LAST_RELEASE[:8]}")
             with tempfile.TemporaryDirectory() as source:
-                _run("git", "-C", ROOT, "archive", "-o", f"{source}/tree.tar", last)
+                _run("git", "-C", ROOT, "archive", "-o", f"{source}/tree.tar", LAST_RELEASE)
                 _run("tar", "-x", "-C", source, "-f", f"{source}/tree.tar")
                 _build(Path(source), out)
         return next(out.glob("*.deb"))

@@ -18,6 +18,7 @@ from typing import TypeVar
 import pytest
 
 from hashell.demo.polling import node_of
+from hashelld import __version__
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import Version
 from hashelld.wire.client import Answer, CibIs, GetCib, GetHistory, GetStatus, HistoryIs, Request, StatusIs
@@ -35,6 +36,8 @@ VERSIONS = {
 }
 RELEASES = tuple(VERSIONS)
 """The released commits, oldest first. Their clusters, stores and scripts must keep working."""
+LAST_RELEASE = next(one for one in reversed(RELEASES) if VERSIONS[one] != __version__)
+"""The release from which users upgrade to today's version, which may itself be listed already."""
 FIRST_ROLLING = RELEASES[2]
 """Its `cluster rolling` imports modules after it has replaced its own files."""
 PACKAGES = ("hashell", "hashelld")
@@ -48,7 +51,7 @@ T = TypeVar("T", bound=Answer)
 
 def cases_of(releases: tuple[str, ...]) -> list[object]:
     """Parameters for the fixture `released`. The gate has only the last release."""
-    return [pytest.param(one, id=one[:7], marks=() if one == RELEASES[-1] else pytest.mark.release) for one in releases]
+    return [pytest.param(one, id=one[:7], marks=() if one == LAST_RELEASE else pytest.mark.release) for one in releases]
 
 
 EARLY_RELEASES_ONLY = pytest.mark.parametrize("released", cases_of(RELEASES[:2]), indirect=True)

@@ -28,7 +28,16 @@ from hashelld.wire.client import (
     StatusIs,
 )
 from hashelld.wire.lacking import lacking
-from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, RELEASES, VERSIONS, Mixed, Visitor, fields_in
+from tests.e2e.released.releases import (
+    EARLY_RELEASES_ONLY,
+    LAST_RELEASE,
+    LIMIT_S,
+    RELEASES,
+    VERSIONS,
+    Mixed,
+    Visitor,
+    fields_in,
+)
 from tests.labs.loopback import CALM_UPGRADE, PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
@@ -166,7 +175,7 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
     assert mixed.declared_off() == []
 
 
-@pytest.mark.parametrize("released", RELEASES[-1:], ids=VERSIONS.get, indirect=True)
+@pytest.mark.parametrize("released", [LAST_RELEASE], ids=VERSIONS.get, indirect=True)
 def test_an_upgrade_restarts_no_service(mixed: Mixed) -> None:
     """The node with the services comes first, so that an older and a newer DC both judge what it has inherited."""
     dc = mixed.dc()

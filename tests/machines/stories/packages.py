@@ -9,8 +9,7 @@ from tests.machines.stories.setting import Setting
 from tests.machines.stories.steps import add_watchdogs, create_cluster, ipmi, removal, start_service, wait_until_whole
 
 
-INSTALL = "apt-get -y install --reinstall /root/hashell_*.deb"
-"""Until the next release gets its number, both packages have the same version."""
+INSTALL = "apt-get -y install /root/hashell_*.deb"
 
 
 def prepare(lab: Lab) -> None:
