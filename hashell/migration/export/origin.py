@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Final
 
 import msgspec
@@ -15,6 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError, Lines
 from hashelld.config.values import DaemonConfig, NodeEntry
+from hashelld.model.address import is_address
 from hashelld.wire.client import QuorumStatus
 from hashelld.wire.log import Electorate
 
@@ -86,7 +88,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     electorate: Electorate
     """The votes and quorum modes that the cluster has now."""
     cib: Cib
-    interfaces: dict[str, str] = {}
+    interfaces: dict[IPv4Address | IPv6Address, str] = {}
     """The network interfaces of this machine's addresses."""
 
     @property
@@ -108,7 +110,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def interface(self) -> str:
         """The interface of the nodes' first addresses on this machine; empty if it is not known."""
-        found = (self.interfaces.get(address) for entry in self.nodes for address in entry.addresses)
+        found = (self.interfaces.get(ip_address(address)) for entry in self.nodes for address in entry.addresses)
         return next((name for name in found if name), "")
 
 
@@ -127,5 +129,5 @@ def read_origin(
         file=OwnFile(text, path.rpartition("/")[2]),
         electorate=config.founding if quorum is None else present(config.founding, quorum),
         cib=cib,
-        interfaces=dict(interfaces),
+        interfaces={ip_address(text): name for text, name in interfaces.items() if is_address(text)},
     )

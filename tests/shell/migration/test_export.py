@@ -11,7 +11,9 @@ from msgspec.structs import replace
 
 from hashell.cluster.config_files import timer_set_in
 from hashell.errors import Refused
+from hashell.migration.export.origin import read_origin
 from hashell.migration.heartbeat.translate import HeartbeatFiles
+from hashelld.cib.document import Cib
 from hashelld.config.file import parse
 from tests.shell.memory import Shell
 from tests.shell.migration.convert import convert
@@ -226,3 +228,10 @@ def test_a_dry_run_writes_nothing_and_shows_no_key(tmp_path: Path):
     assert not (tmp_path / "left").exists()
     assert "(a new random key)" in said.text
     assert [file["path"] for file in said.data["files"]] == ["ha.cf", "haresources", "authkeys"]
+
+
+@pytest.mark.parametrize(("written", "interface"), [("fd00::a", "ens3"), ("FD00:0::000A", "ens3"), ("fd00::b", "")])
+def test_the_interface_is_found_however_an_address_is_written(written: str, interface: str):
+    toml = cluster("two_node = true").replace("10.0.0.1", written).replace("10.0.0.2", "fd00::2")
+    origin = read_origin(toml, "/etc/hashelld.toml", "n1", Cib(()), quorum=None, interfaces={"fd00::a": "ens3"})
+    assert origin.interface == interface
