@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import tarfile
 from pathlib import Path
 
 import msgspec
@@ -23,6 +24,7 @@ from hashell.outcomes import Message
 from hashelld.config.file import load
 from tests.shell.cluster.frames import fact, values_in
 from tests.shell.cluster.new_machines import FACTS, MEMBERS, NOW_MS, plan_in, shell_with
+from tests.shell.cluster.ssh.logins import Login
 from tests.shell.memory import Shell
 
 
@@ -153,6 +155,15 @@ def test_ssh_needs_the_usual_folder(tmp_path: Path) -> None:
 def test_the_environment_is_not_copied_to_a_machine_without_its_programs() -> None:
     answer = read_here(LocalPrograms(), INSTALL_ENVIRONMENT.given(programs=["/no/python3", "tar"]))
     assert answer.error == "/no/python3 is missing, so the virtual environment cannot be copied there"
+
+
+def test_all_users_can_reach_the_environment_whatever_the_umask_of_the_login(tmp_path: Path) -> None:
+    home, archive = tmp_path / "opt/hashell", str(tmp_path / "archive")
+    with tarfile.open(archive, "w") as packed:
+        packed.add(tmp_path, str(home), recursive=False)
+    runner = Login(tmp_path, before="umask 077").runner
+    assert runner.send("node2", INSTALL_ENVIRONMENT.given(programs=["tar"]), ("cat", archive)).code == 0
+    assert home.parent.stat().st_mode & 0o777 == 0o755
 
 
 @pytest.mark.parametrize(
