@@ -24,7 +24,7 @@ WHO = "cluster run 'id -un'"
 
 
 @pytest.fixture(scope="module")
-def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[NewMachines]:
+def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[NewMachines]:
     """No machine knows the name of another, and the user knows host keys only by address."""
     with NewMachines(tmp_path_factory.mktemp("sudo"), Setup(world=SMALL)) as made:
         for name in made.names:
@@ -50,15 +50,21 @@ def outputs(ran: Ran) -> list[str]:
     return [row["output"] for row in json.loads(ran.ok().out)["rows"]]
 
 
-@pytest.mark.gate
-def test_init_names_a_sudo_that_wants_a_password_and_then_works(lab: NewMachines) -> None:
-    init = f"cluster init {named(lab, *PAIR)} --ssh --timers vm"
-    ask_for_password(lab["node2"], is_asked=True)
-    refused = sudo(lab, init)
-    ask_for_password(lab["node2"], is_asked=False)
+@pytest.fixture(scope="module")
+def lab(machines: NewMachines) -> NewMachines:
+    """The first step, which the tests of both tiers need: init names a sudo that wants a password, and then works."""
+    init = f"cluster init {named(machines, *PAIR)} --ssh --timers vm"
+    ask_for_password(machines["node2"], is_asked=True)
+    refused = sudo(machines, init)
+    ask_for_password(machines["node2"], is_asked=False)
     assert (refused.code, "node2: ops is not root" in refused.err, "password" in refused.err) == (1, True, True)
-    assert [sh(lab, name, "ls /etc/hashell") for name in PAIR] == ["", ""]
-    assert json.loads(sudo(lab, f"--json {init}").ok().out)["data"]["by_hand"] == []
+    assert [sh(machines, name, "ls /etc/hashell") for name in PAIR] == ["", ""]
+    assert json.loads(sudo(machines, f"--json {init}").ok().out)["data"]["by_hand"] == []
+    return machines
+
+
+@pytest.mark.gate
+def test_init_works_with_the_keys_of_the_user(lab: NewMachines) -> None:
     assert sh(lab, "node1", f"ls -A /root/.ssh; stat -c %U {HOME}/.ssh/known_hosts") == "ops"
     assert outputs(sudo(lab, f"--json {WHO}")) == ["root", "root"]
 
