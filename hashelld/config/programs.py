@@ -22,17 +22,23 @@ def base_variables() -> dict[str, str]:
 
 
 def through_shell(argv: Sequence[str], failure: OSError) -> tuple[str, ...]:
-    """The command to run instead of one that could not be started; raises `failure` if there is none.
-
-    As with `execvp`, sh gets a file that the kernel cannot load. But it gets no empty or binary one: it would report
-    success for every operation of an agent that was emptied by accident.
-    """
-    if failure.errno == errno.ENOEXEC:
-        with suppress(OSError):
-            content = content_of(argv[0])
-            if content.strip() and b"\0" not in content[:_FIRST_BYTES]:
-                return ("/bin/sh", *argv)
+    """The command to run instead of one that could not be started; raises `failure` if there is none."""
+    if failure.errno == errno.ENOEXEC and (shell := shell_for(argv[0])):
+        return (shell, *argv)
     raise failure
+
+
+def shell_for(path: str) -> str:
+    """The program that gets this file if the kernel cannot load it; empty if none does.
+
+    As with `execvp`, that is sh. But it gets no empty or binary file: it would report success for every operation of an
+    agent that was emptied by accident.
+    """
+    with suppress(OSError):
+        content = content_of(path)
+        if content.strip() and b"\0" not in content[:_FIRST_BYTES]:
+            return "/bin/sh"
+    return ""
 
 
 def _own_home() -> str:

@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 
@@ -334,3 +335,19 @@ def test_sh_gets_no_damaged_file(processes: Processes, tmp_path: Path, content: 
     path.chmod(mode)
     refusal = processes.spawn(CLOCK.now(), RunAgent(run=1, argv=(str(path),), timeout_ms=20_000))
     assert message in (refusal or ended(processes)[0]).error
+
+
+@pytest.mark.needs("root")
+@pytest.mark.parametrize(
+    ("content", "rc"),
+    [(b"exit 7\n", 7), (b"", 126), (b" \n", 126), (bytes(4096), 126)],
+    ids=["script", "empty", "blank", "zeros"],
+)
+def test_sh_gets_the_same_files_for_an_unprivileged_agent(processes: Processes, content: bytes, rc: int) -> None:
+    with TemporaryDirectory(dir="/tmp") as folder:  # Other users cannot reach `tmp_path`.
+        Path(folder).chmod(0o755)
+        path = script(Path(folder), "")
+        Path(path).write_bytes(content)
+        run(processes, path, is_unprivileged=True)
+        (found,) = ended(processes)
+    assert (found.rc, "Exec format error" in found.stderr) == (rc, rc == 126)

@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.config.limits import STDIN_BYTES_MAX
 from hashelld.config.marks import mark_of, mark_variables
+from hashelld.config.programs import shell_for
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.oom_score import OomScore
@@ -112,12 +113,13 @@ class Launch:
             own |= mark_variables(mark)
         home = {} if account is None else {"HOME": account.home}
         environment = {**launcher.variables, **home, **resolved.environment, **own}
+        shell = "" if account is None else shell_for(self._path)
         launcher.journal.writer.wait()
         if not self._decision.acquire(blocking=False):
             return AgentEnded(run=effect.run, rc=None)
         if account is None:
             return self._watched(resolved, *self._spawn(effect.argv, resolved.stdin, environment, mark))
-        wanted = launcher_input(effect.argv, environment)
+        wanted = launcher_input(effect.argv, environment, shell)
         return self._watched(resolved, *self._spawn(account.launcher(), wanted, BASE_ENVIRONMENT | own, ""))
 
     def _spawn(self, argv: tuple[str, ...], stdin: str, environment: dict[str, str], mark: str) -> tuple[int, int, int]:

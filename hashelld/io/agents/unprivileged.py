@@ -31,7 +31,7 @@ name, uid, gid = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
 os.initgroups(name, gid)
 os.setresgid(gid, gid, gid)
 os.setresuid(uid, uid, uid)
-count, *words = sys.stdin.buffer.read().split(b"\0")
+shell, count, *words = sys.stdin.buffer.read().split(b"\0")
 argv, variables = words[: int(count)], dict(word.split(b"=", 1) for word in words[int(count) :])
 for number in (signal.SIGPIPE, signal.SIGXFSZ):
     signal.signal(number, signal.SIG_DFL)
@@ -39,9 +39,9 @@ try:
     try:
         os.execve(argv[0], argv, variables)
     except OSError as failure:
-        if failure.errno != 8:  # ENOEXEC: a script without a first line is one for the shell.
+        if failure.errno != 8 or not shell:  # ENOEXEC: a script without a first line is one for the shell.
             raise
-        os.execve("/bin/sh", [b"/bin/sh", *argv], variables)
+        os.execve(shell, [shell, *argv], variables)
 except OSError as failure:
     print(f"{os.fsdecode(argv[0])} cannot be run as {name}: {failure.strerror}", file=sys.stderr)
     sys.exit(126)
@@ -84,9 +84,9 @@ def _usual_account() -> Account | None:
     return None
 
 
-def launcher_input(argv: Sequence[str], environment: Mapping[str, str]) -> str:
-    """The input of `Account.launcher`. `ValueError` if no program can get these."""
-    words = (str(len(argv)), *argv, *(f"{name}={value}" for name, value in environment.items()))
+def launcher_input(argv: Sequence[str], environment: Mapping[str, str], shell: str) -> str:
+    """The input of `Account.launcher`, with the result of `shell_for`. `ValueError` if no program can get these."""
+    words = (shell, str(len(argv)), *argv, *(f"{name}={value}" for name, value in environment.items()))
     if any("\0" in word for word in words) or any(not name or "=" in name for name in environment):
         raise ValueError("a value contains NUL, or a name contains '='")
     return "\0".join(words)
