@@ -12,7 +12,8 @@ from hashelld.wire.client import StatusIs
 
 
 STEADY_S: Final = 2.0
-"""A cluster that has just changed must stay in a state for so long before that counts."""
+"""A cluster that has just changed must stay in a state for so long before that counts: timers that are too short let it
+form, but not last."""
 
 T = TypeVar("T")
 

@@ -23,6 +23,7 @@ from hashell.cluster.reconfigure.nodes import FAILED, OLD, Nodes
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of, status_now
 from hashell.cluster.rejoin import missing_of
+from hashell.cluster.waiting import STEADY_S
 from hashell.errors import Failed, HashellError
 from hashell.interrupts import handled, keeping_exit_code
 from hashell.session.draft import Conflicted
@@ -41,8 +42,6 @@ from hashelld.model.wording import stated
 from hashelld.wire.client import StatusIs
 
 
-STEADY_S: Final = 2.0
-"""The cluster has to stay as it is for so long: timers that are too short let it form, but not last."""
 PATIENCE_S: Final = 60.0
 """For a cluster that has worked before."""
 PROBES_S: Final = 300.0
