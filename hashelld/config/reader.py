@@ -34,7 +34,7 @@ from hashelld.config.tables import (
     QuorumTable,
     WatchdogTable,
 )
-from hashelld.config.timers import DEFAULT_TIMERS, RESTART_GRACE_MS, TIMER_SETS
+from hashelld.config.timers import DEFAULT_TIMERS, OFFERED_TIMERS, RESTART_GRACE_MS, TIMER_SETS
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import OFF, SBD_MODE, PingSettings, Watchdog
 from hashelld.model.address import is_address
@@ -312,7 +312,7 @@ class Reader:
     def _timers(self, cluster: ClusterTable) -> dict[str, Millis]:
         """The timers of the named set, or those that the file gives in their place."""
         if cluster.timers not in TIMER_SETS:
-            known = f"({', '.join(TIMER_SETS)}){_hint(cluster.timers, TIMER_SETS)}"
+            known = f"({', '.join(OFFERED_TIMERS)}){_hint(cluster.timers, OFFERED_TIMERS)}"
             self._report("cluster", 0, "timers", f"'{cluster.timers}' is not a set of timers {known}")
         chosen = TIMER_SETS.get(cluster.timers, TIMER_SETS[DEFAULT_TIMERS])
         texts = {

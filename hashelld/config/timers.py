@@ -38,15 +38,13 @@ class TimerSet(msgspec.Struct, frozen=True, kw_only=True):
 RESTART_GRACE_MS: Final = 3_000
 """The default of `restart_grace`, unless `deadtime` is longer."""
 DEFAULT_TIMERS: Final = "default"
-"""For a file that names no timers."""
+"""For a file that names no timers. The word is accepted but not offered, because `cluster init` chooses other ones."""
 INIT_TIMERS: Final = "standard"
 """What `cluster init` writes."""
 TIMER_KEYS: Final = ("keepalive", "warntime", "deadtime", "initdead")
-_LAN: Final = TimerSet(purpose="a LAN", keepalive="100ms", warntime="300ms", deadtime="600ms")
-TIMER_SETS: Final = {
-    DEFAULT_TIMERS: _LAN,
-    "lan": _LAN,
+OFFERED_TIMERS: Final = {
     "fast": TimerSet(purpose="real machines on a quiet LAN", keepalive="20ms", warntime="60ms", deadtime="120ms"),
+    "lan": TimerSet(purpose="a LAN", keepalive="100ms", warntime="300ms", deadtime="600ms"),
     INIT_TIMERS: TimerSet(
         purpose="machines and networks that pause for up to 2 s",
         keepalive="200ms",
@@ -72,4 +70,6 @@ TIMER_SETS: Final = {
         watchdog_timeout="70s",
     ),
 }
+"""The sets that help and messages name, the quickest first."""
+TIMER_SETS: Final = {DEFAULT_TIMERS: OFFERED_TIMERS["lan"], **OFFERED_TIMERS}
 """The values of a released set never change: an upgraded node would have other timers than its peers, and not join."""

@@ -370,5 +370,5 @@ def test_an_unknown_set_of_timers_is_refused() -> None:
     ((line, text),) = problems(f'[cluster]\ntimers = "fats"\n{NODES}')
     assert (line, text) == (
         2,
-        "'fats' is not a set of timers (default, lan, fast, standard, vm, cloud); did you mean 'fast'?",
+        "'fats' is not a set of timers (fast, lan, standard, vm, cloud); did you mean 'fast'?",
     )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.cluster.config_files import Tables
-from hashelld.config.timers import DEFAULT_TIMERS, INIT_TIMERS, TIMER_SETS, TimerSet
+from hashelld.config.timers import INIT_TIMERS, OFFERED_TIMERS, TIMER_SETS, TimerSet
 
 
 def timer_settings(name: str | None) -> Tables:
@@ -12,14 +12,16 @@ def timer_settings(name: str | None) -> Tables:
 
 
 def timers_text(timers: TimerSet) -> str:
-    """The pause that is tolerated, the time of a failover, and the other sets."""
-    sets = sorted((one.deadtime_ms, name) for name, one in TIMER_SETS.items() if name != DEFAULT_TIMERS)
+    """The name of the set, the pause that is tolerated, the time of a failover, and the other sets."""
+    sets = [(one.deadtime_ms, name) for name, one in OFFERED_TIMERS.items()]
+    same = (f"'{name}'" for name, one in OFFERED_TIMERS.items() if one.written_out == timers.written_out)
     others = {
         "Quicker": [f"{name} ({span_ms / 1000:g} s)" for span_ms, name in sets if span_ms < timers.deadtime_ms],
         "Slower": [f"{name} ({span_ms / 1000:g} s)" for span_ms, name in sets if span_ms > timers.deadtime_ms],
     }
     named = " ".join(f"{kind} timers: {', '.join(names)}." for kind, names in others.items() if names)
     return (
+        f"The cluster has the timers {next(same, 'of its hashelld.toml')}.\n"
         f"A pause of a machine or the network is tolerated for {timers.pause_ms / 1000:g} s.\n"
         f"A failover takes {timers.deadtime_ms / 1000:g} s (deadtime), plus the time to fence and to start services.\n"
         f"{named}\nTo change them: hashell cluster reconfigure --timers NAME"

@@ -26,7 +26,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
-from hashelld.config.timers import TIMER_SETS
+from hashelld.config.timers import OFFERED_TIMERS, TIMER_SETS
 from hashelld.model.address import without_domain
 from hashelld.model.text import LINES, TOML
 
@@ -47,8 +47,9 @@ Arbiter = Annotated[str, word("a node that votes, but runs no resources", "node"
 Remotes = Annotated[str, word("nodes that run resources, but have no vote; separate them with commas", "node", _named)]
 Folder = Annotated[str, path(f"directory of hashelld.toml and the key (default: {config_files.DEFAULT_DIR})", Use.NODE)]
 Port = Annotated[int, number(f"port of the daemons (default: {config_files.DEFAULT_PORT})", config_files.DEFAULT_PORT)]
-_SETS = tuple(f"{name}:for {one.purpose}; a node is lost after {one.deadtime}" for name, one in TIMER_SETS.items())
-Timers = Annotated[str, choice(*_SETS, help="how soon a node counts as lost; see hashelld.toml(5)")]
+_SETS = tuple(f"{name}:for {one.purpose}; a node is lost after {one.deadtime}" for name, one in OFFERED_TIMERS.items())
+_OFFERED = choice(*_SETS, help="how soon a node counts as lost; see hashelld.toml(5)")
+Timers = Annotated[str, replace(_OFFERED, parse=lambda text: text if text in TIMER_SETS else _OFFERED.parse(text))]
 TokenText = Annotated[str, word("what cluster init or cluster token printed")]
 BySsh = Annotated[bool, flag("set up all nodes from here by ssh, and start the cluster")]
 PrintOnly = Annotated[bool, flag("print the files, or the steps, and change nothing")]

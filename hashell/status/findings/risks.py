@@ -12,7 +12,7 @@ from hashell.status.findings.facts import Facts, once_for_a_state, some
 from hashell.status.findings.fencing import counts_on_watchdogs
 from hashell.views.times import local_time
 from hashelld.cib.properties import properties
-from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
+from hashelld.config.timers import OFFERED_TIMERS
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
@@ -152,8 +152,8 @@ def _silences(status: StatusIs) -> Iterator[tuple[str, str]]:
         f"{node} did not hear {silence.peer} for {span_text(silence.length_ms)} at {local_time(silence.ended_ms)}, "
         f"and a node is lost after deadtime, {format_duration(status.setup.timers.deadtime_ms)}"
     )
-    longer = sorted((one.deadtime_ms, name) for name, one in TIMER_SETS.items() if name != DEFAULT_TIMERS)
-    ways = [f"--timers {name}" for deadtime_ms, name in longer if deadtime_ms > 2 * silence.length_ms] or ["FILE"]
+    longer = (name for name, one in OFFERED_TIMERS.items() if one.deadtime_ms > 2 * silence.length_ms)
+    ways = [f"--timers {name}" for name in longer] or ["FILE"]
     yield text, f"find out what paused the machine or the network, or raise deadtime: cluster reconfigure {ways[0]}"
 
 

@@ -56,6 +56,16 @@ def test_a_new_cluster_gets_a_deadtime_of_three_seconds_and_is_told_what_that_me
     assert "Quicker timers: fast (0.12 s), lan (0.6 s). Slower timers: vm (6 s), cloud (35 s)." in made.text
 
 
+@pytest.mark.parametrize(("option", "name"), [("", "standard"), ("--timers vm", "vm"), ("--timers default", "lan")])
+def test_init_names_its_timers(tmp_path: Path, option: str, name: str) -> None:
+    assert f"the timers '{name}'" in said(Shell(), f"cluster init {THREE} --own node1 --dir {tmp_path} {option}").text
+
+
+def test_the_timers_named_default_are_not_offered() -> None:
+    with pytest.raises(Usage, match="expected fast, lan, standard, vm, cloud"):
+        Shell().run("cluster reconfigure --timers other")
+
+
 def test_init_keeps_the_file_of_an_earlier_release_without_timers(tmp_path: Path) -> None:
     line, file = f"cluster init {THREE} --own node1 --dir {tmp_path}", tmp_path / "hashelld.toml"
     said(Shell(), f"{line} --timers lan")
