@@ -13,8 +13,8 @@ from hashell.session.session import Session
 from hashelld.agents.fence_errors import cause_in, device_cause
 from hashelld.agents.ocf import REASON_PREFIX
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import effective_agent, template_of
-from hashelld.model.resource import Agent, Primitive, pairs_of
+from hashelld.cib.resources import effective_agent, parameters_of
+from hashelld.model.resource import Agent, Primitive
 
 
 ASKED_AT_ONCE: Final = 8
@@ -70,12 +70,10 @@ def made_of(cib: Cib, name: str) -> tuple[Agent, dict[str, str]]:
     """The agent of a primitive and its parameters, including those from its template."""
     found = resource_of(cib, name)
     assert isinstance(found, Primitive)
-    template = template_of(cib, found)
-    inherited = template.params if template is not None else ()
     agent = effective_agent(cib, found)
     if agent is None:
         raise Refused(f"{name} has no agent.")
-    return agent, {pair.name: pair.value or "" for pair in pairs_of((*inherited, *found.params))}
+    return agent, parameters_of(cib, found)
 
 
 def validate(session: Session, agent: Agent, resource: str, parameters: dict[str, str]) -> str:

@@ -13,7 +13,7 @@ from hashelld.cib.edit import EditRefused, Put, apply
 from hashelld.cib.properties import properties
 from hashelld.cib.references import names_in
 from hashelld.cib.relations import resources_in
-from hashelld.cib.resources import effective_agent, parents_of, stopped_by, template_of
+from hashelld.cib.resources import effective_agent, parameters_of, parents_of, stopped_by
 from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -60,8 +60,7 @@ def _connections(cib: Cib) -> list[Primitive]:
 
 
 def _server_of(cib: Cib, connection: Primitive) -> str:
-    template = template_of(cib, connection)
-    return value_of((*connection.params, *(template.params if template else ())), "server") or connection.id
+    return parameters_of(cib, connection).get("server") or connection.id
 
 
 def as_nodes(cib: Cib, names: Collection[str], stored: Cib | None = None) -> tuple[Cib, tuple[str, ...]]:

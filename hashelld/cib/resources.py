@@ -5,18 +5,21 @@ The answers are those of the policy engine, but do not change with time: no rule
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import posixpath
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object
-from hashelld.cib.references import META_SUFFIX, children_of
+from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX, children_of
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Template, value_of
+from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, Group, Primitive, Resource, Template, value_of
 
 
 COPIES_MAX: Final = 10_000
 """The highest number of instances of one clone or bundle; larger numbers are reduced to it."""
+_PATH_PARAMETERS: Final = {"Filesystem": ("directory", "2"), "symlink": ("link",), "ZFS": ("pool",)}
+"""Heartbeat's agents have numbers for parameters."""
 
 
 def members_of(cib: Cib, name: str) -> tuple[str, ...]:
@@ -72,6 +75,25 @@ def template_of(cib: Cib, primitive: Primitive) -> Template | None:
     """The template from which a primitive is made."""
     template = cib.find(primitive.template or "")
     return template if isinstance(template, Template) else None
+
+
+def parameter_sets(cib: Cib, primitive: Primitive) -> tuple[AttributeSet, ...]:
+    """The parameters of a primitive, behind those of its template: of sets with equal scores, the last one wins."""
+    template = template_of(cib, primitive)
+    return (*(template.params if template else ()), *primitive.params)
+
+
+def parameters_of(cib: Cib, primitive: Primitive) -> dict[str, str]:
+    """The values of `parameter_sets`. A set with a rule only gives those that the others lack."""
+    sets = cib.derived(AttributeSets)
+    ordered = sets.in_order(parameter_sets(cib, primitive), PARAMS_SUFFIX)
+    return sets.merge(ordered) | sets.merge(one for one in ordered if not one.rules)
+
+
+def provided_path(agent_type: str, parameters: Mapping[str, str]) -> str:
+    """The absolute path that an agent mounts or links where it runs; empty if there is none."""
+    path = next(filter(None, map(parameters.get, _PATH_PARAMETERS.get(agent_type, ()))), "").strip("/")
+    return path and posixpath.normpath(f"/{path}")
 
 
 def effective_agent(cib: Cib, item: Object | None) -> Agent | None:

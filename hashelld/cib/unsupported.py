@@ -13,7 +13,7 @@ from hashelld.cib.attribute_sets import UNSET, AttributeSets
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
-from hashelld.cib.resources import members_of, parents_of
+from hashelld.cib.resources import members_of, parameter_sets, parents_of
 from hashelld.model.resource import AttributeSet, Bundle, Primitive, Template, pairs_of
 from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, rows_of
 
@@ -72,8 +72,7 @@ def _find(cib: Cib) -> dict[str, Unsupported]:
 def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive, template: Template | None) -> Iterator[Unsupported]:
     """The rows that apply to a primitive. Those that keep it from running come first."""
     for row in rows_of(primitive.agent or (None if template is None else template.agent)):
-        own = (*(template.params if template else ()), *primitive.params)
-        levels = (own, *(parent.params for parent in parents_of(cib, primitive.id)))
+        levels = (parameter_sets(cib, primitive), *(parent.params for parent in parents_of(cib, primitive.id)))
         if not row.parameter or _applies(row, sets, [sets.in_order(level, PARAMS_SUFFIX) for level in levels]):
             yield row
     meta = (*template.meta, *primitive.meta) if template else primitive.meta

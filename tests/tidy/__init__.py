@@ -5,7 +5,8 @@ Copies of the same code come to disagree, and no test finds them all. Use these 
 In the daemon and the library that both programs share:
 
 - Read a cluster property, by any of its names: `hashelld/cib/properties.py`
-- Ask about a resource: is it promotable, what contains it: `hashelld/cib/resources.py`
+- Ask about a resource: is it promotable, what contains it, its parameters with its template, what it mounts:
+  `hashelld/cib/resources.py`
 - Ask what a resource needs or what needs it; open sets, tags and templates: `hashelld/cib/relations.py`
 - Ask which nodes can be fenced, and by what: `hashelld/takeover/coverage.py`
 - Call a fencing agent: `hashelld/agents/fence.py`; the shell through `hashell/client/device_calls.py`

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import posixpath
 import shlex
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from hashell.cluster.deep_check.messages import NodeRequest, Task
+from hashelld.cib.resources import provided_path
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
@@ -27,9 +27,8 @@ from hashelld.policy.transition.write_actions import clone_meta
 VALIDATE: Final = "validate-all"
 _FOR_VALIDATION: Final = {"ocf:heartbeat:nginx": {"status10url": "http://localhost/nginx_status"}}
 """Defaults for agents whose validation rejects their own, and so never gets to the configuration."""
-_PATHS: Final = {"Filesystem": "directory", "symlink": "link", "ZFS": "pool"}
 _ADDRESSES: Final = {"IPaddr": "ip", "IPaddr2": "ip", "Address": "ip", "IPv6addr": "ipv6addr"}
-"""Agents that provide a path or an address only where they run, and the parameter that names it."""
+"""Agents that provide an address only where they run, and the parameter that names it."""
 _VOLUMES: Final = frozenset({"LVM", "LVM-activate", "Raid1", "mdraid", "crypt", "vdo-vol", "ZFS"})
 _ROUTES: Final = frozenset({"Route", "IPsrcaddr"})
 _LAYERS: Final[tuple[tuple[Collection[str], Collection[str]], ...]] = (
@@ -121,8 +120,7 @@ class DeepCheckPlan:
         kind, given = _type_of(item), parameters(self._situation, item, node.index)
         if kind in _ADDRESSES:
             return given.get(_ADDRESSES[kind], "").partition("/")[0]
-        path = given.get(_PATHS.get(kind, ""), "").strip("/")
-        return path and posixpath.normpath(f"/{path}")
+        return provided_path(kind, given)
 
 
 def words_in(text: str) -> tuple[str, ...]:

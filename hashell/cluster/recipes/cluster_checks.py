@@ -11,9 +11,9 @@ from hashell.cluster.recipes.facts import Unknown, Unmet
 from hashell.cluster.recipes.node_checks import address_of
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
-from hashelld.cib.resources import is_device
+from hashelld.cib.resources import is_device, parameters_of
 from hashelld.model.number import is_number
-from hashelld.model.resource import Primitive, value_of
+from hashelld.model.resource import Primitive
 from hashelld.model.wording import counted, listed
 from hashelld.takeover.coverage import Coverage, Means
 from hashelld.wire.client import StatusIs
@@ -89,4 +89,5 @@ def given(cib: Cib, *parameters: str) -> Iterator[tuple[str, str]]:
     """The primitives that have one of these parameters, with its value."""
     for item in cib.resources:
         if isinstance(item, Primitive) and not is_device(cib, item):
-            yield from ((item.id, value) for name in parameters if (value := value_of(item.params, name)))
+            values = parameters_of(cib, item)
+            yield from ((item.id, value) for name in parameters if (value := values.get(name)))

@@ -14,13 +14,13 @@ from hashell.cluster.reconfigure.texts import modes_of
 from hashell.cluster.service import UNIT
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
-from hashelld.cib.resources import effective_agent
+from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.config.file import to_settings
 from hashelld.config.values import DaemonConfig
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
 from hashelld.model.floating import address_parameter
-from hashelld.model.resource import Primitive, value_of
+from hashelld.model.resource import Primitive
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
 from hashelld.wire.log import Electorate
@@ -134,7 +134,7 @@ def of_addresses(new: DaemonConfig, cib: Cib) -> Iterator[str]:
     owners = {ip_address(address): entry.name for entry in new.nodes for address in entry.addresses}
     for resource in (one for one in cib.resources if isinstance(one, Primitive)):
         parameter = address_parameter(effective_agent(cib, resource))
-        address = (value_of(resource.params, parameter) or "").partition("/")[0] if parameter else ""
+        address = parameters_of(cib, resource).get(parameter, "").partition("/")[0] if parameter else ""
         if is_address(address) and (node := owners.get(ip_address(address))):
             yield f"{address} is the floating address of {resource.id}: {node} needs an address of its own"
 

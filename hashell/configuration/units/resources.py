@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import posixpath
 from collections.abc import Iterator
 from functools import cached_property
 from typing import Final
@@ -10,7 +9,7 @@ from typing import Final
 from hashelld.cib.attribute_sets import nested_rules
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import Relation, With, is_required, resources_in, with_needed
-from hashelld.cib.resources import clone_of, copies_of, effective_agent, template_of
+from hashelld.cib.resources import clone_of, copies_of, effective_agent, parameters_of, provided_path
 from hashelld.model.constraint import Location
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent, Primitive, value_of
@@ -38,8 +37,8 @@ class UnitResources:
         for one, agent in self._primitives:
             if may_be_unit(agent) or agent.standard == "lsb":
                 self.owners[unit_name(agent.type)] = one.id
-            elif agent.type == "Filesystem" and (directory := self._parameter(one, "directory")):
-                self.owners[posixpath.normpath(directory)] = one.id
+            elif path := provided_path(agent.type, parameters_of(cib, one)):
+                self.owners[path] = one.id
 
     def unit_of(self, resource: str) -> str:
         """The name of its unit, which may be an alias."""
@@ -68,9 +67,9 @@ class UnitResources:
     def watched(self) -> frozenset[str]:
         """The resources that a URL follows, or that a rule places by the result of a check."""
         attributes = {
-            self._parameter(one, "attribute") or f"check-{one.id}"
+            parameters_of(self._cib, one).get("attribute") or f"check-{one.id}"
             for one, agent in self._primitives
-            if agent in _CHECKS and self._parameter(one, _CHECKS[agent])
+            if agent in _CHECKS and parameters_of(self._cib, one).get(_CHECKS[agent])
         }
         names: list[str] = [one.id for one, agent in self._primitives if agent == _URL]
         for location in (one for one in self._cib.constraints if isinstance(one, Location)):
@@ -84,10 +83,6 @@ class UnitResources:
 
     def _with_hosts(self, names: list[str]) -> tuple[str, ...]:
         return with_needed(self._cib, names, _is_on_same_node)
-
-    def _parameter(self, primitive: Primitive, name: str) -> str | None:
-        template = template_of(self._cib, primitive)
-        return value_of((*primitive.params, *(template.params if template else ())), name)
 
 
 def _is_on_same_node(relation: Relation) -> bool:

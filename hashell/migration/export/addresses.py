@@ -6,10 +6,10 @@ from msgspec.structs import replace
 
 from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.resources import effective_agent, template_of
+from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.model.floating import ADDRESS, CHECK_LINK_STATUS, IPADDR2, WATCH_LINK
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Primitive, Template, value_of
+from hashelld.model.resource import Primitive, Template
 
 
 def with_ipaddr2(cib: Cib) -> Cib:
@@ -21,9 +21,7 @@ def name_watched_links(cib: Cib, messages: Messages) -> None:
     """Name the addresses that lose something as IPaddr2."""
     for one in cib.resources:
         if isinstance(one, Primitive) and effective_agent(cib, one) == ADDRESS:
-            template = template_of(cib, one)
-            owners = (one, template) if template else (one,)
-            values = (value_of(owner.params, name) for owner in owners for name in (WATCH_LINK, CHECK_LINK_STATUS))
+            values = map(parameters_of(cib, one).get, (WATCH_LINK, CHECK_LINK_STATUS))
             if parse_boolean(next(filter(None, values), "")) is not False:
                 loss = "before resource-agents 4.17, it stays on a node that has lost its link"
                 messages.notice(one.id, f"{ADDRESS} becomes {IPADDR2}; {loss}")

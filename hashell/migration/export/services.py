@@ -12,6 +12,7 @@ from hashell.migration.keepalived.scores import STEP, TIE, UNAME
 from hashell.migration.notices import Messages
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER, names_in, properties
+from hashelld.cib.resources import effective_agent, parameter_sets
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
@@ -79,10 +80,8 @@ class Inventory:
 
     def member(self, primitive: Primitive, node: str = "") -> Member:
         """The resource with everything that its template says, and that rules say for a node."""
-        template = self._cib.find(primitive.template) if primitive.template else None
-        inherited = template if isinstance(template, Template) else None
-        agent = primitive.agent or (inherited.agent if inherited else None) or Agent("", "", "")
-        sets = (*(inherited.params if inherited else ()), *primitive.params)
+        agent = effective_agent(self._cib, primitive) or Agent("", "", "")
+        sets = parameter_sets(self._cib, primitive)
         facts = Facts(attributes={UNAME: node}) if node else None
         return Member(id=primitive.id, agent=agent, params=self._attributes.resolve(sets, facts))
 

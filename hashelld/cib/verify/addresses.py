@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.references import PARAMS_SUFFIX
-from hashelld.cib.resources import clone_of, effective_agent, parents_of, template_of
+from hashelld.cib.resources import clone_of, effective_agent, parameter_sets, parents_of
 from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.floating import ADDRESS, IPADDR2, BadParameter, floating_of
 from hashelld.model.resource import Primitive, Template
@@ -38,9 +38,7 @@ def check_address(verifier: Verifier, primitive: Primitive | Template) -> None:
 def _variants(verifier: Verifier, primitive: Primitive) -> Iterator[dict[str, str]]:
     """The parameters where no rule holds, and then where the rule of one set does."""
     cib, sets = verifier.cib, AttributeSets(verifier.cib)
-    template = template_of(cib, primitive)
-    own = (*(template.params if template else ()), *primitive.params)
-    levels = (own, *(parent.params for parent in parents_of(cib, primitive.id)))
+    levels = (parameter_sets(cib, primitive), *(parent.params for parent in parents_of(cib, primitive.id)))
     ordered = [one for level in levels for one in sets.in_order(level, PARAMS_SUFFIX)]
     for chosen in (None, *(one for one in ordered if one.rules)):
         yield sets.merge(one for one in ordered if not one.rules or one is chosen)

@@ -14,7 +14,7 @@ from hashelld.cib.lang.attributes import OPERATION_OPTIONS
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
-from hashelld.cib.resources import is_promotable
+from hashelld.cib.resources import is_promotable, parameter_sets
 from hashelld.cib.verify.devices import check_devices
 from hashelld.model.device import NULL, SUICIDE, disks_parameter
 from hashelld.model.duration import format_duration, parse_duration
@@ -101,7 +101,7 @@ def verify_agents(
             found.extend(unknown(primitive))
             continue
         found.extend(_check_test_device(primitive, agent))
-        sets = (*primitive.params, *(inherited.params if inherited is not None else ()))
+        sets = parameter_sets(cib, primitive)
         operations = (*primitive.operations, *(inherited.operations if inherited is not None else ()))
         found.extend(_check_parameters(primitive, agent, metadata))
         found.extend(_check_missing(primitive, agent, metadata, sets))

@@ -7,12 +7,13 @@ from typing import Final
 
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.resources import effective_agent, parameter_sets
 from hashelld.model.abilities import abilities_of, tells_nodes_apart
 from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location
 from hashelld.model.device import HEURISTICS
 from hashelld.model.metadata import Metadata
-from hashelld.model.resource import Agent, Primitive, Template, pairs_of
+from hashelld.model.resource import Agent, Primitive, pairs_of
 from hashelld.model.score import INFINITY, parse_score
 
 
@@ -24,17 +25,14 @@ def check_devices(cib: Cib, metadata_of: Callable[[Agent], Metadata | None]) -> 
     """Warn about devices that would give the same answer for every node, and about unknown values of
     `pcmk_host_check`.
     """
-    templates = {found.id: found for found in cib.objects if isinstance(found, Template)}
     named = _told_apart(cib)
     for found in cib.objects:
         if not isinstance(found, Primitive):
             continue
-        inherited = templates.get(found.template) if found.template else None
-        agent = found.agent or (inherited.agent if inherited is not None else None)
+        agent = effective_agent(cib, found)
         if agent is None or agent.standard != "stonith":
             continue
-        sets = (*(inherited.params if inherited is not None else ()), *found.params)
-        given = {pair.name: pair.value for pair in pairs_of(sets) if pair.value}
+        given = {pair.name: pair.value for pair in pairs_of(parameter_sets(cib, found)) if pair.value}
         yield from _check_word(found, given.get("pcmk_host_check"))
         if found.id in named or len(cib.nodes) < 2 or any(name in given for name in _LISTS):
             continue
