@@ -13,7 +13,14 @@ from hashell.cluster.recipes.server_settings import READERS, setting_name, setti
 from hashelld.model.wording import listed
 
 
-_TESTS: Final = {"set": "is set", "unset": "is not set", "is": "is", "is-not": "is not", "has": "has"}
+_TESTS: Final = {
+    "set": "is set",
+    "unset": "is not set",
+    "is": "is",
+    "is-not": "is not",
+    "has": "has",
+    "covers": "has a wildcard for",
+}
 _WITHOUT_VALUES: Final = ("set", "unset")
 _SAME: Final = dict.fromkeys(("true", "yes", "1"), "on") | dict.fromkeys(("false", "no", "0"), "off")
 _SECRET: Final = re.compile(r"pass|auth|conninfo|secret|key|^user")
@@ -32,10 +39,12 @@ class _Test(msgspec.Struct, frozen=True):
     how: str
     values: tuple[str, ...]
 
-    def holds(self, settings: Mapping[str, str]) -> bool:
+    def holds(self, server: str, settings: Mapping[str, str]) -> bool:
         value = settings.get(setting_name(self.name), "")
         if self.how in _WITHOUT_VALUES:
             return bool(value) == (self.how == "set")
+        if self.how == "covers":
+            return any(part in _wildcards(server, ip) for ip in self.values for part in re.split(r"[ \t,]+", value))
         if self.how == "has":
             parts = re.split(r"[ \t,]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
             parts += [piece for part in parts for piece in part.split(";")]
@@ -60,7 +69,7 @@ def sentence(words: Sequence[str]) -> str:
 def check(facts: Facts, server: str, path: str, *words: str) -> None:
     """Raise `Unmet` unless one of the tests holds. A value that may hold a password is not shown."""
     settings, tests = settings_of(facts, server, path), _tests(words)
-    if any(test.holds(settings) for test in tests):
+    if any(test.holds(server, settings) for test in tests):
         return
     test = next((one for one in tests if one.how != "unset"), tests[0])
     value = settings.get(setting_name(test.name), "")
@@ -84,6 +93,14 @@ def _tests(words: Sequence[str]) -> list[_Test]:
     if not all(len(one) > 1 and one[1] in _TESTS and (len(one) == 2) == (one[1] in _WITHOUT_VALUES) for one in parts):
         return []
     return [_Test(name, how, tuple(values)) for name, how, *values in parts]
+
+
+def _wildcards(server: str, ip: str) -> tuple[str, ...]:
+    """The words with which a server listens on all addresses of this one's IP version."""
+    if server != "redis":
+        return ("*", "::" if ":" in ip else "0.0.0.0")  # noqa: S104 - nothing is bound here
+    words = ("::*", "::") if ":" in ip else ("*", "0.0.0.0")  # noqa: S104 - nothing is bound here
+    return (*words, *(f"-{word}" for word in words))
 
 
 def _plain(value: str) -> str:

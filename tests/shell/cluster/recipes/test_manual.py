@@ -125,7 +125,7 @@ def test_with_a_first_primary_only_that_needs_data(nodes: Nodes, primary: str, f
 def test_a_server_whose_log_would_be_discarded_is_refused(nodes: Nodes, name: str) -> None:
     lines = re.findall(r"(?m)^#: (needs setting .*)", (Path(BUILT_IN) / f"{name}.crm").read_text())
     nodes.write({"postgresql.conf": ""})
-    found = nodes.findings("port=5432: x", f"confdir={EACH}: x", *lines, nodes=("node1",))
+    found = nodes.findings("ip=10.0.0.9: x", "port=5432: x", f"confdir={EACH}: x", *lines, nodes=("node1",))
     assert "on node1: logging_collector is not set in postgresql.conf" in found
 
 
