@@ -27,6 +27,7 @@ Topic = Literal[
     "driver",
     "unit",
     "addresses",
+    "routes",
     "mounts",
     "fstab",
     "fstab_at",

@@ -47,6 +47,11 @@ of_unit() {
     return 0
 }
 of_addresses() { has ip; ip -o address show; }
+of_routes() {
+    has ip
+    case $1 in *:*) ip -6 -o route show match "$1" ;; *) ip -4 -o route show match "$1" ;; esac
+    return 0
+}
 of_mounts() { has lsblk; lsblk -nro MOUNTPOINT "$1" || no "lsblk does not know $1"; }
 of_fstab() { has findmnt; findmnt --fstab --evaluate -nro OPTIONS --source "$1"; return 0; }
 of_fstab_at() { has findmnt; findmnt --fstab -nro OPTIONS --mountpoint "$1"; return 0; }

@@ -7,7 +7,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_address, ip_interface
+from ipaddress import (
+    IPv4Address,
+    IPv4Interface,
+    IPv4Network,
+    IPv6Address,
+    IPv6Interface,
+    IPv6Network,
+    ip_address,
+    ip_interface,
+)
 
 from hashell.client.agents import OWN_PROVIDER, default_places
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
@@ -106,15 +115,22 @@ def interfaces_of(facts: Facts) -> list[IPv4Interface | IPv6Interface]:
 
 
 def address(facts: Facts, ip: str, bits: str = "") -> None:
-    """The node does not have the address, but one in its network: the agent finds the interface by that."""
+    """The node does not have the address, but one in its network, or a route: the agent finds the interface by that."""
     wanted, own = address_of(ip), interfaces_of(facts)
     if any(one.ip == wanted for one in own):
         raise Unmet(f"an interface has the address {ip} already")
     around = [one.network for one in own if wanted in one.network]
+    around += (network for network in _direct_routes(facts, ip) if wanted in network)
     if not around:
         raise Unmet(f"no interface is in the network of {ip}")
     if bits and all(network.prefixlen > int(bits) for network in around):
         raise Unmet(f"the network of {ip} is {around[0]}, which is smaller than /{bits}")
+
+
+def _direct_routes(facts: Facts, ip: str) -> list[IPv4Network | IPv6Network]:
+    """The networks that a node reaches without a gateway. With DHCPv6, its own address has none."""
+    found = (re.match(r"([\da-f.:]+(?:/\d+)?) dev ", line) for line in facts.lines("routes", ip))
+    return [ip_interface(one[1]).network for one in found if one]
 
 
 def disk(facts: Facts, device: str, fstype: str) -> str:

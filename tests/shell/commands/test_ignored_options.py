@@ -14,7 +14,7 @@ from hashelld.model.options import META_ATTRIBUTES
 from hashelld.wire.features import FEATURES
 from tests.build import configuration
 from tests.shell.conftest import Run
-from tests.shell.memory import MemoryClient, Shell
+from tests.shell.memory import MemoryClient, Shell, TestPrograms
 
 
 TOLD = "hashelld does not carry out startup-fencing=false"
@@ -102,7 +102,10 @@ def test_pacemaker_is_said_to_ignore_our_own_options(name: str) -> None:
 
 def test_a_url_is_refused_on_pacemaker() -> None:
     with pytest.raises(Refused, match="leave out url="):
-        run_line(Session(Pacemaker()), "script run service id=x unit=y ip=192.0.2.9 url=http://localhost/")
+        run_line(
+            Session(Pacemaker(), programs=TestPrograms()),
+            "script run service id=x unit=y ip=192.0.2.9 url=http://localhost/",
+        )
 
 
 def test_options_name_features_that_exist() -> None:

@@ -12,6 +12,7 @@ from hashelld.wire.client import GetStatus, StatusIs
 from hashelld.wire.features import CHOSEN_FENCING, FEATURES, RETRIES, WATCHDOG_LEVEL
 from hashelld.wire.lacking import HIDDEN_NODE, lacking
 from tests.core.alone import ANNA
+from tests.shell.memory import TestPrograms
 from tests.sim.checks.witness import SimClient
 from tests.sim.scenarios.steps import settled, status_of
 from tests.sim.world import SimWorld
@@ -36,7 +37,7 @@ def switch_off(world: SimWorld, name: str) -> None:
 
 def answer(world: SimWorld, line: str) -> str:
     try:
-        return repr(run_line(Session(SimClient(world, NodeId("n1"))), line))
+        return repr(run_line(Session(SimClient(world, NodeId("n1")), programs=TestPrograms()), line))
     except Refused as refusal:
         return str(refusal)
 

@@ -33,11 +33,16 @@ def state(shell: Shell, folder: Path) -> dict[str, object]:
         "cluster": (client.cib, client.views, client.status, client.serial),
         "requests": [request for request in client.asked if is_change(request)],
         "files": {path: path.is_file() and path.read_bytes() for path in folder.rglob("*")},
-        "programs": ([words for words in programs.ran if words[0] not in ("ip", "81")], [*programs.killed]),
+        "programs": ([words for words in programs.ran if not _only_reads(words)], [*programs.killed]),
         "secrets": dict(programs.kept),
         "environment": {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")},
         "session": (session.drafts.cib if session.is_dirty else None, session.shadow),
     }
+
+
+def _only_reads(words: tuple[str, ...]) -> bool:
+    """The script `facts` looks at the preconditions of a recipe."""
+    return words[0] in ("ip", "81") or "sh -s facts" in " ".join(words)
 
 
 def said(shell: Shell, line: str) -> Message:
