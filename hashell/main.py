@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from functools import partial
 from typing import NoReturn
 
 import hashelld.linux_only  # noqa: F401 - ends the program on other systems
@@ -17,6 +18,7 @@ from hashell.grammar.helptext import usage_help
 from hashell.session.source import source_of
 from hashell.settings import AS_CRM, CHECK_NODE, HOST, SERVE, prefer
 from hashell.start import run_program
+from hashell.status.monitoring.priority import lower_priority
 from hashell.views.redaction.streams import say
 from hashell.views.render import show
 from hashelld import __version__
@@ -28,17 +30,21 @@ def entry() -> NoReturn:
 
 
 def main(argv: list[str] | None = None) -> int:
-    """Run the program, and return its exit code."""
-    return reporting_errors(_run, sys.argv[1:] if argv is None else argv)
+    """Run the program, and return its exit code. With `argv`, it runs inside another program."""
+    if argv is None:
+        return reporting_errors(partial(_run, owns_process=True), sys.argv[1:])
+    return reporting_errors(_run, argv)
 
 
-def _run(argv: list[str]) -> int:
+def _run(argv: list[str], *, owns_process: bool = False) -> int:
     if argv[:1] == [TAB] and len(argv) > 2:
         return answer_tab(argv[1], argv[2], argv[3:])
     if argv in ([SERVE], [CHECK_NODE]):
         return answer_other_host(argv[0], main)
     is_crm = argv[:1] == [AS_CRM]
     arguments = parse(argv[1:] if is_crm else argv)
+    if owns_process and arguments.words[:1] == ["check"]:
+        lower_priority()
     hosts = hosts_of(arguments)
     prefer(os.environ)
     if "version" in arguments.flags:

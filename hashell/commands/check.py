@@ -13,7 +13,6 @@ from hashell.session.session import Session
 from hashell.session.source import source_of
 from hashell.status.findings.labels import KINDS
 from hashell.status.monitoring.ranges import Range, parse_range
-from hashell.status.monitoring.rush import let_rush_pass
 from hashell.status.monitoring.time_limit import time_limit
 from hashell.status.monitoring.verdict import judge
 from hashell.status.overview import report
@@ -96,8 +95,7 @@ def check(
         with time_limit(timeout):
             if not session.client.has_cluster:
                 raise Refused(f"check needs a running cluster, not the {source_of(session)}")
-            left_ms = timeout - let_rush_pass(session, timeout // 2)
-            shown = report(session, is_thorough=True, within_ms=left_ms * 6 // 10)
+            shown = report(session, is_thorough=True, within_ms=timeout * 6 // 10)
             cib = session.applied().cib
             return judge(
                 shown,

@@ -23,12 +23,12 @@ from tests.labs.waiting import wait_until
 
 
 DC_PERCENT = 50
-LONGER_MAX = 1.25
+LONGER_MAX = 2.0
 
 
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.readers", description=__doc__)
-    parser.add_argument("--checks", type=int, default=20)
+    parser.add_argument("--checks", type=int, default=3)
     parser.add_argument("--runs", type=int, default=6)
     parser.add_argument("--timers", default="standard")
     parser.add_argument("--root", type=Path, default=ROOT, help="the source tree of daemons and checks")

@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 import os
-import subprocess
 import sys
 import threading
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from hashell.commands.check import TIMEOUT_MS
+from hashell.status.monitoring.priority import NICENESS
 from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import ClientAsked, ClientGone
 from hashelld.io.agents.pacing import Pacing
@@ -122,20 +120,21 @@ def test_readers_wait_while_the_cluster_acts_but_changes_do_not() -> None:
 
 
 @pytest.mark.gate
-def test_a_check_waits_for_another_with_a_low_priority_but_not_for_ever() -> None:
-    code = f"import os, hashell.entry as e; e._give_way('{os.getpid()}'); print(os.nice(0), flush=True); os.read(0, 1)"
-    line = [sys.executable, "-c", code]
-    with subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment()) as first:
-        assert int(first.stdout.readline()) == os.nice(0)
-        began_s = time.monotonic()
-        assert int(run_to_end(line, env=environment()).out) == min(19, os.nice(0) + 15)
-        assert time.monotonic() - began_s >= TIMEOUT_MS / 1000
-    assert int(run_to_end(line, env=environment()).out) == os.nice(0)
-
-
-@pytest.mark.release
-def test_checks_run_one_by_one_for_as_long_as_their_queue_moves(tmp_path: Path) -> None:
-    work = f"os.mkdir('{tmp_path}/turn'); time.sleep(1); os.rmdir('{tmp_path}/turn')"
-    line = [sys.executable, "-c", f"import os, time, hashell.entry as e; e._give_way('{tmp_path}'); {work}"]
-    checks = [subprocess.Popen(line, env=environment()) for _ in range(8)]
-    assert [check.wait(120) for check in checks] == [0] * 8
+@pytest.mark.parametrize(
+    ("words", "started_with", "is_lowered"),
+    [
+        ("check", 0, True),
+        ("--json --yes check", 0, True),
+        ("check", 12, False),
+        ("status", 0, False),
+        ("-f -", 0, False),
+    ],
+)
+def test_only_a_single_check_lowers_its_priority(
+    tmp_path: Path, words: str, started_with: int, is_lowered: bool
+) -> None:
+    """A script goes on with other commands after a check."""
+    code = f"import os, hashell.main as m; before = os.nice({started_with}); m.main(); print(before, os.nice(0))"
+    line = [sys.executable, "-c", code, "--socket", str(tmp_path / "none"), *words.split()]
+    before, after = map(int, run_to_end(line, text="check\n", env=environment()).out.split()[-2:])
+    assert after == (max(before, NICENESS) if is_lowered else before)
