@@ -4,7 +4,8 @@ hashell-figures(7) has the results. Run one at a time, on an idle machine; `--he
 the number of runs.
 
 - `python -m tests.bench.failover`: How long a client gets no answer when a resource moves or a node dies, beside
-  Pacemaker, Heartbeat and keepalived where they are installed. Needs root.
+  Pacemaker, Heartbeat and keepalived where they are installed. `--against COMMIT` adds the daemons of another commit.
+  Needs root.
 - `python -m tests.bench.imports`: How long a client gets no answer while Heartbeat or keepalived moves to hashelld.
   Needs root.
 - `python -m tests.bench.failover --loopback`: How long a restart, a cold start and the loss of an idle node take.
@@ -25,7 +26,7 @@ the number of runs.
 - `python -m tests.bench.losing`: Whether a network that loses packets makes nodes look dead. Needs root.
 - `python -m tests.bench.queries`: The processor time of an agent's `crm_mon` and other queries, beside a real
   Pacemaker. Needs root.
-- `python -m tests.bench.readers`: How much twenty `check`s on a DC with half a core lengthen a failover. Needs root.
+- `python -m tests.bench.readers`: How much three `check`s on a DC with half a core lengthen a failover. Needs root.
 - `python -m tests.bench.soak`: Whether the memory of daemons and exporter levels off in 10,000 commits.
 - `python -m tests.bench.idle`: Processor time and memory of an idle cluster.
 - `python -m tests.bench.pages`: What open pages of `hashell web` cost the daemon in an hour; `--minutes` and `--pages`

@@ -15,10 +15,11 @@ import signal
 import sys
 import time
 from collections import defaultdict
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
 
 import msgspec
+from msgspec.structs import replace
 
 from tests.bench.pairs import (
     ADDRESS,
@@ -32,6 +33,7 @@ from tests.bench.pairs import (
     Settings,
 )
 from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
+from tests.bench.scale import compiled_trees
 from tests.bench.starts import TIMERS, measure, print_times
 from tests.labs.hosts.client import Gap, Probe, Watch
 from tests.labs.waiting import TookTooLong, let_pass, wait_until
@@ -224,12 +226,22 @@ def print_outages(rows: Mapping[str, Times], scenarios: Collection[str]) -> None
     print_table(lines)
 
 
+def contenders(names: Collection[str], commits: Collection[str]) -> Iterator[Contender]:
+    """Each row of hashelld is followed by the same with the daemons of these commits."""
+    trees = compiled_trees(commits)
+    for one in (CONTENDERS[name] for name in names):
+        yield one
+        for commit in commits if one.kind is HashelldPair else ():
+            yield Contender(f"{one.label}, {commit}", one.kind, replace(one.settings, root=trees[commit]))
+
+
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.failover", description=__doc__)
     add = parser.add_argument
     add("--runs", type=count_in, default=5)
     add("--clusters", type=some_of(CONTENDERS), default=tuple(CONTENDERS), help=f"some of {','.join(CONTENDERS)}")
     add("--scenarios", type=some_of(SCENARIOS), default=tuple(SCENARIOS), help=f"some of {','.join(SCENARIOS)}")
+    add("--against", action="append", default=[], metavar="COMMIT", help="also run the daemons of this commit")
     add("--probe", type=count_in, default=1, metavar="MS", help="the time between two requests of the client")
     add("--loopback", action="store_true", help="restart, start and lose daemons on loopback")
     add("--timers", choices=(*TIMERS, "both"), default="both", help="of the daemons on loopback")
@@ -239,7 +251,7 @@ def main(argv: list[str]) -> int:
             print_times(measure(options.runs, timers), timers)
         return 0
     rows = {}
-    for one in (CONTENDERS[name] for name in options.clusters):
+    for one in contenders(options.clusters, options.against):
         if can_run(one.label, *one.needs):
             with (
                 workplace() as folder,

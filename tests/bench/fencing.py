@@ -1,7 +1,7 @@
 """Measures a takeover with fencing: `python -m tests.bench.fencing [--runs N]`, as root.
 
 Uses three hosts in namespaces, a fencing device that answers in 50 ms, and a client that sends a request every 5 ms.
-Cuts the power of the host with the service. Runs with the default timers and with the fast ones of hashelld.toml(5).
+Cuts the power of the host with the service. Runs with three sets of timers of hashelld.toml(5).
 """
 
 from __future__ import annotations
@@ -24,15 +24,14 @@ import msgspec
 from tests.labs.hosts.client import Probe
 from tests.labs.hosts.netns import FLOATING, Network, file_of
 from tests.labs.hosts.pair import Pair
-from tests.labs.loopback import TIMERS
 from tests.labs.waiting import let_pass, wait_until
 
 
 AGENT: Final = Path(__file__).resolve().parent / "fence_quick"
 MOUNTED_OVER: Final = "/usr/sbin/fence_dummy"
 """Every host gets our fencing agent in place of this one, because agents must be in the system's directory."""
-FAST: Final = {**TIMERS, "keepalive": "50ms", "warntime": "150ms", "deadtime": "250ms"}
-GOALS_S: Final = {"default": 1.4, "fast": 0.6}
+GOALS_S: Final = {"standard": 3.8, "lan": 1.4, "fast": 0.6}
+"""By the name of the timers."""
 THREE: Final = ("node1", "node2", "node3")
 LIMIT_S: Final = 60.0
 QUIET_S: Final = 1.0
@@ -193,7 +192,7 @@ def main(argv: list[str]) -> int:
         print("needs root to create network namespaces", file=sys.stderr)
         return 1
     for profile in options.profile or GOALS_S:
-        found = measure(profile, FAST if profile == "fast" else TIMERS, options.runs)
+        found = measure(profile, {"timers": profile}, options.runs)
         print(f"{profile}: {statistics.median(found):.2f} s, from {min(found):.2f} to {max(found):.2f}, goal", end=" ")
         print(f"{GOALS_S[profile]} s; median of {options.runs}, {load()}")
     return 0

@@ -39,8 +39,7 @@ PRIORITY = 3
 def measure(label: str, root: Path, moves: int) -> dict[str, list[float]]:
     """The seconds of each interruption, with the daemons of this tree."""
     with workplace() as folder:
-        pair = HashelldPair(folder, Settings(agent=ADDRESS, moves_nginx=False))
-        pair.root = root
+        pair = HashelldPair(folder, Settings(agent=ADDRESS, moves_nginx=False, root=root))
         with pair, Probe(pair.network, PERIOD_S) as probe:
             servers = [pid for name in NAMES for pid in pair[name].pids_of("nginx")]
             if not all(raise_priority(PRIORITY, pid) for pid in (probe.pid, *servers)):

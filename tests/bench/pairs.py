@@ -16,6 +16,7 @@ import msgspec
 
 from tests.labs.hosts.netns import FLOATING, Host
 from tests.labs.hosts.pair import AUTHKEYS, HARESOURCES
+from tests.labs.loopback import ROOT
 from tests.labs.pacemaker import TOKEN_MS
 from tests.labs.stacks.hashelld import Hashelld
 from tests.labs.stacks.pacemaker import Pacemaker
@@ -87,6 +88,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     """Of hashelld.toml, or of ha.cf."""
     has_quick_token: bool = False
     advert_s: float = 1.0
+    root: Path = ROOT
+    """The source of hashelld."""
 
 
 class Pair(Stack):
@@ -102,6 +105,7 @@ class Pair(Stack):
             Setup(names=NAMES, deadtime_s=TOKEN_MS // 1000, at_boot=at_boot, own=self.own, overlaid=self.overlaid),
         )
         self.settings = settings
+        self.root = settings.root
 
     @property
     def watches_nginx(self) -> bool:
