@@ -188,7 +188,7 @@ def told(incident: Incident) -> str:
     match incident.kind:
         case kind if kind == FAILURE:
             return f"{incident.resource}: {cause_of(incident)}{often}; {outcome_of(incident)}"
-        case kind if kind == OUTAGE and incident.is_planned and took:
+        case kind if kind == OUTAGE and incident.is_planned and took and incident.outcome != STOPPED:
             is_moved = incident.outcome == MOVED
             done = f"moved from {incident.node} to {incident.to}" if is_moved else f"restarted on {incident.node}"
             return f"{incident.resource} {done} as planned, in {took}: {incident.reason}"

@@ -3,8 +3,8 @@
 hashelld records outages itself. Pacemaker keeps only the last operation of a resource on each node, and a reboot
 deletes that. So there the run reads the operations after each move, and keeps the gaps in its own record.
 
-The same goes for a hashelld that is alone. It stores a planned outage only at its end, and forgets it in a restart
-unless another node takes over as DC.
+The same goes for a hashelld that is alone. It forgets a planned outage that has not ended if it is killed, and up to
+0.3.0 in any restart.
 """
 
 from __future__ import annotations

@@ -4,6 +4,7 @@
 - After a failure it counts from when the service last worked; after the loss of a node, from when that was last heard.
 - A planned stop is recorded only when the service is back, or fails to come back. It is not recorded if the service is
   not wanted any more by then. It stops being planned if a failure or the loss of a node prolongs it.
+- A DC whose daemon ends records such stops at once, because no other DC takes over its memory.
 - A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
   on two nodes is recorded afterwards.
 - Times are by the DC's clock. `told_ms` only makes the id of an outage: for a result, it is by the clock of the node
@@ -85,6 +86,7 @@ class Outages:
         service = self.services[name]
         since_ms = service.up.pop(node, None)
         gap, service.gap = service.gap, None
+        self._end_plan(name, reason)
         if gap is not None:  # It was to be back at once, but its start has failed.
             self._begin(name, replace(gap, reason=reason, is_planned=False))
         elif since_ms is not None and _is_missed(service, nature):
@@ -113,9 +115,16 @@ class Outages:
     def prolong(self, names: AbstractSet[str], reason: str) -> None:
         """Those of these services that were stopped to be back at once have to wait: that was not planned."""
         for name in names & self.services.keys():
+            self._end_plan(name, reason)
             gap, self.services[name].gap = self.services[name].gap, None
             if gap is not None:
                 self._begin(name, replace(gap, reason=reason, is_planned=False) if gap.is_planned else gap)
+
+    def write_gaps(self) -> None:
+        """Record the stops of the services that are not back yet, as outages that last."""
+        for name, service in self.services.data.items():
+            if service.gap is not None:
+                self._begin(name, service.gap)
 
     def compare(self) -> None:
         """Record the services that work on two nodes at once. Call this after all results that came together.
@@ -182,6 +191,11 @@ class Outages:
     def _begin(self, name: str, gap: Gap) -> None:
         if not self._lasting(OUTAGE, name):
             self._incident_log.write(_outage(name, gap))
+
+    def _end_plan(self, name: str, reason: str) -> None:
+        for incident in self._lasting(OUTAGE, name):
+            if incident.is_planned:
+                self._incident_log.write(replace(incident, reason=reason, is_planned=False))
 
     def _end(self, name: str, service: Service, node: NodeId, at_ms: int, *, is_found: bool) -> None:
         gap, service.gap = service.gap, None

@@ -218,6 +218,11 @@ class Recorder:
         if is_idle and has_all and (self._commands or self._causes != _NO_CAUSES) and not self._is_under_way():
             self._causes, self._commands = Causes(), {}
 
+    def on_exit(self) -> None:
+        """This daemon ends while it is DC: write what only its memory has."""
+        self._read()
+        self._outages.write_gaps()
+
     def _follow_tickets(self, wall_ms: int) -> None:
         """A service that has stopped because a grant has ended is missed. One whose ticket was taken away is not."""
         tickets = self._state.log.tickets

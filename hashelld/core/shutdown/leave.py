@@ -87,6 +87,7 @@ class Leave:
         if role.dc is not None:
             is_running = role.dc.controller.may_leave_running
             if role.dc.controller.may_exit and (is_running or not machines.stop_all.is_serving()):
+                role.dc.recorder.on_exit()
                 machines.member.leave(is_running=is_running)
             else:
                 self._tell_kept()
