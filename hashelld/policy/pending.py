@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
 from hashelld.cib.view import NodeView
-from hashelld.model.history import ActionResult
-from hashelld.model.ids import without_number
+from hashelld.model.history import ActionResult, NodeStatus, OpStatus
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Primitive
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.state.operations import implicit_operation, read_operations
@@ -46,6 +46,16 @@ def merged(ordered: Iterable[UnderWay], reported: Iterable[UnderWay]) -> tuple[U
         if one.timeout_ms > first.timeout_ms:
             found[key] = replace(first, timeout_ms=one.timeout_ms)
     return tuple(found.values())
+
+
+def unfinished_migrations(status: NodeStatus) -> dict[ResourceId, ActionResult]:
+    """The migrations after which the source has neither stopped nor started the resource."""
+    sent = {result.resource: result for result in status.operations if result.operation == "migrate_to"}
+    for result in status.operations if sent else ():
+        is_later = result.resource in sent and result.call > sent[result.resource].call
+        if is_later and result.operation != "monitor" and not (result.is_failed or result.status is OpStatus.PENDING):
+            del sent[result.resource]
+    return sent
 
 
 def _timeout_ms(cib: Cib, attributes: Attributes, result: ActionResult) -> int:

@@ -16,8 +16,8 @@ from hashelld.cib.view import ClusterView
 from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
-from hashelld.model.ids import Millis, NodeId
-from hashelld.model.unasked import BARRED, HELD
+from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.unasked import BARRED, HELD, UNPROBED
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
@@ -43,6 +43,8 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     """When the last node was fenced; 0 if none was."""
     failed: dict[tuple[str, NodeId], Missing] = {}
     """The instances of which an operation has failed, because their node lacks something."""
+    failed_stops: set[NodeId] = set()
+    """The nodes on which that was a stop for which a recovery waited."""
 
 
 def recover(
@@ -64,6 +66,7 @@ def recover(
     fenced_ms = 0
     plan, transition = None, Transition()
     failed: dict[tuple[str, NodeId], Missing] = {}
+    failed_stops: set[NodeId] = set()
     limit = rounds or ROUNDS_MAX + _ROUNDS_PER_FAILURE * len(lacks.nodes if lacks else ())
     carry = partial(_carry_out, scored=scored, lacks=lacks)
     for one in rounds_until_idle(view, unfenceable, make_plan=whole_plan, limit=limit, carry=carry):
@@ -73,6 +76,8 @@ def recover(
         for at, (action, end_ms) in enumerate(zip(transition.actions, ends, strict=True)):
             if missing := undone.get(at):
                 failed[action.resource or "", missing.node] = missing
+                if action.ends_hold:
+                    failed_stops.add(missing.node)
             if at in undone:
                 continue
             if action.kind is ActionKind.FENCE and action.operation != "on":
@@ -80,13 +85,33 @@ def recover(
             elif action.kind is ActionKind.RESOURCE and action.operation in _UP and action.resource and action.node:
                 up_ms[action.resource, action.node] = end_ms
         began_ms = max(ends, default=began_ms)
-    return Recovery(view=view, plan=plan, blocked=transition.blocked, up_ms=up_ms, fenced_ms=fenced_ms, failed=failed)
+    return Recovery(
+        view=view,
+        plan=plan,
+        blocked=transition.blocked,
+        up_ms=up_ms,
+        fenced_ms=fenced_ms,
+        failed=failed,
+        failed_stops=failed_stops,
+    )
 
 
 def scored_by_agents(view: ClusterView) -> frozenset[str]:
     """The resources whose agents have set a promotion score on some node."""
     names = (name for node in view.nodes for name in node.status.attributes)
     return frozenset(name.removeprefix(_SCORE) for name in names if name.startswith(_SCORE))
+
+
+def unprobed(view: ClusterView, resource: ResourceId, missing: Missing) -> ClusterView:
+    """The view once a node has failed to look for a lost resource. One that never had the agent is not in doubt."""
+    node = view.node(missing.node)
+    assert node is not None
+    if not any(one.resource == resource and one.status is OpStatus.COMPLETE for one in node.status.operations):
+        return view
+    mark = ActionResult(resource=resource, operation=UNPROBED, status=OpStatus.CANCELLED, reason=missing.text)
+    others = (one for one in node.status.operations if one.resource != resource)
+    marked = replace(node, status=replace(node.status, operations=(*others, mark)))
+    return replace(view, nodes=tuple(marked if one is node else one for one in view.nodes), down=(*view.down, resource))
 
 
 def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | None]:
@@ -103,9 +128,9 @@ def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | 
 
 
 def _is_given_back(action: Action) -> bool:
-    """Without its agent, a probe finds the resource stopped, and a fencing device fails."""
+    """Without its agent, a probe finds the resource stopped, and a fencing device or the end of a hold fails."""
     is_probe = action.operation == "monitor" and not action.interval_ms
-    return not is_probe and action.agent is not None and action.agent.standard != "stonith"
+    return not (is_probe or action.ends_hold) and action.agent is not None and action.agent.standard != "stonith"
 
 
 def _with_mark(view: ClusterView, action: Action, missing: Missing) -> ClusterView:

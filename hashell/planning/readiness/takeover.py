@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from copy import copy
 from functools import partial, reduce
+from itertools import product
 
 import msgspec
 from msgspec.structs import replace
@@ -13,7 +14,7 @@ from hashell.outcomes.readiness import Fate, FateKind, Wait
 from hashell.planning.lacks import Lacks, Missing
 from hashell.planning.readiness.causes import Causes
 from hashell.planning.readiness.durations import Durations
-from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents
+from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents, unprobed
 from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
@@ -32,6 +33,7 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import listed, stated
 from hashelld.policy import whatif
 from hashelld.policy.no_quorum import demote_everything, stop_everything
+from hashelld.policy.pending import unfinished_migrations
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.situation import Situation
 from hashelld.takeover.coverage import Cover, Coverage, Means
@@ -193,16 +195,25 @@ class Cluster:
         return replace(found, waits=(*waits, *found.waits), asked=tuple(one.id for level in asked for one in level))
 
     def _probed_again(self, view: ClusterView) -> ClusterView:
-        """The DC probes for what a lost node may have been migrating, and so finds a missing agent before any start."""
+        """The DC probes for what a lost node may have been migrating, and so finds a missing agent before any start.
+
+        That counts as "stopped", except on the target of a migration.
+        """
         if not self.lacks.nodes:
             return view
         online = {node.node for node in view.nodes if node.online}
         active = {one.resource for found in self.running.services.values() for one in found if one.node in online}
         sought = tuple(sorted(view.cib.derived(migratable) - active))
         probed = online & self.lacks.nodes
-        return replace(
+        view = replace(
             view, nodes=tuple(replace(one, outdated=sought) if one.node in probed else one for one in view.nodes)
         )
+        sent = (one for node in self._present.nodes for one in unfinished_migrations(node.status).values())
+        expecting = () if self.is_pacemaker else sorted(probed.intersection(one.migrate_target for one in sent))
+        for node, name in product(expecting, sought):
+            if (missing := self.lacks.of(node, name)) and missing.is_uncallable:
+                view = unprobed(view, name, missing)
+        return view
 
     def _unpromised(self, lost: tuple[NodeId, ...]) -> Obstacle | None:
         """Without fencing, `takeover_delay` does not end for a node whose watchdog would not count."""
@@ -246,13 +257,14 @@ class Cluster:
         return replace(found, waits=tuple(wait for wait in waits if wait.ms > 0))
 
     def _with_fenced(self, found: Takeover, recovery: Recovery, lost: tuple[NodeId, ...]) -> Takeover:
-        """With on-fail=fence, a node is fenced for a start that fails, which may cost the quorum."""
+        """A node is fenced for a stop that fails, or with on-fail=fence for a start. That may cost the quorum."""
         missing = tuple(dict.fromkeys(recovery.failed.values()))
         off = {node.node for node in recovery.view.nodes if not node.online}
         fenced = {one.node: one for one in missing if one.node in off}
         if fenced and found.obstacle is None:
             first, side = next(iter(fenced.values())), self.voters.present.difference(lost, fenced)
-            text = f"{first.text}; the start fails there, so {stated(fenced, 'is fenced')}"
+            operation = "stop" if first.node in recovery.failed_stops else "start"
+            text = f"{first.text}; the {operation} fails there, so {stated(fenced, 'is fenced')}"
             if obstacle := self.without_quorum(side):
                 obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", first.advice, is_midway=True)
                 found = self._stopped(side, (*lost, *fenced), obstacle)

@@ -24,6 +24,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.dc.orders import Orders
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.policy.pending import unfinished_migrations
 
 
 class Arrivals:
@@ -103,7 +104,11 @@ class Arrivals:
         last, self._last[source] = self._last.get(source, status), status
         if last is status and source in self._unchecked:
             return
-        before, sending, unchecked = _sendings(last), _sendings(status), self._unchecked.get(source)
+        before, sending, unchecked = (
+            unfinished_migrations(last),
+            unfinished_migrations(status),
+            self._unchecked.get(source),
+        )
         self._unchecked[source] = {
             resource: result
             for resource, result in sending.items()
@@ -153,18 +158,8 @@ class Arrivals:
 
 def _sent(status: NodeStatus) -> dict[ResourceId, NodeId]:
     """The targets of the unfinished migrations."""
-    found = _sendings(status).items()
+    found = unfinished_migrations(status).items()
     return {resource: result.migrate_target for resource, result in found if result.migrate_target is not None}
-
-
-def _sendings(status: NodeStatus) -> dict[ResourceId, ActionResult]:
-    """The migrations after which the source has neither stopped nor started the resource."""
-    sent = {result.resource: result for result in status.operations if result.operation == "migrate_to"}
-    for result in status.operations if sent else ():
-        is_later = result.resource in sent and result.call > sent[result.resource].call
-        if is_later and result.operation != "monitor" and not (result.is_failed or result.status is OpStatus.PENDING):
-            del sent[result.resource]
-    return sent
 
 
 def _newest(status: NodeStatus) -> dict[ResourceId, ActionResult]:
