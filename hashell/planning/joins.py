@@ -1,13 +1,21 @@
-"""What Pacemaker holds back for a node that is joining. Pure.
+"""What has to wait for a node that is joining. Pure.
 
-It is idle meanwhile, but starts nothing that it has yet to probe there. A node that runs only Corosync never joins.
+Pacemaker is idle meanwhile, but starts nothing that it has yet to probe there. A node that runs only Corosync never
+joins.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from hashell.planning.engine import plan
+from hashell.session.goals import Goal, Want
+from hashelld.cib.resources import with_members
+from hashelld.cib.restarts import restarting
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.policy.certainty import certain_instances
+from hashelld.policy.plan import Planner
 from hashelld.policy.reasons.blocked import JOINING
 
 
@@ -16,6 +24,25 @@ def joining(view: ClusterView) -> list[NodeId]:
     return [one.node for one in view.nodes if one.pending] if view.feature_set else []
 
 
-def held_by_joins(view: ClusterView) -> set[ResourceId]:
+def held_by_joins(view: ClusterView, planner: Planner | None = None) -> set[ResourceId]:
     """The primitives with an action that waits for such a node."""
-    return {without_number(one.resource) for one in plan(view).blocked if JOINING in one.reason}
+    return {without_number(one.resource) for one in plan(view, planner).blocked if JOINING in one.reason}
+
+
+def unproven_stops(view: ClusterView, goals: Collection[Goal]) -> set[tuple[str, NodeId]]:
+    """The primitives that may run on a pending node although a goal rules that out, each with that node.
+
+    The stop within a restart does not count: the service would be down for as long as that is waited for.
+    """
+    pending = dict.fromkeys(one.node for one in view.nodes if one.pending)
+    ending = [one for one in goals if one.want in (Want.STOPPED, Want.DEMOTED, Want.OFF_NODE, Want.NODE_EMPTY)]
+    found: set[tuple[str, NodeId]] = set()
+    states = certain_instances(view, pending) if pending and ending else ()
+    for goal in ending:
+        names = with_members(view.cib, (goal.resource,))
+        for state in states:
+            name = without_number(state.resource)
+            is_meant = (not goal.resource or name in names) and goal.node in ("", state.node) and not goal.is_optional
+            if is_meant and state.node in pending and view.cib.find(name) and not restarting(view.cib, name):
+                found.add((name, state.node))
+    return found

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.errors import Failed, TimedOut
 from hashell.planning.activity import ended, operation_of, under_way, with_inherited
 from hashell.planning.engine import plan
-from hashell.planning.joins import held_by_joins, joining
+from hashell.planning.joins import held_by_joins, joining, unproven_stops
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import obstacles_of, problems_of, told
 from hashell.planning.promotions import clone_with_roles, is_score_awaited
@@ -285,12 +285,14 @@ def _awaited(session: Session) -> tuple[str, ...]:
 
 
 def _needs_join(session: Session) -> bool:
-    """Does Pacemaker hold back what this command is about?"""
+    """Does Pacemaker hold back what this command is about, or may that still run on the node?"""
     view, goals = session.applied_view(), session.running.goals
     if any(goal.want is Want.ON_NODE and not goal.is_implied and goal.node in joining(view) for goal in goals):
         return True
+    if unproven_stops(view, goals):
+        return True
     named = {*session.running.touched, *(goal.resource for goal in goals)}
-    return not held_by_joins(view).isdisjoint(with_members(view.cib, named))
+    return not held_by_joins(view, session.planner).isdisjoint(with_members(view.cib, named))
 
 
 def _scores_awaited(session: Session) -> tuple[str, ...]:

@@ -10,11 +10,13 @@ from msgspec.structs import replace
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
+from hashell.planning.joins import unproven_stops
 from hashell.planning.obstacles.find import missed_goals
 from hashell.planning.obstacles.words import problems_of, told
 from hashell.planning.reach import own_failures
 from hashell.planning.tickets import tickets_of, waiting_in
 from hashell.problems import Problem
+from hashell.session.goals import Want
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.status.overview import active_nodes, instances, node_lines
@@ -49,6 +51,8 @@ def shortfall(session: Session, heading: str, *unmet: str, about: str | None = N
     """
     found = _troubles(session) or dict.fromkeys(unmet, "")
     missed = missed_goals(session, [goal for goal in session.running.goals if not goal.is_optional])
+    if not (found or missed) and session.running.has_waited:
+        found = _doubts(session)
     if not (found or missed):
         return None
     cib, named = session.applied().cib, {*found.values(), about}
@@ -126,6 +130,24 @@ def _troubles(session: Session) -> dict[str, str]:
             found[f"{one.resource} is still running on {listed(staying)}: {reason}"] = one.resource
     if session.running.has_waited:
         found |= {text: "" for text in unmet_roles(session) if text not in found}
+    return found
+
+
+def _doubts(session: Session) -> dict[str, str]:
+    """What was to end, but may run on a node that has not joined, or that could not probe it."""
+    status, goals = session.status(), session.running.goals
+    if status.is_restricted or not goals:
+        return {}
+    view = session.applied_view()
+    found = {
+        f"It is not known whether {name} runs on {node}: that node has not joined": name
+        for name, node in sorted(unproven_stops(view, goals))
+    }
+    online = {one.node for one in view.nodes if one.online}
+    stopped = with_members(view.cib, [one.resource for one in goals if one.want is Want.STOPPED and not one.is_implied])
+    for one in instances(session, stopped) if stopped else ():
+        if nodes := sorted(online.intersection(one.may_run_on)):
+            found[f"It is not known whether {one.resource} runs on {listed(nodes)}: see status"] = one.resource
     return found
 
 

@@ -142,6 +142,8 @@ class _Judge:
         if first.obstacle:
             return False
         begun = self._unseen.get(node, ())
+        if begun is None and self._is_never_probed(first, node):
+            return False
         if begun is None or any(item.history_id in begun or item.base_id in begun for item in items):
             return True
         at = self._situation.node_by_id[node]
@@ -150,6 +152,13 @@ class _Judge:
         is_there = (found.is_online or found.is_pending or node in self._unseen) and found.discovers
         is_known = any(self._is_known(item, at) for item in items)
         return is_there and is_looked_for and not is_known and is_discovered(first.top, first, at)
+
+    def _is_never_probed(self, item: Item, node: NodeId) -> bool:
+        """Is it a pending node of Pacemaker whose join will tell nothing about this resource?"""
+        at = self._situation.node_by_id.get(node)
+        if at is None or not self._situation.view.feature_set:
+            return False
+        return self._situation.nodes[at].is_pending and not is_discovered(item.top, item, at)
 
     def _is_known(self, item: Item, at: int) -> bool:
         """A monitor for the role Stopped may have found it running just before it was cancelled."""

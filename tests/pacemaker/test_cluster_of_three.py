@@ -249,7 +249,7 @@ def test_a_start_is_waited_for_while_a_node_joins(cluster: PacemakerCluster):
     wait_until(lambda: "pending" in cluster.run("node1", "crm_mon", "-1").out, LIMIT_S, "node3 is pending", 0.5)
     assert "until node3 has joined" in cluster.shell("node1", "resource", "restart", "early").err
     assert cluster.places("early")
-    cluster.shell("node1", "--wait", "resource", "stop", "early").ok()
+    assert "the DC waits for node3" in cluster.shell("node1", "--wait=4s", "resource", "stop", "early").err
     ran = cluster.shell("node1", "--wait=4s", "configure", "primitive", "late", DUMMY)
     assert ran.code == 4
     assert "the DC waits for node3" in ran.err

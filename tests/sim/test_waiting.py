@@ -99,7 +99,10 @@ def test_wait_does_not_wait_for_a_node_in_maintenance_mode(world: SimWorld) -> N
     say(world, "configure property maintenance-mode=true --wait")
     world.host("n3").crash_daemon()
     world.run(1_000)
-    say(world, "resource stop beta --wait")
+    say(world, "configure rsc_defaults resource-stickiness=7 --wait")
+    with pytest.raises(Failed, match="not known whether beta runs on n3"):
+        say(world, "resource stop beta --wait")
+    assert list(world.active_on("beta")) == ["n3"]
     assert world.host("n3").daemon is None
 
 

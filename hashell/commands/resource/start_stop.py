@@ -153,12 +153,14 @@ def _awaited_fencing(session: Session, names: tuple[str, ...]) -> str:
 
 def _state(session: Session, name: str, role: str) -> str:
     """What a resource is now that was asked to have this role: `is stopped`, `is running on node1`."""
-    from hashell.status.overview import instances, whereabouts
+    from hashell.status.overview import active_nodes, instances, whereabouts
 
     parts = (name, *members_of(session.applied().cib, name))
+    if not active_nodes(session, name):
+        state = "is stopped" if role == "Stopped" else "is not running"
+        unseen = dict.fromkeys(node for one in instances(session, parts) for node in one.may_run_on)
+        return f"{state}, provided that {stated(unseen, 'is off')}" if unseen else state
     where = whereabouts(session, name)
-    if where == "nowhere":
-        return "is stopped" if role == "Stopped" else "is not running"
     if role in ("Started", "Stopped"):
         return f"is {'still ' if role == 'Stopped' else ''}running {where}"
     promoted = (one for one in instances(session, parts) if one.role == "Promoted")

@@ -267,10 +267,12 @@ def _await(session: Session, job: Job, changed: Changed) -> None:
 
     session.running.before = session.running.before or session.status()
     session.running.touched |= changed.expected.keys()
+    disabled = [name for name, is_wanted in changed.expected.items() if not is_wanted and job.cib.find(name)]
+    session.running.goals += tuple(Goal(Want.STOPPED, name) for name in disabled)
     settle(session, session.running.committed)
     unmet = [name for name, is_wanted in changed.expected.items() if bool(active_nodes(session, name)) != is_wanted]
     session.running.goals += tuple(
-        Goal(Want.RUNNING if changed.expected[name] else Want.STOPPED, name) for name in unmet
+        Goal(Want.RUNNING if changed.expected[name] else Want.STOPPED, name) for name in unmet if name not in disabled
     )
     complain(session, *(f"resource '{name}' is running {whereabouts(session, name)}" for name in unmet))
 

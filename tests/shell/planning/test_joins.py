@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 from msgspec.structs import replace
 
-from hashell.errors import Refused, TimedOut
+from hashell.errors import Failed, Refused, TimedOut
 from hashell.planning.wait import settle
 from hashell.run import run_line
 from hashell.session.options import Options
@@ -34,6 +34,17 @@ HELD = [
     ("resource start spare", "spare"),
     ("resource clear banned", "banned"),
     ("resource move web node3", "web"),
+]
+ENDING = [
+    "resource stop web",
+    "resource stop apps",
+    "resource stop spare",
+    "resource meta web set target-role Stopped",
+    "resource ban spare node3",
+    "node standby node3",
+    "pcs resource disable web",
+    "pcs resource disable spare",
+    "pcs resource delete web",
 ]
 
 
@@ -67,13 +78,22 @@ def test_a_command_waits_for_the_node_that_it_needs(line, name):
     assert active_nodes(session, name)
 
 
-@pytest.mark.parametrize("line", dict(HELD))
+@pytest.mark.parametrize("line", [*dict(HELD), *ENDING])
 def test_a_timeout_names_the_node(line):
     with pytest.raises(TimedOut, match="the DC waits for node3"):
         run_line(waiting(Joining(), 0), line)
 
 
-@pytest.mark.parametrize("line", ["resource stop web", "resource move web node2", "node standby node1"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "resource ban web node1",
+        "resource move web node2",
+        "node standby node1",
+        "pcs resource delete web --force",
+        "configure delete web --force",
+    ],
+)
 def test_other_commands_do_not_wait_for_a_node_that_may_never_join(line):
     client = Joining()
     run_line(Session(client, agents=TestAgents()), "resource start spare")
@@ -95,9 +115,8 @@ def test_a_start_that_follows_the_join_is_not_denied(feature_set, option):
 def test_a_wait_does_not_end_with_a_cib_from_the_middle_of_a_move():
     """The DC is asked after the CIB was read. A plan from that CIB would not start web, but the DC's plan has."""
     client = Joining()
-    session = waiting(client)
     cib, running = client.cib, client.views
-    run_line(session, "resource stop web")
+    run_line(Session(client, agents=TestAgents()), "resource stop web")
     client.cib, session = cib, waiting(client)
     settle(session, clock=Hasty([lambda: setattr(client, "views", running)]))
     assert active_nodes(session, "web")
@@ -123,3 +142,32 @@ def test_on_hashelld_a_restart_waits_for_the_join_before_it_stops_anything():
 def test_what_was_probed_on_the_node_can_restart():
     outcome = run_line(waiting(Joining(has_history=True)), "resource restart web").outcome
     assert outcome.text.startswith("web was restarted; it runs on node1.")
+
+
+@pytest.mark.parametrize("line", ENDING)
+def test_a_stop_is_done_only_when_the_node_has_told_what_it_runs(line):
+    client = Joining()
+    assert "perhaps" not in run_line(waiting(client), line).outcome.text
+    assert client.views[-1].online
+
+
+def test_a_stop_does_not_wait_for_a_node_on_which_the_resource_is_never_probed():
+    client = Joining()
+    run_line(Session(client, agents=TestAgents()), "configure location no web resource-discovery=never -inf: node3")
+    assert run_line(waiting(client), "resource stop web").outcome.text == "web is stopped."
+    assert client.views[-1].pending
+
+
+def test_a_resource_that_is_created_as_stopped_waits_for_no_node():
+    client = Joining()
+    run_line(waiting(client), "pcs resource create new ocf:test:Dummy --disabled")
+    assert client.views[-1].pending
+
+
+@pytest.mark.parametrize("feature_set", ["", "3.20.0"])
+@pytest.mark.parametrize("line", ["resource stop spare", "pcs resource disable spare"])
+def test_in_maintenance_a_stop_that_is_not_certain_fails_at_once(feature_set, line):
+    client = Joining(feature_set=feature_set)
+    run_line(Session(client, agents=TestAgents()), "configure property maintenance-mode=true")
+    with pytest.raises(Failed, match="not known whether spare runs on node3"):
+        run_line(waiting(client), line)
