@@ -49,9 +49,13 @@ def reserve(store: Path) -> None:
 def disk_flaw(directory: str) -> str:
     """Why the disk of this directory may refuse a write, as in `SelfCheck.disk_flaw`; empty if it has room."""
     try:
-        disk = os.statvfs(directory)
+        return flaw_in(os.statvfs(directory), directory)
     except OSError as failure:
         return f"{directory} cannot be used ({failure.strerror})"
+
+
+def flaw_in(disk: os.statvfs_result, directory: str) -> str:
+    """The same by the figures of the disk. A file system without a fixed number of inodes, such as btrfs, tells 0."""
     if disk.f_flag & os.ST_RDONLY:
         return f"the disk of {directory} is read-only"
     if disk.f_bavail * disk.f_frsize < _LOW_BYTES and disk.f_bavail * _LOW_SHARE < disk.f_blocks:

@@ -3,9 +3,15 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
+from hashelld.core.events import AgentEnded
+from hashelld.core.fencing.device_queries import Answer, Questions
+from hashelld.core.fencing.requests import Request
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
+from hashelld.takeover.devices import levels_for, steps_of
+from hashelld.takeover.hosts import Check
 from tests.core.fencing.fencing_rig import FIRST, POWER, SECOND, TARGET, Rig, asked_device, cib, described, device
 
 
@@ -205,6 +211,16 @@ def test_a_device_without_any_list_is_asked_for_its_list_then_for_the_state_of_t
     assert [(d.ok, d.reason) for d in rig.done] == [
         (False, "d2: does not report the state of node3: Failed: no such plug")
     ]
+
+
+def test_a_cached_list_does_not_answer_the_question_for_the_state_of_the_target():
+    ((found,),) = levels_for(cib(device("d1")), TARGET)
+    level = (replace(found, checks=(Check.LIST, Check.STATUS)),)
+    request, questions = Request(TARGET, FIRST, "off", (level,), 0, 0, steps=steps_of(level, "off")), Questions()
+    questions.answer(0, request, AgentEnded(run=1, rc=0, stdout="node3\n"))
+    assert questions.known(0, request) == Answer(is_yes=True)
+    request.asked = 1
+    assert questions.known(0, request) is None
 
 
 def test_a_request_waits_until_it_is_known_what_the_devices_can_do(rig):
