@@ -17,6 +17,7 @@ from hashelld.io.agents.state_folder import (
     life_of_machine,
     open_state_folder,
     started_devices,
+    write_private,
 )
 from hashelld.model.ids import NO_VERSION, ResourceId
 from hashelld.wire.attributes import KeptAttributes
@@ -101,3 +102,11 @@ def test_only_the_systems_daemon_uses_the_systems_folder(tmp_path: Path):
     system = msgspec.structs.replace(own, state="/var/lib/hashell")
     assert to_settings(system).state_dir == ""
     assert "HA_VARRUN" not in to_settings(system, uid=0).environment
+
+
+def test_a_private_file_is_not_written_through_what_was_left_behind(tmp_path: Path):
+    file, other = tmp_path / "kept", tmp_path / "other"
+    other.write_text("old")
+    (tmp_path / "kept.new").symlink_to(other)
+    write_private(file, [1])
+    assert (file.read_text(), file.stat().st_mode & 0o777, other.read_text()) == ("[1]", 0o600, "old")

@@ -5,7 +5,6 @@ They are written without fsync: they have to outlast the daemon, and after a reb
 
 from __future__ import annotations
 
-import os
 import shutil
 from contextlib import suppress
 from pathlib import Path
@@ -15,6 +14,7 @@ import msgspec
 
 from hashelld.cib.digest import digest
 from hashelld.config.reading import content_of
+from hashelld.io.agents.state_folder import write_private
 from hashelld.model.ids import ResourceId
 from hashelld.wire.started import StartRecord
 from hashelld.wire.undecodable import UNDECODABLE
@@ -23,7 +23,6 @@ from hashelld.wire.undecodable import UNDECODABLE
 _FOLDER: Final = "hashelld.started"
 LAST_BOOT: Final = "last-boot"
 _OWNER: Final = "owner"
-_FLAGS: Final = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC
 
 
 def inherit_started(
@@ -71,16 +70,8 @@ def keep_started(folder: Path, resource: ResourceId, record: StartRecord | None)
 
 
 def _write(file: Path, value: object) -> None:
-    """With few system calls, because each start of a resource waits for it."""
-    fresh, data = file.with_suffix(".new"), msgspec.json.encode(value)
     try:
-        handle = os.open(fresh, _FLAGS, 0o600)
+        write_private(file, value)
     except FileNotFoundError:
         file.parent.mkdir(mode=0o700, exist_ok=True)
-        handle = os.open(fresh, _FLAGS, 0o600)
-    try:
-        while data:
-            data = data[os.write(handle, data) :]
-    finally:
-        os.close(handle)
-    fresh.replace(file)
+        write_private(file, value)

@@ -26,6 +26,7 @@ _MARK: Final = ".boot"
 _DEVICES: Final = "hashelld.devices"
 _ATTRIBUTES: Final = "hashelld.attributes"
 _LEASES: Final = "hashelld.leases"
+_CREATE: Final = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 """What agents left in the daemon's state directory, which earlier versions gave them as this folder."""
@@ -91,6 +92,22 @@ def life_of_machine() -> str:
     return f"{text_in(_BOOT_ID).strip()} {'' if first is None else first.start}"
 
 
+def write_private(file: Path, value: object) -> None:
+    """Replace a file by JSON that only its owner can read. Starts of resources wait for it, so it makes few calls."""
+    fresh, data = file.with_name(f"{file.name}.new"), msgspec.json.encode(value)
+    try:
+        handle = os.open(fresh, _CREATE, 0o600)
+    except FileExistsError:  # What is there may be a link, or readable for others.
+        fresh.unlink()
+        handle = os.open(fresh, _CREATE, 0o600)
+    try:
+        while data:
+            data = data[os.write(handle, data) :]
+    finally:
+        os.close(handle)
+    fresh.replace(file)
+
+
 def _inherit(file: Path, previous: int, counter: int, kind: type[tuple[int, _Kept]]) -> _Kept | None:
     """What the daemon with the previous counter has kept. It becomes the new one's, even if its start fails.
 
@@ -107,15 +124,11 @@ def _inherit(file: Path, previous: int, counter: int, kind: type[tuple[int, _Kep
 
 
 def _keep(file: Path, counter: int, kept: object) -> None:
-    fresh = file.with_name(f"{file.name}.new")
     if kept is None:
         file.unlink(missing_ok=True)
         return
     try:
-        fresh.unlink(missing_ok=True)
-        with os.fdopen(os.open(fresh, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "wb") as opened:
-            opened.write(msgspec.json.encode((counter, kept)))
-        fresh.replace(file)
+        write_private(file, (counter, kept))
     except OSError:
         file.unlink(missing_ok=True)
         raise
