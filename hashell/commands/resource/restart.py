@@ -27,7 +27,7 @@ from hashelld.cib.restarts import is_restart_stop, restart_ban, target_role_of
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Bundle, Clone
-from hashelld.model.wording import listed
+from hashelld.model.wording import by_count, listed
 from hashelld.wire.client import StatusIs
 
 
@@ -135,7 +135,7 @@ def _check_startable(session: Session, stop: tuple[Edit, ...]) -> None:
     if held := held_by_joins(replace(stopped, cib=view.cib)) - held_by_joins(view):
         raise Refused(
             f"The cluster would not start {listed(sorted(held))} again until {listed(nodes)} "
-            f"{'have' if nodes[1:] else 'has'} joined. Nothing was stopped. See: status"
+            f"{by_count(len(nodes), 'has', 'have')} joined. Nothing was stopped. See: status"
         )
 
 
@@ -169,7 +169,7 @@ def _restart(session: Session, names: tuple[ResourceId, ...]) -> Message:
         _tell_fencing(session, name, nodes[name], status)  # A failed stop fences only when the start is due.
     check_not_stopped(session, cib, names)
     if found:
-        raise Failed("\n".join((f"{listed(names)} {'were' if names[1:] else 'was'} not restarted:", *found)))
+        raise Failed("\n".join((f"{listed(names)} {by_count(len(names), 'was', 'were')} not restarted:", *found)))
     text = "\n".join(f"{name} was restarted; it runs {whereabouts(session, name)}." for name in names)
     return Message(text=text, data={"resource": names[0], "resources": list(names)})
 
