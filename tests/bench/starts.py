@@ -23,13 +23,11 @@ from tests.labs.loopback import START_LIMIT_S, LoopbackCluster, end_agents
 from tests.labs.waiting import let_pass, wait_until
 
 
-TIMERS: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
-    {"default": loopback.TIMERS, "heartbeat's": HEARTBEAT}
-)
+TIMERS: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType({"lan": loopback.TIMERS, "heartbeat's": HEARTBEAT})
 PAIR: Final = ("node1", "node2")
 APART_S: Final = 0.3
 """Daemons of a cold start are started one after the other."""
-WATCHED_S: Final = MappingProxyType({"default": 15.0, "heartbeat's": 75.0})
+WATCHED_S: Final = MappingProxyType({"lan": 15.0, "heartbeat's": 75.0})
 """So long after a loss nothing follows from it any more."""
 DISK: Final = '[quorum.disk]\npath = "{path}"'
 
@@ -43,7 +41,7 @@ def measure(runs: int, timers: str) -> dict[str, list[float]]:
             "quorum disk, idle node lost: gap": [lose_idle(timers, is_dc=False) for _ in range(runs)],
             "quorum disk, idle DC lost: gap": [lose_idle(timers, is_dc=True) for _ in range(runs)],
         }
-        if timers == "default":  # With Heartbeat's timers, each run would take five minutes.
+        if timers == "lan":  # With Heartbeat's timers, each run would take five minutes.
             times["no fencing, node silent: gap"] = [lose_unfenced(signal.SIGSTOP) for _ in range(runs)]
             times["no fencing, daemon killed: gap"] = [lose_unfenced(signal.SIGKILL) for _ in range(runs)]
         return times
@@ -112,7 +110,7 @@ def lose_unfenced(number: signal.Signals) -> float:
     """
     with (
         tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder,
-        LoopbackCluster(Path(folder), timers=TIMERS["default"]) as cluster,
+        LoopbackCluster(Path(folder), timers=TIMERS["lan"]) as cluster,
     ):
         for daemon in cluster.daemons.values():
             daemon.config.write_text(daemon.config.read_text().replace('takeover_delay = "0s"', ""))

@@ -25,6 +25,7 @@ from random import Random
 
 import msgspec
 
+from hashelld.config.timers import OFFERED_TIMERS
 from tests.databases.accidents import events
 from tests.databases.database import Database
 from tests.databases.day import Day, Result, morning
@@ -53,11 +54,12 @@ def run_day(kind: type[Database], software: type[Stack], number: int, options: a
     folder = Path(tempfile.mkdtemp(prefix=f"hashell-{kind.name}-{software.name}-"))
     results: list[Result] = []
     load = [os.getloadavg()[0]]
+    deadtime_s = options.ttl if software is TunedPatroni else options.deadtime
     try:
         with (
             (folder / "log").open("w") as logs,
             contextlib.redirect_stdout(logs),
-            morning(kind, software, folder, options.ttl if software is TunedPatroni else options.deadtime) as day,
+            morning(kind, software, folder, deadtime_s, timers=options.timers) as day,
         ):
             _tell(f"{title}: started in {folder}, {day.primary} is the primary")
             for done, story in _random(day, seed, options.random) if options.random else _planned(day, options):
@@ -92,6 +94,8 @@ def _days_of(commit: str, options: argparse.Namespace) -> list[DayReport]:
     """Run the same days with another commit's recipes and tests: it cannot be set up by today's manual."""
     words = [f"--{name}={getattr(options, name)}" for name in ("rounds", "times", "jobs", "deadtime")]
     words += [*options.databases, *(f"--step={name}" for name in options.step or ()), "--json"]
+    if options.timers:
+        words.append(f"--timers={options.timers}")
     archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=False)
     if archive.returncode:
         sys.exit(f"--against: this repository has no commit '{commit}'")
@@ -145,6 +149,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument(
         "--deadtime", type=int, default=3, metavar="SECONDS", help="also the token of Corosync (default: 3)"
     )
+    parser.add_argument("--timers", choices=OFFERED_TIMERS, default="", help="for hashelld, instead of --deadtime")
     parser.add_argument(
         "--step", action="append", choices=STEPS, metavar="NAME", help=f"only this step, or several: {', '.join(STEPS)}"
     )

@@ -172,12 +172,23 @@ class Day:
 
 @contextmanager
 def morning(
-    kind: type[Database], software: type[Stack], folder: Path, deadtime_s: int, names: tuple[str, ...] = THREE
+    kind: type[Database],
+    software: type[Stack],
+    folder: Path,
+    deadtime_s: int,
+    names: tuple[str, ...] = THREE,
+    timers: str = "",
 ) -> Iterator[Day]:
     """Hosts with the database, set up as the manual prints it. The client has begun to write."""
     prepare = partial(kind.prepare, software)
     setup = Setup(
-        names=names, own=kind.own, prepare=prepare, at_boot=kind.at_boot, deadtime_s=deadtime_s, restart_grace_s=60
+        names=names,
+        own=kind.own,
+        prepare=prepare,
+        at_boot=kind.at_boot,
+        deadtime_s=deadtime_s,
+        timers=timers,
+        restart_grace_s=60,
     )
     with software(folder, setup) as stack:
         database = kind(stack)

@@ -26,11 +26,6 @@ SBD_DISK = "/dev/sbd"
 SBD_FILE = f"SBD_DEVICE={SBD_DISK}\nSBD_PACEMAKER=yes\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_WATCHDOG_DEV=/dev/null\n"
 
 
-class Hashelld(HashelldLab):
-    def _timers(self) -> dict[str, str]:
-        return TIMERS.written_out
-
-
 class Pacemaker(PacemakerLab):
     def _start(self, host: Host) -> None:
         if host.path(FILE).exists():
@@ -38,7 +33,7 @@ class Pacemaker(PacemakerLab):
         super()._start(host)
 
 
-STACKS: dict[str, type[Lab]] = {stack.name: stack for stack in (Hashelld, Pacemaker)}
+STACKS: dict[str, type[Lab]] = {stack.name: stack for stack in (HashelldLab, Pacemaker)}
 
 
 @contextmanager
@@ -61,7 +56,9 @@ def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[
             at_boot += f"sbd -d {SBD_DISK} dump || sbd -d {SBD_DISK} -1 6 -4 12 create\n"
             at_boot += f'sbd -d {SBD_DISK} allocate "$(hostname)"\n'
         dead_s = TIMERS.deadtime_ms // 1000
-        setup = Setup(names=names, deadtime_s=dead_s, own=fault.service.own, prepare=prepare, at_boot=at_boot)
+        setup = Setup(
+            names=names, deadtime_s=dead_s, timers=INIT_TIMERS, own=fault.service.own, prepare=prepare, at_boot=at_boot
+        )
         lab = STACKS[stack](folder, setup)
         exits.callback(_copy_logs, lab, logs)
         exits.enter_context(lab)
@@ -88,7 +85,7 @@ def _give_root_disk(host: Host, file_system: str) -> None:
 
 def _fence_by_sbd(lab: Lab) -> None:
     lab.configure(f"primitive pill stonith:fence_sbd params devices={SBD_DISK}")
-    if isinstance(lab, Hashelld):
+    if isinstance(lab, HashelldLab):
         lab.shell("node1", "--yes", "cluster", "sbd", "setup", SBD_DISK, "--watchdog", "/dev/null").ok()
     lab.shell("node1", "--yes", "--force", "--wait", "configure", "delete", "power").ok()
     lab.await_idle(*lab.names)

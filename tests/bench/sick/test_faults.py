@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.bench.sick.cell import Cell
-from tests.bench.sick.clusters import Hashelld
 from tests.bench.sick.faults import FAULTS
+from tests.labs.stacks.servers import HashelldLab
 
 
 FENCINGS = {
@@ -33,10 +33,10 @@ NEEDS = tuple(thing for fault in FENCINGS for thing in FAULTS[fault].needs)
 
 
 @pytest.mark.slow
-@pytest.mark.needs(*Hashelld.needs, *NEEDS)
+@pytest.mark.needs(*HashelldLab.needs, *NEEDS)
 @pytest.mark.parametrize("fault", FENCINGS)
 def test_one_copy_serves_if_a_node_can_run_it(fault: str, tmp_path: Path):
-    with closing(Cell(fault, Hashelld.name, tmp_path)) as cell:
+    with closing(Cell(fault, HashelldLab.name, tmp_path)) as cell:
         result = cell.result()
     print(cell.timeline())
     assert result is not None

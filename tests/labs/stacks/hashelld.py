@@ -9,6 +9,7 @@ from pathlib import Path
 
 from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
+from hashelld.config.timers import TIMER_SETS
 from hashelld.core.backoff import PAUSE_MAX_MS
 from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
 from tests.labs.hosts.netns import Host, file_of
@@ -67,6 +68,8 @@ class Hashelld(Stack):
             return 0
 
     def _timers(self) -> dict[str, str]:
+        if self.setup.timers:
+            return TIMER_SETS[self.setup.timers].written_out
         dead_s = self.setup.deadtime_s
         timers = {"keepalive": "500ms", "warntime": f"{dead_s * 500}ms", "deadtime": f"{dead_s}s", "initdead": "120s"}
         return timers | {"restart_grace": f"{max(self.setup.restart_grace_s, dead_s)}s"}

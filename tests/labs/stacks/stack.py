@@ -40,6 +40,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     world: World = USUAL
     deadtime_s: int = 8
     """After this silence a node is lost: `deadtime` of hashelld, `token` of Corosync, `ttl` of a tuned Patroni."""
+    timers: str = ""
+    """A named set, which hashelld gets instead of `deadtime_s` and `restart_grace_s`."""
     restart_grace_s: int = 20
     """How long hashelld waits for a killed daemon before it fences the node. Pacemaker does not wait."""
     own: tuple[str, ...] = ()
