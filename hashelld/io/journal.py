@@ -87,6 +87,7 @@ class Journal:
         self.inherited: dict[int, Noted] = {}
         """The agents of earlier daemons that `end_orphans` could not end. Their runs have negative numbers."""
         self._size = 0
+        self._has_news = False
         self.failure = ""
         """Why the file is not up to date; empty if it is."""
         self.has_broken_disk = False
@@ -116,17 +117,23 @@ class Journal:
         self._lines[run] += f"group {self._tokens[run]} {group} {0 if found is None else found.start}\n"
 
     def started(self, run: int, pid: int) -> None:
-        """Note the run's process group."""
+        """Note the run's process group. It is written with the next `begin` or `flush`."""
         self._note_group(run, pid)
-        self.renew()
+        self._has_news = True
 
     def ended(self, run: int) -> None:
-        """Note that the run has ended."""
+        """Note that the run has ended. It is written with the next `begin` or `flush`."""
         del self._tokens[run], self._lines[run]
-        self.renew()
+        self._has_news = True
+
+    def flush(self) -> None:
+        """Have the file written if it has changed. Agents come in batches, and each write wakes the thread."""
+        if self._has_news:
+            self.renew()
 
     def renew(self) -> None:
         """Have the file written."""
+        self._has_news = False
         self.writer.put("write", self._write)
 
     def left_over(self) -> list[Noted]:
@@ -174,6 +181,7 @@ class Journal:
 
     def close(self) -> None:
         """Close the file. It stays on disk for the next daemon."""
+        self.flush()
         self.writer.put("close", self._close)
         self.writer.close()
 

@@ -294,6 +294,7 @@ class Processes:
             _, number, what = heappop(self._deadlines)
             if number in self._runs:
                 self._on_due(now, self._runs[number], what)
+        self._journal.flush()
 
     def _on_due(self, now: Millis, run: _Run, what: int) -> None:
         if run.gone_by_ms is not None and now >= run.gone_by_ms:
@@ -329,6 +330,7 @@ class Processes:
         while self._left_s >= 0 and (effect := self._waiting.next(now, len(self._runs))) is not None:
             if (failed := self._start_timed(now, effect)) is not None:
                 ended.append(failed)
+        self._journal.flush()
         return ended
 
     def close(self) -> None:

@@ -322,6 +322,7 @@ class World:
             if self.exit is not None:
                 break
             self._do(effect)
+        self.journal.flush()
         failed, self._failed_at_once = self._failed_at_once, []
         return failed
 

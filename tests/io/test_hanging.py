@@ -108,6 +108,7 @@ def test_the_journal_does_not_grow_while_agents_overlap(journal: Journal, tmp_pa
     until(lambda: len(journal.left_over()) == 10)
     for run in range(9):
         journal.ended(run)
+    journal.flush()
     until(lambda: (tmp_path / JOURNAL_NAME).read_text().count("\n") == 3)
 
 

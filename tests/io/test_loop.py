@@ -140,6 +140,15 @@ def test_the_loop_ends_an_agent_after_its_timeout(config: DaemonConfig, tmp_path
     assert events[-1].rc is None
 
 
+def test_the_journal_is_written_after_a_step_without_waiting_for_the_next_turn(config: DaemonConfig) -> None:
+    with closing(World(config, CLOCK, Log(CLOCK.wall_ms))) as world:
+        world.journal.begin(1)
+        until(world.journal.left_over)
+        world.journal.started(1, os.getpid())
+        world.carry_out([])
+        until(lambda: [one.group for one in world.journal.left_over()] == [os.getpid()])
+
+
 def test_beats_are_handled_between_other_events(config: DaemonConfig, tmp_path: Path) -> None:
     world = World(config, CLOCK, Log(CLOCK.wall_ms, handle=os.open(os.devnull, os.O_WRONLY)))
 

@@ -209,6 +209,7 @@ def test_the_journal_is_empty_when_nothing_runs(processes: Processes, journal: J
     ended(processes)
     until(lambda: path.read_text() == "")
     assert processes.spawn(CLOCK.now(), RunAgent(run=1, argv=("/etc/passwd",), timeout_ms=1)) is not None
+    journal.flush()
     until(lambda: path.read_text() == "")
 
 
@@ -233,6 +234,7 @@ def test_leftover_agents_are_ended_but_not_the_daemons_they_started(
     until(lambda: note.exists() and "end" in note.read_text())
     child, daemon = (int(word) for word in note.read_text().split()[:2])
     until(lambda: (found := read_stat(daemon)) is not None and found.session == daemon)
+    journal.flush()
     until(lambda: "group" in (state / JOURNAL_NAME).read_text())
     if not is_group_noted:
         path = state / JOURNAL_NAME
