@@ -21,10 +21,10 @@ from hashelld.cib.resources import (
     clone_of,
     copies_of,
     effective_agent,
+    parameter_sets,
     promotable_primitives,
     promoted_max_of,
     sync_standbys_of,
-    template_of,
 )
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location
@@ -233,8 +233,7 @@ class _Copies:
 
     @cached_property
     def params(self) -> dict[str, str]:
-        template = template_of(self.cib, self._primitive)
-        return Attributes(self.cib).resolve((*(template.params if template else ()), *self._primitive.params))
+        return Attributes(self.cib).resolve(parameter_sets(self.cib, self._primitive))
 
     @cached_property
     def monitor_ms(self) -> int:

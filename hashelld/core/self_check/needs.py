@@ -11,7 +11,7 @@ from hashelld.agents.needs import Need, interface_need, program_need, secret_nee
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
-from hashelld.cib.resources import effective_agent, parents_of, template_of
+from hashelld.cib.resources import effective_agent, parameter_sets, parents_of
 from hashelld.cib.view import ClusterView
 from hashelld.core.self_check.providers import Providers, Resolved
 from hashelld.core.settings import Settings
@@ -101,8 +101,7 @@ class _Reader:
 
     def resolve(self, primitive: Primitive, agent: Agent) -> Resolved:
         cib = self._view.cib
-        template = template_of(cib, primitive)
-        parameters = self._values(primitive.params if template is None else template.params + primitive.params, agent)
+        parameters = self._values(parameter_sets(cib, primitive), agent)
         for parent in parents_of(cib, primitive.id):
             parameters = self._values(parent.params, agent) | parameters
         return Resolved(agent, parameters, interface_need(agent, parameters))
