@@ -7,8 +7,8 @@ Another name, password, delay or timeout changes nothing.
 
 from __future__ import annotations
 
+from _blake2 import blake2b  # As in `cib.digest`: `hashlib` would load OpenSSL.
 from collections.abc import Iterable
-from hashlib import blake2b
 from typing import Final
 
 import msgspec

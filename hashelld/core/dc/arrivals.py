@@ -104,11 +104,8 @@ class Arrivals:
         last, self._last[source] = self._last.get(source, status), status
         if last is status and source in self._unchecked:
             return
-        before, sending, unchecked = (
-            unfinished_migrations(last),
-            unfinished_migrations(status),
-            self._unchecked.get(source),
-        )
+        before, sending = unfinished_migrations(last), unfinished_migrations(status)
+        unchecked = self._unchecked.get(source)
         self._unchecked[source] = {
             resource: result
             for resource, result in sending.items()

@@ -16,13 +16,14 @@ from hashelld.policy.state.stages import Kind, Needs, Stage
 class Observation:
     """The data of one observation. Histories are found by node index, then by the resource's name in the history."""
 
-    __slots__ = ("_builder", "_replaced", "condemned_containers", "counts", "histories", "is_read", "located",
-                 "nodes", "past_failures", "pending", "situation", "suspected")  # fmt: skip
+    __slots__ = ("_builder", "_replaced", "condemned_containers", "counts", "histories", "is_read", "left_out",
+                 "located", "nodes", "past_failures", "pending", "situation", "suspected")  # fmt: skip
 
     def __init__(self, situation: Situation) -> None:
         self.situation = situation
-        left_out = frozenset[str]().union(*(one.names for one in situation.resting.values()))
-        self.histories = [_by_resource(node, left_out) for node in situation.nodes]
+        self.left_out = frozenset[str]().union(*(one.names for one in situation.resting.values()))
+        """The resources that rest. They are configured, and their histories are not read."""
+        self.histories = [_by_resource(node, self.left_out) for node in situation.nodes]
         """Oldest first, pending last."""
         self.counts: list[dict[str, list[FailureCount]]] = [_counts(node) for node in situation.nodes]
         """Failure counts by node index and resource name, with and without the instance number."""
@@ -149,10 +150,9 @@ def _by_resource(node: Node, left_out: frozenset[str]) -> dict[str, list[ActionR
     found: dict[str, list[ActionResult]] = {}
     if node.view is None:
         return found
-    operations = node.view.status.operations
-    for result in (
-        [one for one in operations if without_number(one.resource) not in left_out] if left_out else operations
-    ):
+    for result in node.view.status.operations:
+        if left_out and (result.resource in left_out or without_number(result.resource) in left_out):
+            continue
         known = found.get(result.resource)
         if known is None:
             found[result.resource] = [result]

@@ -22,6 +22,8 @@ def deleted_on(notes: Observation, node: Node) -> list[Item]:
     started: dict[ResourceId, StopTerms] = {} if node.view is None else node.view.status.started
     found = []
     for name, terms in started.items():
+        if name in notes.left_out:
+            continue
         is_deleted = is_remembered(node, name) and not is_configured(notes.situation, name)
         if is_deleted and (item := item_of(notes, name, node)) is not None and item.is_removed:
             item.ops = _operations(terms) if terms.stop_ms else item.ops

@@ -50,7 +50,7 @@ def _waiting(situation: Situation, item: Item, at: int, downs: dict[str, list[St
     """The steps that only the record of the node puts after the stop of the item."""
     view = situation.nodes[at].view
     terms = None if view is None else view.status.started.get(ResourceId(item.history_id))
-    if terms is None or not terms.before:
+    if terms is None or downs.keys().isdisjoint(terms.before):
         return
     configured = set(() if item.is_removed else stopped_after(situation.cib, item.base_id))
     for name in terms.before:

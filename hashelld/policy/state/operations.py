@@ -43,8 +43,12 @@ def read_operations(
 
 def single_operation(attributes: Attributes, source: Primitive, agent: Agent | None, name: str) -> Op:
     """An operation that does not recur, whether it is written or not."""
-    written = read_operations(attributes, source, agent, None).get((name, 0))
-    return written or implicit_operation(attributes, agent, name, 0, {})
+    for operation in attributes.operations(source):
+        if operation.name == name and operation.interval_ms == 0:
+            written = _read(attributes, operation, agent)
+            if written.is_enabled:
+                return written
+    return implicit_operation(attributes, agent, name, 0, {})
 
 
 def _read(attributes: Attributes, operation: Operation, agent: Agent | None) -> Op:
