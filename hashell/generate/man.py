@@ -191,6 +191,7 @@ web keeps running on node1.
 The same applies to a commit, `apply` and `script run`. They expect a new resource to start, a deleted one to stop, one
 with changed parameters to restart, and one with a new preferred node to move. Settings added by the same commit and
 missing tickets do not count as obstacles. If the change needs a node that is still joining, the command waits for it.
+A stop waits for such a node, too, because the resource may run there. In maintenance mode, it fails instead.
 
 On a terminal, a wait of more than half a second shows a spinner on standard error, with the reason and the elapsed
 time. There is no spinner with `--json`, with `TERM=dumb`, with redirected output, or in a background job.
