@@ -30,7 +30,7 @@ def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.readers", description=__doc__)
     parser.add_argument("--checks", type=int, default=3)
     parser.add_argument("--runs", type=int, default=6)
-    parser.add_argument("--timers", default="standard")
+    parser.add_argument("--timers", default="lan", help="with longer ones, the checks end before the node is lost")
     parser.add_argument("--root", type=Path, default=ROOT, help="the source tree of daemons and checks")
     options = parser.parse_args(argv)
     spans: dict[int, list[float]] = {0: [], options.checks: []}
