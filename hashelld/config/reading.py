@@ -48,6 +48,15 @@ def text_in(path: str | os.PathLike[str], limit: int = BYTES_MAX) -> str:
     return content_of(path, limit).decode(errors="replace")
 
 
+def start_of(path: str, size: int) -> bytes:
+    """The first bytes of a file, with a single read; raises `OSError`."""
+    handle = os.open(path, os.O_RDONLY | os.O_NOCTTY | os.O_NONBLOCK)
+    try:
+        return os.read(handle, size)
+    finally:
+        os.close(handle)
+
+
 def end_of(path: str | os.PathLike[str], size: int) -> str:
     """The last bytes of a log, as text; raises `OSError`."""
     handle = os.open(path, os.O_RDONLY | os.O_NOCTTY | os.O_NONBLOCK)

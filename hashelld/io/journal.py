@@ -15,7 +15,7 @@ import msgspec
 
 from hashelld.config.limits import KILL_AFTER_MS, ORPHANS_GONE_MS
 from hashelld.config.marks import JOURNAL_NAME
-from hashelld.config.reading import content_of, text_in
+from hashelld.config.reading import content_of, start_of, text_in
 from hashelld.io.clock import Clock
 from hashelld.io.stored.disk_errors import is_broken_disk, is_disk_error
 from hashelld.io.writer import Writer
@@ -30,6 +30,8 @@ _PROC: Final = Path("/proc")
 _POLL_MS: Final = 20
 """How often the agents of an earlier daemon are looked for. It only sets a pace."""
 _FLAGS: Final = os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW
+_STAT_BYTES: Final = 2_048
+"""More than the name and the fifty numbers in /proc/PID/stat can take."""
 _KILL_BIT: Final = 1 << (signal.SIGKILL - 1)
 _WORDS_SIGNED: Final = 2
 """How many words at the end of an agent's command line its token names. An interpreter adds words at the front."""
@@ -222,7 +224,7 @@ class Journal:
 def read_stat(pid: int) -> ProcessStat | None:
     """Read the data of a process; None if it does not exist."""
     try:
-        text = text_in(f"/proc/{pid}/stat")
+        text = start_of(f"/proc/{pid}/stat", _STAT_BYTES).decode(errors="replace")
     except OSError:
         return None
     # The command's name is in parentheses and may contain anything.

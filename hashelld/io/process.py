@@ -46,25 +46,26 @@ _READS_PER_TURN_MAX: Final = 4
 class _Output:
     """The last part of what an agent wrote to one pipe."""
 
-    __slots__ = ("handle", "kept")
+    __slots__ = ("handle", "has_ended", "kept")
 
     def __init__(self, handle: int) -> None:
         os.set_blocking(handle, False)
         self.handle = handle
         self.kept = bytearray()
+        self.has_ended = False
 
-    def read(self) -> bool:
-        """Read what is available. Returns False at the end of the output."""
+    def read(self) -> None:
+        """Read what is available."""
         for _ in range(_READS_PER_TURN_MAX):
             try:
                 block = os.read(self.handle, OUTPUT_BYTES_MAX)
             except BlockingIOError:
-                return True
+                return
             if not block:
-                return False
+                self.has_ended = True
+                return
             self.kept += block
             del self.kept[:-OUTPUT_BYTES_MAX]
-        return True
 
     @property
     def text(self) -> str:
@@ -323,9 +324,8 @@ class Processes:
             if handle == run.awaited:
                 over.append(run)
                 continue
-            output = next(output for output in run.outputs if output.handle == handle)
-            if not output.read():
-                self._epoll.unregister(handle)
+            stdout, stderr = run.outputs
+            self._read(stdout if handle == stdout.handle else stderr)
         ended += filter(None, (self._end(now, run) for run in over))
         while self._left_s >= 0 and (effect := self._waiting.next(now, len(self._runs))) is not None:
             if (failed := self._start_timed(now, effect)) is not None:
@@ -378,7 +378,8 @@ class Processes:
     def _collect(self, now: Millis, run: _Run, rc: int | None) -> AgentEnded:
         """Read and close the pipes. Do not wait for other processes that still hold them."""
         for output in run.outputs:
-            output.read()
+            if not output.has_ended:
+                self._read(output)
         self._release(run)
         stdout, stderr = run.outputs
         return AgentEnded(
@@ -389,19 +390,17 @@ class Processes:
             duration_ms=now - run.begun_ms,
         )
 
+    def _read(self, output: _Output) -> None:
+        output.read()
+        if output.has_ended:
+            self._close(output.handle)
+
     def _release(self, run: _Run) -> None:
-        for handle in (run.awaited, *(output.handle for output in run.outputs)):
+        for handle in (run.awaited, *(output.handle for output in run.outputs if not output.has_ended)):
             self._close(handle)
 
     def _close(self, handle: int) -> None:
         del self._by_handle[handle]
         # Closing a pipe removes it from the epoll set only if no child inherited it.
-        _unregister(self._epoll, handle)
+        self._epoll.unregister(handle)
         os.close(handle)
-
-
-def _unregister(epoll: select.epoll, handle: int) -> None:
-    try:
-        epoll.unregister(handle)
-    except (FileNotFoundError, ValueError):
-        return
