@@ -36,6 +36,8 @@ from tests.bench.running import FAILED, can_run, count_in, median_of, print_tabl
 from tests.bench.scale import compiled_trees
 from tests.bench.starts import TIMERS, measure, print_times
 from tests.labs.hosts.client import Gap, Probe, Watch
+from tests.labs.hosts.netns import FLOATING
+from tests.labs.loopback import run_to_end
 from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 
@@ -68,7 +70,7 @@ class Contender(msgspec.Struct, frozen=True):
     @property
     def needs(self) -> tuple[str, ...]:
         uses_ipaddr2 = self.kind in (HashelldPair, PacemakerPair) and self.settings.agent == IPADDR2
-        return (*self.kind.needs, *["heartbeat:IPaddr2"] * uses_ipaddr2)
+        return (*self.kind.needs, "curl", *["heartbeat:IPaddr2"] * uses_ipaddr2)
 
 
 CONTENDERS = {
@@ -159,8 +161,10 @@ class Bench:
         for pid in self._pair["node1"].pids_of("nginx"):
             with suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
-        killed = time.monotonic()
-        wait_until(lambda: any(gap.ended > killed for gap in self._gaps()), LIMIT_S, "the client gets answers again")
+        let_pass(QUIET_S)  # A restart may be too quick to leave a gap, so ask the server, but not during that restart.
+        request = ["ip", "netns", "exec", self._pair.network.client, "curl", "-fsm1", "--noproxy", "*", FLOATING]
+        wait_until(lambda: run_to_end(request).code == 0, LIMIT_S, "the client gets answers again", QUIET_S)
+        let_pass(QUIET_S)
         self._note("nginx killed", self._longest_gap(at))
         self._pair.repair()
 
