@@ -109,6 +109,9 @@ def host_returns(day: Day) -> None:
     day.database.rebuild(node)
     day.stack.start(node)
     day.settle()
+    if isinstance(day.database, Paf) and day.failures:  # A standby refuses its promotion if another is ahead of it.
+        day.hashell("resource", "cleanup", RESOURCE)
+        day.settle(also=lambda: not day.failures)
 
 
 def full_restart(day: Day) -> None:
