@@ -378,6 +378,12 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
     activity = ACTIVITIES.get(busy, "")
+    nodes = tuple(s.node for s in states if s.node is not None and s.role is role and s.is_sure)
+    busy_on = tuple(s.node for s in states if busy and s.busy == busy and s.node is not None)
+    if busy:
+        note = f"{busy} is under way"
+        if nodes and busy_on and nodes != busy_on:
+            note += f" on {' '.join(busy_on)}"
     failures = dict.fromkeys(failure for state in states for failure in state.failures)
     agent = effective_agent(cib, primitive) if is_configured else None
     return Instance(
@@ -389,12 +395,12 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
         member_of=next((parent.id for parent in parents if isinstance(parent, Group)), ""),
         is_promotable=is_promotable(cib, name),
         role=role.value,
-        nodes=tuple(s.node for s in states if s.node is not None and s.role is role and s.is_sure),
+        nodes=nodes,
         is_managed=all(state.is_managed for state in states),
         failures=tuple(failures),
-        note=f"{busy} is under way" if busy else note,
+        note=note,
         activity=activity,
-        busy_on=tuple(s.node for s in states if activity and s.busy == busy and s.node is not None),
+        busy_on=busy_on if activity else (),
         is_to_stop=stopped is not None,
         is_removed=not is_configured,
         ignored_failures=tuple(dict.fromkeys(text for state in states for text in state.ignored)),
