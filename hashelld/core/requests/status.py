@@ -11,6 +11,7 @@ import msgspec
 from hashelld import __version__
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.new_arbiters import lacks_feature
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
@@ -31,7 +32,7 @@ from hashelld.core.settings import SBD_MODE
 from hashelld.model.duration import format_duration
 from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
-from hashelld.model.resource import Primitive, value_of
+from hashelld.model.resource import Primitive
 from hashelld.model.wording import listed
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits_for_all
@@ -51,12 +52,14 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
     """Addresses (and interfaces) of active resources on this node."""
     found = []
     for resource in cib.resources:
-        if not isinstance(resource, Primitive) or resource.id not in active or resource.agent is None:
+        if not isinstance(resource, Primitive) or resource.id not in active:
             continue
-        parameter = address_parameter(resource.agent)
-        address = None if parameter is None else value_of(resource.params, parameter)
-        if address:
-            found.append((address.partition("/")[0], value_of(resource.params, "nic") or ""))
+        agent = effective_agent(cib, resource)
+        if agent is None or (name := address_parameter(agent)) is None:
+            continue
+        parameters = parameters_of(cib, resource)
+        if address := parameters.get(name):
+            found.append((address.partition("/")[0], parameters.get("nic", "")))
     return tuple(found)
 
 
