@@ -16,10 +16,10 @@ from hashelld.agents.needs import Attachment, Need
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
 from hashelld.cib.relations import DOWN, Names, orders_of
+from hashelld.cib.resources import provided_path
 from hashelld.model.resource import Agent, Group
 
 
-_PATH_PARAMETERS: Final = {"Filesystem": ("directory", "2"), "symlink": ("link",), "ZFS": ("pool",)}
 _NETWORKING: Final = re.compile(
     r"iface|vlan|vxlan|bridge|bond|vpn|wireguard|ipsec|swan|network|vswitch|zerotier|tailscale"
     r"|\b(?:wg|ppp\w*|tun|tunnel|tap|tinc|ifup|netctl|route|ovs)\b",
@@ -132,9 +132,8 @@ def _path_of(one: Resolved) -> str:
     """What a resource mounts or links; empty if nothing."""
     if one.agent.type.endswith((".mount", ".automount")):
         path = _ESCAPED.sub(lambda code: chr(int(code[1], 16)), one.agent.type.rpartition(".")[0].replace("-", "/"))
-    else:
-        path = next(filter(None, map(one.parameters.get, _PATH_PARAMETERS.get(one.agent.type, ()))), "")
-    return f"/{path.strip('/')}" if path else ""
+        return f"/{path.strip('/')}" if path else ""
+    return provided_path(one.agent.type, one.parameters)
 
 
 def _sequences(cib: Cib) -> Iterator[tuple[Names, Names]]:

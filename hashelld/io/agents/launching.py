@@ -16,6 +16,7 @@ from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.config.limits import STDIN_BYTES_MAX
 from hashelld.config.marks import mark_of, mark_variables
 from hashelld.config.programs import shell_for
+from hashelld.config.reading import start_of
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.oom_score import OomScore
@@ -187,5 +188,5 @@ def _check_file(path: str, uid: int) -> None:
     if status.st_mode & stat.S_IWOTH or status.st_uid not in (0, uid):
         raise ValueError("other users can change it (it must belong to root or the user who runs it, mode 0755)")
     if stat.S_ISREG(status.st_mode):
-        with suppress(OSError), open(path, "rb", 0) as opened:  # noqa: PTH123 - the same
-            opened.read(1)
+        with suppress(OSError):
+            start_of(path, 1)
