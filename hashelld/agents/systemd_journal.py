@@ -112,10 +112,13 @@ def _entries(stdout: str) -> Iterator[_Entry]:
 
 
 def _of_run(run: FailedRun, entries: list[_Entry]) -> Iterator[_Entry]:
-    """The entry of a process that ends at once may lack the id. It belongs to the run of the entry before it."""
+    """The entry of a process that ends at once may lack the id. It belongs to the run of the entry before it.
+
+    A flood of such entries may have pushed out all others.
+    """
     begun = [one.invocation_id for one in entries if one.invocation_id and one.at_us // 1000 <= run.until_ms]
     wanted = run.invocation_id or (begun[-1] if begun else "")
-    current = ""
+    current = "" if any(one.invocation_id for one in entries) else wanted
     for entry in entries:
         current = entry.invocation_id or current
         if current == wanted:

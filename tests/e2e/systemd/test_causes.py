@@ -68,6 +68,17 @@ def test_only_the_last_lines_of_a_flood_are_kept(make: Make):
     assert unit.lines() == tuple(map(str, range(891, 901)))
 
 
+def test_a_flood_is_found_if_journald_reads_it_after_the_end_of_its_process(make: Make, host: SystemdHost):
+    """Its lines lack the invocation id then, and push out systemd's own, which have it."""
+    unit = make("notify", running("seq 900; exit 1"))
+    host.run("systemctl", "kill", "-s", "STOP", "systemd-journald").ok()
+    try:
+        unit.start()
+    finally:
+        host.run("systemctl", "kill", "-s", "CONT", "systemd-journald").ok()
+    assert unit.lines() == tuple(map(str, range(891, 901)))
+
+
 def test_a_start_that_times_out_has_its_lines(make: Make):
     unit = make("notify", running("echo waits for a lock; sleep 999"))
     assert unit.start(timeout_s=4).rc is None
