@@ -151,6 +151,9 @@ def test_a_pill_never_counts_before_msgwait_has_passed(tmp_path: Path) -> None:
         node1.cut_power()
 
         lab.wait(lambda: lab.has_logged(node2, "claim.failed"), "the claim fails")
-        assert "reset" in node2.run("/usr/sbin/sbd", "-d", lab.disks[0], "list").ok().out
+        slots = ("/usr/sbin/sbd", "-d", lab.disks[0], "list")
+        lab.wait(lambda: "reset" in node2.run(*slots).ok().out, "the next attempt sends a new pill")
+        calls = set(node2.run("pgrep", "fence_sbd").out.split())
+        lab.wait(lambda: calls.isdisjoint(node2.run("pgrep", "fence_sbd").out.split()), "that attempt has timed out")
         assert not lab.has_logged(node2, "claim.confirmed")
         assert lab.serving() == []

@@ -44,7 +44,10 @@ def await_check(lab: HashelldLab, node: str, words: str) -> None:
 
 def mails(lab: HashelldLab, *nodes: str) -> list[str]:
     """The verdicts in the new messages, after the service has run once more on these nodes."""
-    script = "systemctl start hashell-mail; cat /run/mailbox; rm /run/mailbox"
+    for node in nodes:
+        lab.run(node, "systemctl", "reset-failed", "hashell-mail")  # systemd refuses a sixth start within 10 s.
+        lab.run(node, "systemctl", "start", "hashell-mail")
+    script = "cat /run/mailbox; rm /run/mailbox"
     return [line.partition(" (")[0] for node in nodes for line in lab.run(node, "sh", "-c", script).out.splitlines()]
 
 

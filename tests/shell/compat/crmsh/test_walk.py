@@ -24,6 +24,7 @@ from tests.shell.compat.crmsh.walk import faults, outcome
 
 SHADOW = ("cib new s", "configure set web.port 81", "cib use")
 CHANGED = ("configure set web.port 81", "resource stop cache")
+IDLE_HAS_RUN = ("configure location there idle inf: node3", "resource start idle")
 PROMOTABLE = "configure ms spares spare --force"
 STATEMENTS = {
     "acl_target": "eve reader",
@@ -90,8 +91,8 @@ USES: dict[str, tuple[str, ...]] = {
     **{f"history {name}": (*CHANGED, "-1") for name in ("diff", "wdiff", "show")},
     "history exclude": ("history exclude monitor", ""),
     "maintenance off": ("maintenance on idle", ""),
-    "history node": (*CHANGED, "node1"),
-    "history resource": (*CHANGED, "web"),
+    "history node": (*CHANGED, *IDLE_HAS_RUN, "node1"),
+    "history resource": (*CHANGED, *IDLE_HAS_RUN, "web"),
     "maintenance action": ("web monitor",),
     "node attribute": ("node1 set rack 1",),
     "node clearstate": ("node3",),
