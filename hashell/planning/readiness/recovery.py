@@ -43,8 +43,10 @@ class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     """When the last node was fenced; 0 if none was."""
     failed: dict[tuple[str, NodeId], Missing] = {}
     """The instances of which an operation has failed, because their node lacks something."""
+    broken: set[tuple[str, NodeId]] = set()
+    """Those of them that do not serve. One whose stop could not even be called keeps running."""
     failed_stops: set[NodeId] = set()
-    """The nodes on which that was a stop for which a recovery waited."""
+    """The nodes on which a stop has failed for which a recovery waited."""
 
 
 def recover(
@@ -66,6 +68,7 @@ def recover(
     fenced_ms = 0
     plan, transition = None, Transition()
     failed: dict[tuple[str, NodeId], Missing] = {}
+    broken: set[tuple[str, NodeId]] = set()
     failed_stops: set[NodeId] = set()
     limit = rounds or ROUNDS_MAX + _ROUNDS_PER_FAILURE * len(lacks.nodes if lacks else ())
     carry = partial(_carry_out, scored=scored, lacks=lacks)
@@ -76,6 +79,8 @@ def recover(
         for at, (action, end_ms) in enumerate(zip(transition.actions, ends, strict=True)):
             if missing := undone.get(at):
                 failed[action.resource or "", missing.node] = missing
+                if action.operation in _UP or not _is_given_back(action, missing):
+                    broken.add((action.resource or "", missing.node))
                 if action.ends_hold:
                     failed_stops.add(missing.node)
             if at in undone:
@@ -92,6 +97,7 @@ def recover(
         up_ms=up_ms,
         fenced_ms=fenced_ms,
         failed=failed,
+        broken=broken,
         failed_stops=failed_stops,
     )
 
@@ -127,10 +133,12 @@ def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | 
     return undone
 
 
-def _is_given_back(action: Action) -> bool:
+def _is_given_back(action: Action, missing: Missing) -> bool:
     """Without its agent, a probe finds the resource stopped, and a fencing device or the end of a hold fails."""
     is_probe = action.operation == "monitor" and not action.interval_ms
-    return not (is_probe or action.ends_hold) and action.agent is not None and action.agent.standard != "stonith"
+    if is_probe or action.ends_hold or not missing.is_uncallable:
+        return False
+    return action.agent is not None and action.agent.standard != "stonith"
 
 
 def _with_mark(view: ClusterView, action: Action, missing: Missing) -> ClusterView:
@@ -150,7 +158,7 @@ def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str]
     """Instances that have started get the lowest promotion score: one that runs already is preferred."""
     undone = _undone(transition, lacks)
     for at, missing in undone.items():
-        if missing and missing.is_uncallable and _is_given_back(transition.actions[at]):
+        if missing and _is_given_back(transition.actions[at], missing):
             view, undone[at] = _with_mark(view, transition.actions[at], missing), None
     failures = {
         transition.actions[at].label: missing.rc_of(transition.actions[at]) for at, missing in undone.items() if missing

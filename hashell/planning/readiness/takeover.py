@@ -242,10 +242,10 @@ class Cluster:
             recover, view, self.durations, all_covers, began_ms=began_ms, scored=self._scored, lacks=self.lacks
         )
         recovery = planned(rounds=1) if self._is_quick else planned()
-        after = running_in(recovery.view).without(lost, recovery.failed)
+        after = running_in(recovery.view).without(lost, recovery.broken)
         if self._is_quick and (recovery.failed or any(fate.kind.is_down for fate in fates(self.running, after, {}))):
             recovery = planned()
-            after = running_in(recovery.view).without(lost, recovery.failed)
+            after = running_in(recovery.view).without(lost, recovery.broken)
         found = self._with_fenced(self._outcome(recovery, lost, obstacle, after), recovery, lost)
         fenced_ms = max(recovery.fenced_ms, began_ms)
         end_ms = max((fate.after_ms or 0 for fate in found.fates), default=0)
