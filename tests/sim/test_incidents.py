@@ -21,6 +21,7 @@ from hashelld.model.incident import (
 )
 from hashelld.wire.client import Cleanup
 from tests.build import configuration
+from tests.shell.status.findings.situations import seems_to_run_after_failed_stop
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import with_attribute, with_target_role
 from tests.sim.machines.agents import Running
@@ -48,6 +49,14 @@ def test_a_repaired_failure_and_its_outage_are_remembered() -> None:
     assert [one.resource for one in outages] == ["alpha"] * 3
     for failure, outage in zip(failures, outages, strict=True):
         assert failure.at_ms - MONITOR_MS - 100 <= outage.at_ms < failure.at_ms < outage.ended_ms == failure.ended_ms
+
+
+def test_a_failed_stop_is_over_when_a_cleanup_finds_the_resource_working() -> None:
+    world = seems_to_run_after_failed_stop().world
+    assert [one.operation for one in told_by_all(world, FAILURE) if not one.is_over] == ["stop"]
+    world.ask(home(world), Cleanup())
+    world.run(SOON_MS)
+    assert {one.outcome for one in told_by_all(world, FAILURE)} == {RECOVERED}
 
 
 def test_a_failure_is_told_with_the_node_that_took_over() -> None:

@@ -375,6 +375,8 @@ class Recorder:
     ) -> None:
         """End the incident of a failure if this successful operation has repaired it."""
         outcome = ""
+        is_probe = result.operation == "monitor" and not result.interval_ms
+        is_proof = is_up and (is_probe or incident.operation in (*STARTS, "promote"))
         if node == incident.node and result.operation in STARTS:
             outcome = RESTARTED
         elif node == incident.node and (result.operation, result.interval_ms) == (
@@ -382,7 +384,7 @@ class Recorder:
             incident.interval_ms,
         ):
             outcome = RECOVERED
-        elif node == incident.node and incident.operation in (*STARTS, "promote") and is_up and at_ms > incident.at_ms:
+        elif node == incident.node and is_proof and at_ms > incident.at_ms:
             outcome = RECOVERED  # It was repaired by hand, or this DC has learnt of the failure after the next start.
         elif node != incident.node and nature.is_single and is_up:
             outcome = MOVED
