@@ -54,8 +54,11 @@ def running(lab: HashelldLab, unit: str = "app") -> dict[str, str]:
     return {node: pid for node, pid in shown.items() if pid != "0"}
 
 
-def await_status(lab: HashelldLab, text: str, *, is_there: bool = True) -> None:
-    wait_until(lambda: (text in " ".join(lab.shell("node1", "status").out.split())) is is_there, LIMIT_S, text, 3)
+def await_status(lab: HashelldLab, text: str, *words: str, is_there: bool = True) -> None:
+    def shown() -> str:
+        return " ".join(lab.shell("node1", "status", *words).out.split())
+
+    wait_until(lambda: (text in shown()) is is_there, LIMIT_S, text, 3)
 
 
 @pytest.mark.parametrize(("do", "undo", "text"), [("enable", "disable", "is enabled on"), ("start", "stop", "runs on")])
@@ -88,7 +91,7 @@ def test_the_service_of_the_recipe_returns_with_its_backend(lab: HashelldLab):
     for node in NODES:
         lab.run(node, "touch", "/run/no-backend").ok()
     lab.shell("node1", "script", "run", "service", "id=shop", "unit=app", f"ip={FLOATING}")
-    await_status(lab, "delayed by 30s")
+    await_status(lab, "delayed by 30s", "full")
     for node in NODES:
         lab.run(node, "rm", "/run/no-backend").ok()
     await_status(lab, "DOWN", is_there=False)
