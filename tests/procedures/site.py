@@ -241,7 +241,8 @@ class Site(sbd.NewMachines):
 
 
 def _is_at_rest(status: StatusIs) -> bool:
-    """Is the cluster idle, but for the service of a `Trouble`?"""
+    """Is the cluster idle, but for the service of a `Trouble`? An earlier DC may have ordered its start."""
     if status.in_flight:
         return all(label.startswith(f"{OTHER}_") for label in status.in_flight)
-    return status.phase == "idle" and not status.pending
+    is_inherited = status.phase == "waiting" and {one.resource for one in status.under_way} == {OTHER}
+    return (status.phase == "idle" or is_inherited) and not status.pending
