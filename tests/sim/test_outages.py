@@ -10,6 +10,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DOUBLE, FAILURE, LOST, OUTAGE, Incident
 from hashelld.wire.client import Acknowledge, Done, Refused, SetAttribute
+from hashelld.wire.peer import Join
 from tests.build import configuration
 from tests.searches import tiered
 from tests.sim.checks.witness import SimClient
@@ -17,7 +18,7 @@ from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Process
 from tests.sim.machines.host import WALL_MS
 from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
-from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, status_of
+from tests.sim.scenarios.steps import finish, leave, mark_commit, other, pair, resource_of, settled, status_of
 from tests.sim.world import SimWorld
 
 
@@ -91,6 +92,27 @@ def test_every_move_is_recorded_whichever_node_stops_cleanly(seed: int) -> None:
     world = settled(2 + seed % 3 // 2, seed=seed, stonith=seed % 2 == 0, faults=LOSSY if seed % 4 > 1 else Faults())
     stop_cleanly(world, home(world, "disk"))
     stop_cleanly(world, world.dc())
+
+
+@pytest.mark.parametrize(("nodes", "stop_ms"), [(3, 10), (3, 300), (4, 10)])
+def test_every_move_is_recorded_once_when_the_dc_ends_without_a_handover(nodes: int, stop_ms: int) -> None:
+    """It stores the outages that it has begun, and the next DC ends them. Meanwhile a node is slow to join."""
+    world = settled(nodes)
+    dc, late = pair(world)
+    leave(world, late)
+    world.run(2_000)
+    truth, before = Interruptions(world), told(world, dc, OUTAGE)
+    world.network.tongues[NodeId(late)] = lambda envelope: [] if isinstance(envelope.body, Join) else [envelope]
+    world.host(late).start_daemon()
+    world.run(1_000)
+    world.host(dc).agents.slow_ms["*", "stop"] = stop_ms
+    mark_commit(world, dc, "last")  # No other node has this entry yet, so the DC cannot hand over.
+    leave(world, dc)
+    del world.network.tongues[NodeId(late)]
+    world.run(SOON_MS)
+    world.host(dc).start_daemon()
+    world.run(2 * SOON_MS)
+    truth.check(told_by_all(world, OUTAGE)[len(before) :])
 
 
 @pytest.mark.parametrize("after_ms", [100, 400, 900, 1_500])

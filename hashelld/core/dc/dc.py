@@ -239,7 +239,7 @@ class Dc:
                 self.nodes.replication.repeat(now, peer)
 
     def tell(self, now: Millis, *, is_last: bool = False) -> None:
-        """Send the members what has changed. `is_last`: this DC is about to hand over, so the news cannot wait."""
+        """Send the members what has changed. `is_last`: this DC is about to end, so the news cannot wait."""
         if not (self.pictures.is_due(now) or is_last):
             return
         state = self._state

@@ -4,7 +4,7 @@
 - After a failure it counts from when the service last worked; after the loss of a node, from when that was last heard.
 - A planned stop is recorded only when the service is back, or fails to come back. It is not recorded if the service is
   not wanted any more by then. It stops being planned if a failure or the loss of a node prolongs it.
-- A DC whose daemon ends records such stops at once, because no other DC takes over its memory.
+- A DC whose daemon ends records such stops at once, because there may be no other DC to take over its memory.
 - A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
   on two nodes is recorded afterwards.
 - Times are by the DC's clock. `told_ms` only makes the id of an outage: for a result, it is by the clock of the node

@@ -88,6 +88,7 @@ class Leave:
             is_running = role.dc.controller.may_leave_running
             if role.dc.controller.may_exit and (is_running or not machines.stop_all.is_serving()):
                 role.dc.recorder.on_exit()
+                role.dc.tell(now, is_last=True)  # Or the next DC would record these outages again.
                 machines.member.leave(is_running=is_running)
             else:
                 self._tell_kept()
