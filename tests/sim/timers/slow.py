@@ -79,6 +79,7 @@ def live(nodes: int, mode: Mode, timers: str, what: Slow, seed: int) -> None:
         world.until(lambda: is_settled(world) and _all_vote(world), within_ms, f"{gone} is back")
     victims = [world.dc()] if survives(world, world.dc()) else []
     for victim in victims:
+        world.until(lambda: _all_hear_dc(world), within_ms, "all hear the DC")
         world.boots_fenced = False
         world.host(victim).power_cut()
         world.until(lambda: bool(shots(world)) and is_settled(world), within_ms, "the failover")
@@ -90,6 +91,11 @@ def live(nodes: int, mode: Mode, timers: str, what: Slow, seed: int) -> None:
 def _all_vote(world: SimWorld) -> bool:
     states = [world.daemon(name).node.state for name in world.names]
     return all(state.log.is_settled and state.electorate.votes.keys() == set(world.names) for state in states)
+
+
+def _all_hear_dc(world: SimWorld) -> bool:
+    """A node can join before a beat of the DC has arrived. It then has less time to find the next one."""
+    return all(world.daemon(name).node.role.heard == world.dc() for name in world.names)
 
 
 def main(seeds: list[int]) -> int:
