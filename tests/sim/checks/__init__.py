@@ -22,7 +22,7 @@ anything until it is back. The runs with all features also check `tests/sim/toge
 - S11: After a failed stop nothing starts elsewhere before the node is off.
 - S12: An operation has one result.
 - S13: In maintenance nothing is started, stopped, promoted or demoted.
-- S17: A daemon that starts looks for its resources before it starts any.
+- S17: A daemon that starts probes a resource, or stops it successfully, before it starts it.
 - S18: A node whose store has failed no longer votes or acknowledges.
 - S19: A status or a picture that is put together from differences is the one that was sent.
 - A2: A promoted instance is demoted before it is stopped.

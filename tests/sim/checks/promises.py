@@ -19,7 +19,7 @@
 | S15 | invalid messages are dropped and counted; wrong ones of a member do not harm the others | io/test_codec, |
 |     |    | e2e/test_hostile, `hostile` |
 | S16 | logs, history and reports contain no secrets | shell/commands/test_history, cib_heartbeat/test_import |
-| S17 | a new daemon probes resources before it starts any | `Promises.begins` |
+| S17 | a new daemon probes a resource, or stops it, before it starts it | `Promises.begins` |
 | S18 | a node that cannot write neither votes nor confirms entries | `Promises.on_send`; scenarios: disk |
 | S19 | a status or a picture that is put together from differences is the one that was sent | `pictures` |
 | L1 | after healing: one DC, equal documents, every resource active once, in time | `convergence.converge` |
@@ -98,7 +98,7 @@ class Promises:
         """When a log last said that a node is off."""
         self._failed_stops: set[tuple[NodeId, str]] = set()
         self._found: dict[NodeId, set[str]] = {}
-        """The resources that a machine's running daemon has probed."""
+        """The resources that a machine's running daemon has probed, or has stopped because it could not probe them."""
         self._begun: set[tuple[NodeId, str]] = set()
         """Instances that were started or found on a machine, and not stopped."""
         self._last: dict[NodeId, Incarnation] = {}
@@ -291,6 +291,8 @@ class Promises:
             self._failed_stops.discard(key)  # The copy that could not be stopped has gone to the target.
         if operation == "stop" and rc == OCF_OK:
             self._begun.discard(key)
+            if process.report is not None:  # Else the daemon that called it has ended.
+                self._found.setdefault(machine, set()).add(_base(process.instance))
         elif operation in ("start", "monitor") and rc == OCF_OK:
             self._begun.add(key)
 
