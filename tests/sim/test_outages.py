@@ -7,6 +7,7 @@ import pytest
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
+from hashelld.core.events import Terminate
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DOUBLE, FAILURE, LOST, OUTAGE, Incident
 from hashelld.wire.client import Acknowledge, Done, Refused, SetAttribute
@@ -95,8 +96,8 @@ def test_every_move_is_recorded_whichever_node_stops_cleanly(seed: int) -> None:
 
 
 @pytest.mark.parametrize(("nodes", "stop_ms"), [(3, 10), (3, 300), (4, 10)])
-def test_every_move_is_recorded_once_when_the_dc_ends_without_a_handover(nodes: int, stop_ms: int) -> None:
-    """It stores the outages that it has begun, and the next DC ends them. Meanwhile a node is slow to join."""
+def test_every_move_is_recorded_once_when_the_dc_hands_over_late(nodes: int, stop_ms: int) -> None:
+    """The next DC ends the outages that this one has begun. Meanwhile a node is slow to join."""
     world = settled(nodes)
     dc, late = pair(world)
     leave(world, late)
@@ -106,13 +107,30 @@ def test_every_move_is_recorded_once_when_the_dc_ends_without_a_handover(nodes: 
     world.host(late).start_daemon()
     world.run(1_000)
     world.host(dc).agents.slow_ms["*", "stop"] = stop_ms
-    mark_commit(world, dc, "last")  # No other node has this entry yet, so the DC cannot hand over.
+    mark_commit(world, dc, "last")  # No other node has this entry yet, so the DC cannot hand over at once.
     leave(world, dc)
     del world.network.tongues[NodeId(late)]
     world.run(SOON_MS)
     world.host(dc).start_daemon()
     world.run(2 * SOON_MS)
     truth.check(told_by_all(world, OUTAGE)[len(before) :])
+
+
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_a_dc_that_has_no_successor_tells_the_members_which_outages_it_stores(nodes: int) -> None:
+    """They are leaving, too. One of them may be the next DC, and would record the same outages again."""
+    world = settled(nodes)
+    dc, member = pair(world)
+    before = told(world, member, OUTAGE)
+    for name in sorted(set(world.names) - {dc}):
+        world.host(name).agents.slow_ms["*", "stop"] = 3_000
+        world.daemon(name).take(Terminate())
+    world.run(200)
+    own = {name for name in SERVICES if world.active_on(name) == [dc]}
+    assert own
+    leave(world, dc)
+    world.run(50)
+    assert own <= {one.resource for one in told(world, member, OUTAGE)[len(before) :]}
 
 
 @pytest.mark.parametrize("after_ms", [100, 400, 900, 1_500])

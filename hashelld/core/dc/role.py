@@ -23,7 +23,7 @@ from hashelld.core.consensus.arbiter import Arbiter
 from hashelld.core.consensus.election import Election
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.dc import Dc
-from hashelld.core.dc.handover import Offers, Wait
+from hashelld.core.dc.handover import Offers
 from hashelld.core.dc.pictures.told import Told
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Level
@@ -162,14 +162,13 @@ class DcRole:
             self._clients.answer(origin, answer)
         self._clients.on_dc(None)
 
-    def hand_over(self, now: Millis, successor: NodeId | Wait | None) -> None:
-        """Hand the DC role over to a successor, if one is ready."""
-        if successor is not None and not isinstance(successor, Wait):
-            self.offers.add(successor)
-            if self.dc is not None:
-                self.dc.tell(now, is_last=True)
-            self.end(now, f"handed over to {successor}", is_planned=True)
-            self._election.hand_over(now, successor)
+    def hand_over(self, now: Millis, successor: NodeId) -> None:
+        """Hand the DC role over to a successor that is ready."""
+        self.offers.add(successor)
+        if self.dc is not None:
+            self.dc.tell(now, is_last=True)
+        self.end(now, f"handed over to {successor}", is_planned=True)
+        self._election.hand_over(now, successor)
 
     def judge(self, now: Millis) -> None:
         """Give up the DC role if this node has lost its quorum, or a peer or the disk has promised a higher epoch."""

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.properties import properties
+from hashelld.core.dc.handover import WAIT, Wait
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import FALL_SILENT, Exit
@@ -14,9 +15,10 @@ from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 
 
 if TYPE_CHECKING:
+    from hashelld.core.dc.dc import Dc
     from hashelld.core.machines import Machines
     from hashelld.core.shutdown.self_fence import SelfFencing
-    from hashelld.model.ids import Millis, ResourceId
+    from hashelld.model.ids import Millis, NodeId, ResourceId
 
 
 class Leave:
@@ -50,7 +52,7 @@ class Leave:
         self._since_ms = now
         if role.dc is not None:
             role.dc.nodes.replan(f"{state.node} wants to leave")
-            role.hand_over(now, role.dc.nodes.successors.best())
+            self._hand_over(now, role.dc.nodes.successors.best())
 
     def react(self, now: Millis) -> None:
         """A device said that this node is off, which it is not: reset it, or leave (`fence-reaction`)."""
@@ -81,17 +83,8 @@ class Leave:
         machines, state, role = self._machines, self._machines.state, self._machines.role
         if not state.is_leaving or machines.member.goodbye is Goodbye.GRANTED:
             return
-        if role.dc is not None and machines.arbiter.is_here:
-            machines.member.leave()  # There is no node to hand over to, and nothing runs here.
-            return
         if role.dc is not None:
-            is_running = role.dc.controller.may_leave_running
-            if role.dc.controller.may_exit and (is_running or not machines.stop_all.is_serving()):
-                role.dc.recorder.on_exit()
-                role.dc.tell(now, is_last=True)  # Or the next DC would record these outages again.
-                machines.member.leave(is_running=is_running)
-            else:
-                self._tell_kept()
+            self._go_on_as_dc(now, role.dc)
             return
         if state.off_nodes.is_off(state.node) and not machines.stop_all.is_serving():
             # The log says so; the DC's message was lost, or came before the last stop was done.
@@ -121,6 +114,31 @@ class Leave:
                 done = "ended in maintenance; resources go on running" if is_running else "stopped everything and ended"
                 why = ", because the disk failed: repair it or make room on it" if state.is_store_broken else ""
                 state.emit(Exit(int(state.is_store_broken), f"{done} without a DC{why}"))
+
+    def _go_on_as_dc(self, now: Millis, dc: Dc) -> None:
+        """Only another DC can record that this node has left. If it ends as DC, the nodes that stay fence it."""
+        machines, successor = self._machines, dc.nodes.successors.best()
+        assert self._since_ms is not None
+        is_awaited = successor is WAIT and now - self._since_ms < machines.state.settings.initdead_ms
+        if is_awaited or self._hand_over(now, successor):
+            return
+        is_running = dc.controller.may_leave_running
+        if machines.arbiter.is_here:
+            machines.member.leave()  # There is no node to hand over to, and nothing runs here.
+        elif dc.controller.may_exit and (is_running or not machines.stop_all.is_serving()):
+            dc.recorder.on_exit()
+            dc.tell(now, is_last=True)  # Or the next DC would record these outages again.
+            machines.member.leave(is_running=is_running)
+        else:
+            self._tell_kept()
+
+    def _hand_over(self, now: Millis, successor: NodeId | Wait | None) -> bool:
+        """Hand the DC role over, if a successor is ready. Returns whether one was."""
+        if successor is None or isinstance(successor, Wait):
+            return False
+        self._machines.role.hand_over(now, successor)
+        self._since_ms = now  # The wait for the next DC begins.
+        return True
 
     def _stop_without_store(self, now: Millis) -> None:
         """This node cannot tell the DC that a stop has failed. It falls silent instead, and is fenced.
