@@ -10,7 +10,7 @@ from pathlib import Path
 
 from hashelld.config.timers import INIT_TIMERS, TIMER_SETS
 from tests.bench.sick.faults import Fault
-from tests.bench.sick.services import DISK
+from tests.bench.sick.services import DISK, Service
 from tests.labs.hosts.fenced import THREE
 from tests.labs.hosts.netns import Host, command
 from tests.labs.pacemaker import LOG
@@ -48,10 +48,9 @@ def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[
 
     names = PAIR if fault.is_pair else THREE
     with ExitStack() as exits:
-        data, pills = exits.enter_context(loop_devices(folder, 2, DISK_MIB))
-        if fault.service.file_system:
-            command(f"mkfs.{fault.service.file_system}", "-q", data)
-        at_boot = making(DISK, data) + making(SBD_DISK, pills)
+        count = len(names) if fault.service.own_disk else 1
+        pills, *data = exits.enter_context(loop_devices(folder, 1 + count, DISK_MIB))
+        at_boot = _format_data_disks(fault.service, names, data) + making(SBD_DISK, pills)
         if fault.has_sbd:
             at_boot += f"sbd -d {SBD_DISK} dump || sbd -d {SBD_DISK} -1 6 -4 12 create\n"
             at_boot += f'sbd -d {SBD_DISK} allocate "$(hostname)"\n'
@@ -67,6 +66,19 @@ def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[
         if fault.has_sbd:
             _fence_by_sbd(lab)
         yield lab
+
+
+def _format_data_disks(service: Service, names: tuple[str, ...], devices: list[str]) -> str:
+    """Make the service's file systems, and return the script that gives a booting host its disk."""
+    if not service.own_disk:
+        if service.file_system:
+            command(f"mkfs.{service.file_system}", "-q", *devices)
+        return making(DISK, *devices)
+    script = ""
+    for name, device in zip(names, devices, strict=True):
+        command("mkfs.xfs", "-q", device)
+        script += f'[ "$(hostname)" != {name} ] || {making(DISK, device)}'
+    return f"{script}mount {DISK} {service.own_disk}\n"
 
 
 def _give_root_disk(host: Host, file_system: str) -> None:

@@ -17,7 +17,9 @@ from tests.bench.sick.services import (
     NGINX_UNIT,
     PAGES,
     POSTGRESQL,
+    POSTGRESQL_DATA,
     PSQL,
+    QUIET_POSTGRESQL,
     REDIS,
     REDIS_DATA,
     Service,
@@ -52,6 +54,8 @@ class Fault(msgspec.Struct, frozen=True):
 
 
 _TYPO = on_sick(f"echo 'work_mem = 64mb' >>{CONFIG}/postgresql.conf")
+_LAST_WRITE_S = 16
+"""Up to 15 s after a change, PostgreSQL writes one more record for its standbys."""
 _BAD_SETTING = f"echo 'worker_procesess 2;' >>{NGINX_CONFIG}"
 _SMALL_WAL_DISK = f"""\
 mv {DATA}/pg_wal /srv/old
@@ -148,6 +152,13 @@ FAULTS = {
     ),
     "redis-disk-dies": Fault(
         "The disk under systemd:redis-server dies", REDIS, (steps.lose_data_disk(REDIS_DATA),), watch_s=30, limit_s=180
+    ),
+    "postgresql-disk-dies": Fault(
+        "The disk of a primary dies while nothing writes",
+        QUIET_POSTGRESQL,
+        (steps.lose_data_disk(POSTGRESQL_DATA),),
+        after_start=(steps.await_idle, on_sick(f"{PSQL} -c CHECKPOINT"), steps.pause(_LAST_WRITE_S)),
+        limit_s=90,
     ),
     "state-d": Fault(
         "The monitor and the stop hang in state D, and nginx dies",

@@ -33,6 +33,8 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
     own: tuple[str, ...] = ()
     file_system: str = ""
     """The type of the file system on the shared disk, if it has one."""
+    own_disk: str = ""
+    """Where each host mounts an XFS disk of its own at boot, instead of a shared one."""
     ready: str = "true"
     """A script for the sick host. It succeeds when another node could take over."""
 
@@ -48,14 +50,18 @@ def _set_key(server: socket.socket) -> bool:
 
 
 def _insert_row(server: socket.socket) -> bool:
-    """Log in, insert and leave. To start psql for each try would load the machine more than the cluster does."""
-    messages = (
-        (b"", b"\0\3\0\0user\0client\0database\0postgres\0\0"),
-        (b"Q", b"INSERT INTO written VALUES (1)\0"),
-        (b"X", b""),
-    )
+    return b"INSERT 0 1\0Z" in _query(server, b"INSERT INTO written VALUES (1)")
+
+
+def _read_from_primary(server: socket.socket) -> bool:
+    return b"SELECT 1\0Z" in _query(server, b"SELECT count(*) FROM written HAVING NOT pg_is_in_recovery()")
+
+
+def _query(server: socket.socket, statement: bytes) -> bytes:
+    """Log in, ask and leave. To start psql for each try would load the machine more than the cluster does."""
+    messages = ((b"", b"\0\3\0\0user\0client\0database\0postgres\0\0"), (b"Q", statement + b"\0"), (b"X", b""))
     server.sendall(b"".join(kind + struct.pack("!I", len(body) + 4) + body for kind, body in messages))
-    return b"INSERT 0 1\0Z" in _read_all(server)
+    return _read_all(server)
 
 
 def _read_all(server: socket.socket) -> bytes:
@@ -194,3 +200,6 @@ POSTGRESQL = Service(
     own=Paf.own,
     ready="""[ "$(hashell configure show | grep -cE 'master-db=(990|1000|1001)')" = 3 ]""",
 )
+POSTGRESQL_DATA = "/var/lib/postgresql"
+QUIET_POSTGRESQL = msgspec.structs.replace(POSTGRESQL, use=_read_from_primary, own_disk=POSTGRESQL_DATA)
+"""Its client only reads. A server that writes to a dead disk ends by itself."""
