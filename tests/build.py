@@ -7,8 +7,8 @@
 
 What is configured was looked for on every node that is online, and is watched where it is active, unless the
 statements say otherwise. Each statement is of what happened after the ones before it. `fencing=yes` adds a device that
-runs on the first node, `remote=far` a remote node; `pacemaker=yes` makes the histories Pacemaker's;
-`now=2026-11-23T10:00:00` is the moment.
+runs on the first node; `now=2026-11-23T10:00:00` is the moment. The cluster runs hashelld, unless it has
+`pacemaker=yes`. Only Pacemaker runs bundles, guests, and remote nodes such as `remote=far`.
 """
 
 from __future__ import annotations
@@ -21,12 +21,14 @@ import msgspec
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.lower import read_cib
-from hashelld.cib.view import ClusterView, NodeView, TicketState
+from hashelld.cib.view import ClusterView, NodeView, Stack, TicketState
+from hashelld.core.fencing.failed_stops import FENCINGS_TOLERATED
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Group
 from hashelld.model.score import parse_score
+from hashelld.model.unasked import MARKS, UNPROBED
 from hashelld.policy.digests import all_digest, covered, restart_digest
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item
@@ -37,7 +39,6 @@ from hashelld.policy.state.parameters import parameters
 NOW_MS = 1_000_000_000
 DEVICE = "primitive fencer stonith:fence_dummy"
 NO_FENCING = "property stonith-enabled=false"
-FEATURE_SET = "3.19.0"
 _PROMOTED = frozenset({"promoted", "master"})
 
 
@@ -45,7 +46,7 @@ class _Node:
     def __init__(self, name: str, *, is_remote: bool) -> None:
         self.name = NodeId(name)
         self.flags: dict[str, bool] = {"is_remote": True} if is_remote else {"online": True}
-        self.devices: dict[str, tuple[str, ...]] = {}
+        self.fields: dict[str, object] = {}
         self.attributes: dict[str, str] = {}
         self.results: list[ActionResult] = []
         self.failures: list[FailureCount] = []
@@ -64,7 +65,7 @@ class _Node:
             attributes=self.attributes,
             locks=self.locks,
         )
-        return NodeView(node=self.name, status=status, **self.flags, **self.devices)
+        return NodeView(node=self.name, status=status, **self.flags, **self.fields)
 
 
 class Builder:
@@ -77,13 +78,13 @@ class Builder:
         self.nodes = {name: _Node(name, is_remote=name in remotes) for name in [*names, *remotes]}
         self.tickets: dict[str, TicketState] = {}
         self.now_ms = _moment_ms(options["now"]) if "now" in options else NOW_MS
-        self.fields: dict[str, bool | str] = {
+        self.fields: dict[str, object] = {
             "has_quorum": options.get("quorum", "yes") == "yes",
             "was_quorate": options.get("was-quorate", "yes") == "yes",
             "may_start": options.get("may-start", "yes") == "yes",
             "dc": options.get("dc", names[0]),
-            "feature_set": FEATURE_SET if options.get("pacemaker") == "yes" else "",
         }
+        self.is_of_pacemaker = options.get("pacemaker") == "yes"
         self.calls = 0
         self.situation = expand(self.view())
         self.items = {item.history_id: item for item in self.situation.primitives()}
@@ -110,10 +111,9 @@ class Builder:
             nodes=views,
             now_ms=self.now_ms,
             tickets=self.tickets,
-            can_reach=True,
             can_unfence=True,
             **self.fields,
-        )
+        ).under(Stack.PACEMAKER if self.is_of_pacemaker else Stack.HASHELLD)
 
     def _note(self, node: str, resource: str, operation: str, interval_ms: int = 0, **fields: object) -> None:
         """Record an operation on a node."""
@@ -133,7 +133,7 @@ class Builder:
     def _node(self, words: list[str], options: dict[str, str]) -> None:
         """`node n1 offline`, `node n1 unclean cut=switch`, `node n1 online closed=switch`, `node n1 unprobed`…"""
         node, state = self.nodes[words[0]], words[1]
-        node.devices.update({name: tuple(value.split(",")) for name, value in options.items()})
+        node.fields.update({name: tuple(value.split(",")) for name, value in options.items()})
         match state:
             case "online":
                 pass
@@ -221,10 +221,10 @@ class Builder:
     ) -> dict[str, str]:
         """The digests of the parameters of an operation."""
         item = self.items.get(resource)
-        if item is None or not (changed or self.fields["feature_set"]):
+        if item is None or not (changed or self.is_of_pacemaker):
             return {}
         found = {**parameters(self.situation, item, self.situation.node_by_id[NodeId(node)]), **(changed or {})}
-        if not self.fields["feature_set"]:
+        if not self.is_of_pacemaker:
             return {"digest": digest((item.agent, found))}
         op = item.op(operation, interval_ms)
         params, timeout_ms = (op.params, op.timeout_ms) if op is not None else ({}, 0)
@@ -293,6 +293,31 @@ class Builder:
         interval_ms = parse_duration(options.get("interval", "0")) or 0
         ends = _ends(operation, name, options)
         self._note(name, resource, operation, interval_ms, status=OpStatus.PENDING.value, **ends)
+
+    def _mark(self, words: list[str], options: dict[str, str]) -> None:
+        """`mark web cannot-manage on n1 rc=8 cause=refusal`: the agent does not answer there."""
+        resource, kind, name = words
+        assert kind in MARKS, kind
+        if kind == UNPROBED:
+            self._unknown([resource, name], {})
+        self._note(
+            name, resource, kind, status=OpStatus.CANCELLED.value, rc=int(options.get("rc", "0")),
+            cause=options.get("cause", ""), reason="no answer", digest=options.get("digest", ""),
+        )  # fmt: skip
+
+    def _dc(self, words: list[str], _options: dict[str, str]) -> None:
+        """`dc lost web`, `dc down web`, `dc new web`: what the DC remembers of resources (`ClusterView.down`…)."""
+        field, *names = words
+        for one in ("down", "lost") if field == "lost" else (field,):
+            self.fields[one] = tuple(names)
+
+    def _fenced(self, words: list[str], options: dict[str, str]) -> None:
+        """`fenced web on n1 ago=1min`: the node was fenced for it, and is back. `times=3`: that has cured nothing."""
+        resource, name = words
+        node = self.nodes[name]
+        node.fields["fenced_for"] = {resource: self._ago(options)}
+        if int(options.get("times", "1")) >= FENCINGS_TOLERATED:
+            node.fields["unstoppable"] = (resource,)
 
     def _unknown(self, words: list[str], _options: dict[str, str]) -> None:
         """`unknown web on n1`: not probed yet."""

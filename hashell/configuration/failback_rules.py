@@ -245,7 +245,7 @@ def _without_windows(cib: Cib, together: list[Item]) -> Cib:
 
 def _with_window(session: Session, cib: Cib, together: list[Item], hours: Hours, notes: list[str]) -> Cib:
     """No stickiness in these hours. Pacemaker reads rules in local time, hashelld in UTC."""
-    if session.view().feature_set:
+    if session.view().is_of_pacemaker:
         cib = _waking(cib, hours, notes)
     elif offset := time.localtime(now_of(session) / 1000).tm_gmtoff // 60:
         hours = hours.shifted(-offset)

@@ -21,7 +21,7 @@ from hashelld.policy.reasons.blocked import JOINING
 
 def joining(view: ClusterView) -> list[NodeId]:
     """The pending nodes, if the cluster is Pacemaker."""
-    return [one.node for one in view.nodes if one.pending] if view.feature_set else []
+    return [one.node for one in view.nodes if one.pending] if view.is_of_pacemaker else []
 
 
 def held_by_joins(view: ClusterView, planner: Planner | None = None) -> set[ResourceId]:

@@ -53,7 +53,7 @@ def left_running(view: ClusterView, node: str) -> str:
 
     Pacemaker lets a node leave even if it leaves something running.
     """
-    if view.feature_set or may_leave_running(view.cib, NodeId(node), has_watchdog=bool(view.has_watchdog)):
+    if view.is_of_pacemaker or may_leave_running(view.cib, NodeId(node), has_watchdog=bool(view.has_watchdog)):
         return ""
     nodes = tuple(replace(one, is_leaving=True) if one.node == node else one for one in view.nodes)
     actions = plan(replace(view, nodes=nodes)).actions

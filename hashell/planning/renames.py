@@ -14,7 +14,7 @@ from hashelld.model.resource import Primitive
 
 def restarts_by_renames(found: Forecast, *, only_restarts: bool = False) -> Iterator[str]:
     """On hashelld: whether each renamed service restarts."""
-    if found.before.feature_set:
+    if found.before.is_of_pacemaker:
         return
     running = {without_number(resource) for resource, _node, _role in found.placement}
     for old, new in _pairs(found, must_equal=True):
@@ -26,7 +26,7 @@ def restarts_by_renames(found: Forecast, *, only_restarts: bool = False) -> Iter
 
 def dangers_of_renames(found: Forecast) -> Iterator[str]:
     """On Pacemaker, which probes a new id while the old one still runs."""
-    if not found.before.feature_set:
+    if not found.before.is_of_pacemaker:
         return
     running = {without_number(resource) for resource, _node, _role in found.placement}
     for old, new in _pairs(found, must_equal=False):

@@ -1,6 +1,7 @@
 """The policy engine's input: a snapshot of the cluster as the DC sees it."""
 
 from collections.abc import Callable
+from enum import Enum
 from typing import Final
 
 import msgspec
@@ -114,6 +115,17 @@ class Unmanaged(msgspec.Struct, frozen=True, omit_defaults=True):
     """In the DC's summary: those of `resources` that are managed again, and only lack probes."""
 
 
+class Stack(Enum):
+    """Whose rules apply to a view."""
+
+    HASHELLD = "hashelld"
+    """What it cannot run stays stopped, and it departs from Pacemaker's recovery where hashelld-policy(7) says so."""
+    PACEMAKER = "pacemaker"
+    """The histories have Pacemaker's digests. Bundles run, and resources connect to remote and guest nodes."""
+    BARE_FILE = "bare file"
+    """A file without a status, which does not say what will run it. Bundles are left alone, and nothing is refused."""
+
+
 class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The complete input of `plan`. Equal views give equal plans."""
 
@@ -144,18 +156,14 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     reported: tuple[NodeId, ...] = ()
     """The order in which to read the nodes' histories, if it differs from the order of `nodes`."""
     feature_set: str = ""
-    """The crm_feature_set of the CIB file from which this view was read; empty for our own."""
+    """The crm_feature_set of the XML from which this view was read. It is only written back, and decides nothing."""
     can_unfence: bool = False
     """Can nodes be unfenced? If not, devices with provides=unfencing only fence."""
     fabric: frozenset[str] = FABRIC
     """The fencing agents that only cut a node off from storage or network, according to their metadata."""
     can_reach: bool = False
-    """Are remote and guest nodes supported?
-
-    If not, bundles are left alone, and no resource connects to a remote node.
-    """
     is_bare_file: bool = False
-    """It comes from a file without a status, which does not say what software will run it."""
+    """These two are how messages and JSON spell `stack`. Read that, and set it with `under`."""
     was_quorate: bool = True
     """Did this partition have quorum before? no-quorum-policy=suicide fences only then."""
 
@@ -163,9 +171,25 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """Do lost nodes reset themselves, so that no fencing device is needed? None: use the property have-watchdog."""
 
     @property
+    def stack(self) -> Stack:
+        """Whose rules apply."""
+        if self.can_reach:
+            return Stack.PACEMAKER
+        return Stack.BARE_FILE if self.is_bare_file else Stack.HASHELLD
+
+    def under(self, stack: Stack) -> "ClusterView":
+        """The same view under these rules."""
+        return msgspec.structs.replace(self, can_reach=stack is Stack.PACEMAKER, is_bare_file=stack is Stack.BARE_FILE)
+
+    @property
     def is_of_hashelld(self) -> bool:
-        """Is hashelld the cluster, so that what it cannot run stays stopped?"""
-        return not (self.can_reach or self.is_bare_file)
+        """Do the rules of hashelld apply?"""
+        return self.stack is Stack.HASHELLD
+
+    @property
+    def is_of_pacemaker(self) -> bool:
+        """Do the rules of Pacemaker apply?"""
+        return self.stack is Stack.PACEMAKER
 
     def node(self, name: NodeId) -> NodeView | None:
         """The state of the node with this name."""

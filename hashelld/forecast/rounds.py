@@ -62,7 +62,7 @@ def rounds_until_idle(
     Every action succeeds, except the fencing of `unfenceable` nodes; what waits for that is blocked. `carry` makes
     the view after a transition.
     """
-    restarts, is_hashelld = Restarts(), not view.feature_set
+    restarts, is_hashelld = Restarts(), not view.is_of_pacemaker
     for _round in range(limit):
         plan = make_plan(restarts.shown(view))
         transition = without_fencing(plan.transition, unfenceable)

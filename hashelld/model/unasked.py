@@ -10,13 +10,13 @@ from typing import Final
 from hashelld.model.history import ActionResult, OpStatus
 
 
-HELD: Final = "cannot-manage"
+UNANSWERED: Final = "cannot-manage"
 """The resource is active on the node, and has to stay as it is. `rc` tells whether it was promoted."""
 BARRED: Final = "cannot-start"
 """The node cannot start the resource as it is configured."""
 UNPROBED: Final = "cannot-probe"
 """The node has not started the resource, but cannot tell whether somebody else has. `rc` is 5 if a file is gone."""
-MARKS: Final = frozenset({HELD, BARRED, UNPROBED})
+MARKS: Final = frozenset({UNANSWERED, BARRED, UNPROBED})
 
 REFUSAL: Final = "refusal"
 """The cause of a mark: the agent could be called, and has refused."""

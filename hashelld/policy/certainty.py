@@ -21,7 +21,7 @@ from hashelld.model.history import (
     Role,
 )
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.on_fail import on_fail_of
 from hashelld.policy.history.read_all import observe
@@ -102,7 +102,7 @@ class _Judge:
         """Its state on a node where it counts as active; None: it may have ended, or not have begun."""
         if self._situation.node_id(at) in self._unseen:
             return None
-        if any(one.operation == HELD for one in item.results.get(at, ())):
+        if any(one.operation == UNANSWERED for one in item.results.get(at, ())):
             return None
         last = self._cancelled_failure(item, at)
         if last is not None:
@@ -156,7 +156,7 @@ class _Judge:
     def _is_never_probed(self, item: Item, node: NodeId) -> bool:
         """Is it a pending node of Pacemaker whose join will tell nothing about this resource?"""
         at = self._situation.node_by_id.get(node)
-        if at is None or not self._situation.view.feature_set:
+        if at is None or not self._situation.view.is_of_pacemaker:
             return False
         return self._situation.nodes[at].is_pending and not is_discovered(item.top, item, at)
 

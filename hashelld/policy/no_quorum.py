@@ -111,7 +111,7 @@ def as_without_dc(view: ClusterView) -> ClusterView:
 
     (In Pacemaker, there is a DC without quorum, which would start them.)
     """
-    if view.has_quorum or view.feature_set or settings_of(view).no_quorum is not NoQuorum.IGNORE:
+    if view.has_quorum or view.is_of_pacemaker or settings_of(view).no_quorum is not NoQuorum.IGNORE:
         return view
     return msgspec.structs.replace(view, cib=_with_properties(view.cib, (("no-quorum-policy", "freeze"),)))
 

@@ -56,7 +56,7 @@ def recoveries_in(situation: Situation, graph: Graph) -> Recoveries:
     """The recoveries of a plan. They are not followed on Pacemaker, or in a cluster without units."""
     view = situation.view
     has_units = view.cib.derived(_has_units) or any(may_be_unit(item.agent) for item in situation.items)
-    if view.feature_set or not has_units:
+    if view.is_of_pacemaker or not has_units:
         return Recoveries()
     troubled = {item for item in situation.primitives() if any(_is_troubled(situation, item, at) for at in item.active)}
     if not troubled and not view.recovering:

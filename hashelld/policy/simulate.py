@@ -138,7 +138,7 @@ class _Nodes:
         if book is None:
             # A node without a view is a guest that a resource creates. It has no history yet.
             status = self._after[node].status if node in self._after else NodeStatus(node=node)
-            book = self._books[node] = Notebook(status, self._view.now_ms, is_own=not self._view.feature_set)
+            book = self._books[node] = Notebook(status, self._view.now_ms, is_own=not self._view.is_of_pacemaker)
         return book
 
     def _fence(self, node: NodeId, operation: str, rc: int | None) -> bool:

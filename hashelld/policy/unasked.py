@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_RUNNING_PROMOTED, ActionResult
-from hashelld.model.unasked import HELD, UNPROBED, mark_text
+from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.observation import ban, block
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
@@ -27,7 +27,7 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
         _hold(situation.by_id[name], text)
     for item, node, mark in _marked(situation):
         text, is_active = mark_text(mark, node.id), node.index in item.active
-        if mark.operation == HELD and item.is_managed and (is_active or node.index in _to_stop(item)):
+        if mark.operation == UNANSWERED and item.is_managed and (is_active or node.index in _to_stop(item)):
             failure = item.failures.get(node.index)
             if node.view is not None and node.view.keeps_holds:
                 _hold(item, text)

@@ -108,7 +108,7 @@ class Coverage:
         """`described` has the abilities of agents that the cluster does not use yet."""
         self._cib = cib
         self._status = status
-        self._is_pacemaker = status is not None and status.view is not None and bool(status.view.feature_set)
+        self._is_pacemaker = status is not None and status.view is not None and status.view.is_of_pacemaker
         self._is_pair = status is not None and status.quorum.two_node and not self._is_pacemaker
         self._arbiter = None if status is None else status.quorum.arbiter
         self._agents = {**(described or {}), **({} if status is None or status.setup is None else status.setup.agents)}

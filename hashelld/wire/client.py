@@ -6,7 +6,7 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.model.ids import Epoch, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
@@ -591,5 +591,4 @@ def view_of(status: StatusIs, cib: Cib) -> ClusterView:
         dc=status.dc,
         has_watchdog=None if status.watchdog is None else status.watchdog.fenced_after_ms is not None,
         can_unfence=True,
-        is_bare_file=not status.node,
-    )
+    ).under(Stack.HASHELLD if status.node else Stack.BARE_FILE)

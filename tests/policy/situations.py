@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import msgspec
-
+from hashelld.cib.view import Stack
 from hashelld.model.action import ActionKind
 from hashelld.model.score import Score
 from hashelld.policy.actions.start_stop import add_actions
@@ -27,7 +26,7 @@ def situation(text: str, *, is_ours: bool = False) -> Situation:
     Histories count as Pacemaker's, unless they are `is_ours`.
     """
     view = cluster(text)
-    found = expand(view if is_ours else msgspec.structs.replace(view, feature_set="3.19.0"), None)
+    found = expand(view if is_ours else view.under(Stack.PACEMAKER), None)
     for item in found.primitives():
         item.known.update(node.index for node in found.nodes)
         item.present.update(dict.fromkeys(item.known))

@@ -51,7 +51,8 @@ def test_roles():
 
 
 GUEST = (
-    "cluster nodes=n1,n2\n  primitive vm ocf:heartbeat:VirtualDomain params config=x meta remote-node=guest\n"
+    "cluster nodes=n1,n2 pacemaker=yes\n"
+    "  primitive vm ocf:heartbeat:VirtualDomain params config=x meta remote-node=guest\n"
     f"{WEB}\n  location l web inf: guest"
 )
 

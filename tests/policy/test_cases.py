@@ -5,7 +5,12 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
+from hashelld.answers.own_properties import with_own
+from hashelld.cib.xml.status import read_view
+from hashelld.cib.xml.tree import text_of
+from hashelld.cib.xml.write_status import written_view
 from hashelld.policy.plan import plan
 from tests.build import cluster
 from tests.policy.render import render
@@ -32,6 +37,8 @@ def planned(description: str) -> str:
 
 
 CASES = [(path, *case) for path in sorted(FOLDER.glob("*.txt")) for case in cases_of(path)]
+_STUCK = "cluster nodes=n1,n2 fencing=yes\n  primitive web Dummy {}\nactive web on n2\nfailed web stop on n2"
+FAILED_STOPS = {"spared": _STUCK.format("meta target-role=Stopped"), "fenced": _STUCK.format("")}
 
 
 def test_titles_are_unique_and_cases_are_many():
@@ -44,6 +51,15 @@ def test_titles_are_unique_and_cases_are_many():
 def test_plan(description: str, expected: str, *, rewrite: bool):
     if not rewrite:
         assert planned(description) == expected
+
+
+@pytest.mark.parametrize("description", FAILED_STOPS.values(), ids=FAILED_STOPS)
+def test_the_xml_of_hashelld_is_planned_by_its_rules(description: str):
+    view = cluster(description)
+    shown = replace(view, cib=with_own(view.cib, "web", has_dc=True, has_watchdog=False))
+    read = read_view(text_of(written_view(shown)), None)
+    assert read.is_of_hashelld
+    assert render(plan(read), view.now_ms) == planned(description)
 
 
 @pytest.mark.parametrize("path", sorted(FOLDER.glob("*.txt")), ids=lambda path: path.stem)

@@ -259,7 +259,7 @@ def test_equal_instances_are_listed_once():
 
 
 BUNDLE = """\
-cluster nodes=n1,n2 remote=db-0,db-1
+cluster nodes=n1,n2 remote=db-0,db-1 pacemaker=yes
   primitive pg ocf:heartbeat:pgsql
   primitive other ocf:heartbeat:Dummy
   bundle db podman image=db replicas=2 promoted-max=1 network ip-range-start=10.0.0.5 primitive pg

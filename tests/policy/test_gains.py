@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
 
 from hashelld.model.action import ActionKind
 from hashelld.policy.plan import plan
@@ -24,7 +23,7 @@ failed web stop on n2
 
 
 def test_a_fencing_for_another_resource_does_not_lose_the_time_of_the_next_chance() -> None:
-    alone, beside = (plan(replace(cluster(WAITING + more), can_reach=False)) for more in ("", "failed mail stop on n3"))
+    alone, beside = (plan(cluster(WAITING + more)) for more in ("", "failed mail stop on n3"))
     assert [one.node for one in beside.actions if one.kind is ActionKind.FENCE] == ["n3"]
     assert alone.wake_ms is not None
     assert beside.wake_ms == alone.wake_ms
@@ -42,5 +41,5 @@ failed db stop on n2
 
 @pytest.mark.parametrize("then", ["", "failed db monitor on n2 interval=0"])
 def test_an_instance_whose_history_shows_no_role_is_fenced_before_a_promotion(then: str) -> None:
-    actions = plan(replace(cluster(ROLES + then), can_reach=False)).actions
+    actions = plan(cluster(ROLES + then)).actions
     assert [one.operation for one in actions if one.operation in ("reboot", "promote")] == ["reboot", "promote"]

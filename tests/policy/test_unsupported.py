@@ -5,11 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
 
 from hashelld.answers.crm_mon import MON
 from hashelld.cib.unsupported import obstacles
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
@@ -59,10 +58,10 @@ def test_what_an_older_daemon_has_started_is_stopped_once() -> None:
     assert steps(carry_out(view, plan(view))) == []
 
 
-@pytest.mark.parametrize("other", [{"is_bare_file": True}, {"can_reach": True, "feature_set": "3.16.1"}])
-def test_for_a_file_or_pacemaker_it_is_planned_like_any_other(other: dict[str, object]) -> None:
+@pytest.mark.parametrize("other", [Stack.BARE_FILE, Stack.PACEMAKER])
+def test_for_a_file_or_pacemaker_it_is_planned_like_any_other(other: Stack) -> None:
     assert steps(view_with(CONFIGURED)) == []
-    assert "start" in steps(replace(view_with(CONFIGURED), **other))
+    assert "start" in steps(view_with(CONFIGURED).under(other))
 
 
 TEMPLATE = "rsc_template t Filesystem params fstype=gfs2\n"

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import XmlRefused
 from hashelld.model.action import ActionKind
@@ -41,7 +41,7 @@ def view_of(cluster: Cluster, whose: str = "pacemaker's") -> ClusterView:
 
 def made_ours(view: ClusterView) -> ClusterView:
     """Without Pacemaker's digests, which cover other values than those of hashelld."""
-    return replace(view, feature_set="", nodes=tuple(map(_without_digests, view.nodes)))
+    return replace(view.under(Stack.HASHELLD), nodes=tuple(map(_without_digests, view.nodes)))
 
 
 def _without_digests(node: NodeView) -> NodeView:

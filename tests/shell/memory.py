@@ -199,7 +199,7 @@ class MemoryClient:
         """Plan and carry out actions until the cluster is idle."""
         view = ClusterView(cib=self.cib, nodes=self.views, now_ms=self.now_ms, dc=NodeId("node1"))
         if known := self.status.view:
-            view = replace(view, tickets=known.tickets, feature_set=known.feature_set)
+            view = replace(view, tickets=known.tickets).under(known.stack)
         key = sha256(pickle.dumps(view)).digest()
         if key not in _SETTLED:
             _SETTLED[key] = pickle.dumps(_settled(view))

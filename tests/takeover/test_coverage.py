@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.lower import read_cib
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Stack
 from hashelld.model.abilities import Abilities
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DISTRUST, Incident
@@ -27,7 +27,7 @@ ALL = PW + 'pcmk_host_list="node1 node2 node3"'
 _STATUS = MemoryClient(NODES).ask(GetStatus())
 assert isinstance(_STATUS, StatusIs)
 OURS = replace(_STATUS, watchdog=WatchdogStatus())
-PACEMAKER = replace(_STATUS, view=ClusterView(cib=Cib(), feature_set="3.16.2"))
+PACEMAKER = replace(_STATUS, view=ClusterView(cib=Cib()).under(Stack.PACEMAKER))
 WATCHED = replace(OURS, watchdog=WatchdogStatus(mode="device", timeout_ms=5_000))
 
 

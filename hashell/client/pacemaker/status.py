@@ -16,7 +16,7 @@ from hashell.client.pacemaker.snapshot import Snapshot
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.cib.xml.status import view_of
 from hashelld.io.plans.effort import bounded
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult
@@ -49,7 +49,7 @@ class StatusReader:
     def status(self, snapshot: Snapshot) -> wire.StatusIs:
         """The status, from a CIB that was just read."""
         now_ms = time.time_ns() // 1_000_000
-        view = view_of(snapshot.root, snapshot.cib, now_ms)
+        view = view_of(snapshot.root, snapshot.cib, now_ms).under(Stack.PACEMAKER)
         fenced, begun, phase = _at_work(view)
         here, votes = self.here(view), votes_here()
         in_flight = tuple(

@@ -22,7 +22,7 @@ from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive, Resource
 from hashelld.model.score import INFINITY, format_score, parse_score
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import listed, times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 
@@ -117,7 +117,9 @@ def _stuck(session: Session, resource: ResourceId | None, node: NodeId | None) -
     status = next((view.status for view in session.status().nodes if view.node == node), None)
     if status is None:
         return set()
-    results = (one for one in status.operations if one.operation == HELD or (one.operation == "stop" and one.is_failed))
+    results = (
+        one for one in status.operations if one.operation == UNANSWERED or (one.operation == "stop" and one.is_failed)
+    )
     names = {without_number(one.resource) for one in results if one.resource in status.started}
     cib = session.applied().cib
     if resource is None:

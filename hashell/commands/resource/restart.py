@@ -90,7 +90,7 @@ def resource_restart(session: Session, resource: ResourceRef, *more: More) -> Ou
 def _await_joins(session: Session, names: tuple[str, ...]) -> None:
     """hashelld starts nothing while a node is pending. The resource is to serve during that time."""
     view = session.view()
-    if view.dc and any(one.pending for one in view.nodes) and not (view.feature_set or session.options.dry_run):
+    if view.dc and any(one.pending for one in view.nodes) and not (view.is_of_pacemaker or session.options.dry_run):
         from hashell.planning.wait import settle_resources
 
         settle_resources(session, names)

@@ -49,7 +49,7 @@ def _checked(cluster: Cluster, options: Options) -> Reply:
 
 
 def _is_hashelld(cluster: Cluster) -> bool:
-    return cluster.status() is not None and not cluster.view().feature_set
+    return cluster.status() is not None and not cluster.view().is_of_pacemaker
 
 
 def _given(cluster: Cluster, options: Options) -> Cib:

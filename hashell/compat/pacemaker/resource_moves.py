@@ -64,7 +64,11 @@ class _Move:
         self._options, self._node, self._cib = options, node, situation.cib
         self._name = _resource(situation, options)
         whole = placed_as(self._cib, self._name)
-        if "move" in options and not situation.view.feature_set and obstacles(self._cib).keys() & {self._name, whole}:
+        if (
+            "move" in options
+            and not situation.view.is_of_pacemaker
+            and obstacles(self._cib).keys() & {self._name, whole}
+        ):
             raise ToolFailed(ERROR, f"hashelld does not run {self._name}: see hashell resource why {self._name}")
         for_ms = lifetime_ms(options.value("lifetime") or "", now_ms) or time_ms(options, "lifetime")
         self._end = None if for_ms is None else moment_of(now_ms + for_ms)

@@ -132,7 +132,7 @@ def _prohibition(possible: Homes, away: Away) -> Obstacle | None:
     needed = [*([top] if away.is_role else ()), *all_primaries(top)]
     refused = (_forbidden_promotion(possible, one, home) for one in needed if one.is_promotable)
     found = (
-        _of_node(home, is_pacemaker=bool(situation.view.feature_set)),
+        _of_node(home, is_pacemaker=situation.view.is_of_pacemaker),
         _of_copies(situation, top, home, is_role=away.is_role),
         _of_unmanaged(situation, top, here),
         _of_resource(situation, top, home),
@@ -203,7 +203,7 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     together += [one for each in together for one in dependents_of(each) if one.kind is not Kind.CLONE]
     roles = [one for one in together if one.is_promotable and (is_role or one is not top)]
     found = (
-        _of_node(node, is_pacemaker=bool(situation.view.feature_set)),
+        _of_node(node, is_pacemaker=situation.view.is_of_pacemaker),
         *(_of_unmanaged(situation, one, situation.nodes[at]) for one in together),
         *(_of_resource(situation, one, node) for one in together),
         *(_of_role(possible, one, situation.nodes[at], node) for one in roles),

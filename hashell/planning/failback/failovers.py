@@ -84,7 +84,7 @@ def read_past(client: Client, status: StatusIs, cib: Cib) -> Past:
     known = past_in(status)
     if not status.node or len(status.nodes) < 2:
         return known
-    is_pacemaker = status.view is not None and bool(status.view.feature_set)
+    is_pacemaker = status.view is not None and status.view.is_of_pacemaker
     if is_pacemaker and not _may_have_moved(status.nodes):
         return known
     try:

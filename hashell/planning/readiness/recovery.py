@@ -17,7 +17,7 @@ from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId
-from hashelld.model.unasked import BARRED, HELD, UNPROBED
+from hashelld.model.unasked import BARRED, UNANSWERED, UNPROBED
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
@@ -143,7 +143,7 @@ def _is_given_back(action: Action, missing: Missing) -> bool:
 
 def _with_mark(view: ClusterView, action: Action, missing: Missing) -> ClusterView:
     assert action.resource is not None, action.label
-    kind = BARRED if action.operation == "start" else HELD
+    kind = BARRED if action.operation == "start" else UNANSWERED
     mark = ActionResult(resource=action.resource, operation=kind, status=OpStatus.CANCELLED, reason=missing.text)
     nodes = (
         replace(node, status=replace(node.status, operations=(*node.status.operations, mark)))

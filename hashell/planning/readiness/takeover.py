@@ -87,7 +87,7 @@ class Cluster:
         """
         self.status = status
         self.lacks = Lacks(status, more_lacks)
-        self.is_pacemaker = bool(view.feature_set)
+        self.is_pacemaker = view.is_of_pacemaker
         self.has_fencing = properties(view.cib).has_fencing
         self.coverage = Coverage(view.cib, status)
         self.durations = Durations(view, status)

@@ -107,7 +107,7 @@ def may_confirm(facts: Facts, name: str) -> bool:
 
 def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     name, presence = node.node, "" if link is None else link.presence
-    is_pacemaker = bool(facts.view.feature_set)
+    is_pacemaker = facts.view.is_of_pacemaker
     start = "" if node.state == "arbiter lost" or is_pacemaker else f"cluster start {name}"
 
     unheard = _UNHEARD + ". If it is gone for good: cluster quorum set arbiter NODE|off" * (

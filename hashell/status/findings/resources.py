@@ -23,7 +23,7 @@ from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.score import INFINITY
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 from hashelld.wire.features import ACKNOWLEDGEMENTS
@@ -370,7 +370,9 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
 
 def _held_primaries(facts: Facts, primitive: str) -> list[str]:
     """The nodes on which it was promoted when its agent last answered."""
-    marks = ((view, one) for view in facts.status.nodes for one in view.status.operations if one.operation == HELD)
+    marks = (
+        (view, one) for view in facts.status.nodes for one in view.status.operations if one.operation == UNANSWERED
+    )
     return [
         view.node
         for view, mark in marks

@@ -10,11 +10,11 @@ from hashell.status.findings.facts import Facts, lack_of
 from hashelld.cib.properties import properties
 from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
 from hashelld.model.ids import without_number
-from hashelld.model.unasked import BARRED, HELD, MARKS, NO_PROCESS, NO_SYSTEMD, UNPROBED, mark_text
+from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, NO_SYSTEMD, UNANSWERED, UNPROBED, mark_text
 
 
 _EFFECTS: Final = {
-    HELD: "is left as it is, unmonitored",
+    UNANSWERED: "is left as it is, unmonitored",
     BARRED: "cannot start or restart on {node}",
     UNPROBED: "cannot be probed",
 }
@@ -27,9 +27,9 @@ def unasked(facts: Facts) -> Iterator[Finding]:
         for name, mark in marks.items() if view.online else ():
             text = f"{name} {_EFFECTS[mark.operation].format(node=view.node)}: {mark_text(mark, view.node)}"
             advice = f"correct that on {view.node}; the cluster then goes on by itself"
-            if mark.operation == HELD and mark.reason.startswith("secret"):
+            if mark.operation == UNANSWERED and mark.reason.startswith("secret"):
                 text += f". If you have configured another secret instead: resource cleanup {name}"
-            if mark.operation == HELD:
+            if mark.operation == UNANSWERED:
                 advice += _ways_out(facts, name, view.node)
             elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
                 text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"

@@ -7,8 +7,8 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
-from hashelld.cib.properties import ClusterProperties, unconditional_properties
-from hashelld.cib.view import ClusterView, NodeView, TicketState
+from hashelld.cib.properties import INFRASTRUCTURE, ClusterProperties, unconditional_properties
+from hashelld.cib.view import ClusterView, NodeView, Stack, TicketState
 from hashelld.cib.xml.history import read_status
 from hashelld.cib.xml.naming import ID
 from hashelld.cib.xml.presence import Presence, judge, read_report, unseen
@@ -47,9 +47,9 @@ def view_of(root: Element, cib: Cib, now_ms: int | None) -> ClusterView:
     has_quorum = _is_true(root.get("have-quorum"))
     nodes = _nodes(cib, states, now)
     known = {view.node for view in nodes}
+    is_ours = unconditional_properties(cib).values.given(INFRASTRUCTURE) == Stack.HASHELLD.value
     return ClusterView(
         can_unfence=True,
-        can_reach=True,
         cib=cib,
         nodes=nodes,
         reported=tuple([name for name in states if name in known]),
@@ -59,7 +59,7 @@ def view_of(root: Element, cib: Cib, now_ms: int | None) -> ClusterView:
         dc=_dc(root, cib),
         tickets=_tickets(status),
         feature_set=root.get("crm_feature_set") or "0",
-    )
+    ).under(Stack.HASHELLD if is_ours else Stack.PACEMAKER)
 
 
 def _is_true(text: str | None) -> bool:

@@ -45,7 +45,7 @@ from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.graph import Transition
 from hashelld.wire.features import ENDS_HOLDS, FORECASTS
 from hashelld.wire.log import (
@@ -455,7 +455,7 @@ class ClusterNodes:
             node: f"{CANNOT_LEAVE}: it cannot call the agent of {one.resource} ({one.reason}); correct that"
             for node in self.kept
             for one in self.status_of(node).operations
-            if one.operation == HELD
+            if one.operation == UNANSWERED
         }
         return tuple(f"{node}: {why}" for node, why in {**stuck, **self.kept, **held}.items())
 

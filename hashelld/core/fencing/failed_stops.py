@@ -17,7 +17,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
-from hashelld.model.unasked import HELD, UNPROBED
+from hashelld.model.unasked import UNANSWERED, UNPROBED
 from hashelld.model.wording import listed
 from hashelld.wire.fencing import StopFencings
 
@@ -39,7 +39,7 @@ def count_fencing(state: NodeState, status: NodeStatus, *, may_stay_off: bool) -
     stops = (
         one
         for one in status.operations
-        if one.operation in (HELD, UNPROBED) or (one.operation == "stop" and one.is_failed)
+        if one.operation in (UNANSWERED, UNPROBED) or (one.operation == "stop" and one.is_failed)
     )
     last_ms = {without_number(one.resource): one.ended_ms for one in stops}
     earlier_ms = {} if known is None else known.last_ms

@@ -33,7 +33,7 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import Millis, ResourceId
-from hashelld.model.unasked import BARRED, HELD, MARKS, NO_PROCESS, TRIAL, UNPROBED
+from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, TRIAL, UNANSWERED, UNPROBED
 
 
 ORDER_REPEATS: Final = 2
@@ -80,7 +80,7 @@ class Unasked:
 
     def is_held(self, resource: ResourceId) -> bool:
         """Is it active here, while its agent does not answer?"""
-        return self._history.newest((resource, HELD, 0)) is not None
+        return self._history.newest((resource, UNANSWERED, 0)) is not None
 
     def try_by(self, resource: ResourceId, due_ms: Millis) -> None:
         """Let the next trial of a resource be at this time."""
@@ -138,10 +138,10 @@ class Unasked:
             action, started.as_started(replace(action, operation="stop"))
         )
         if is_probe(action):
-            kind = HELD if started.has(resource) else UNPROBED
+            kind = UNANSWERED if started.has(resource) else UNPROBED
         else:
-            kind = HELD if is_as_started or action.operation not in _DISPENSABLE else BARRED
-        if (case := self._case(resource)) is not None and case.told.operation in (kind, HELD):
+            kind = UNANSWERED if is_as_started or action.operation not in _DISPENSABLE else BARRED
+        if (case := self._case(resource)) is not None and case.told.operation in (kind, UNANSWERED):
             if why.needs_probe and not is_probe(case.trial):
                 case.trial = _trial_of(action, why)
             return case.told

@@ -245,7 +245,7 @@ class _Fencer:
         shutdown = graph.add(ActionKind.SHUTDOWN, None, node.index, "do_shutdown", RUNNABLE)
         shutdown.reason = f"{node.id} is leaving"
         graph.shutdowns[node.index] = shutdown
-        is_own = not self._situation.view.feature_set
+        is_own = not self._situation.view.is_of_pacemaker
         left: list[str] = []
         for item in self._situation.primitives():
             if is_own:

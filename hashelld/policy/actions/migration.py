@@ -34,7 +34,7 @@ def broken_migrations(situation: Situation, graph: Graph) -> frozenset[str]:
 
     The copy that has arrived has to stop first. (Pacemaker starts the resource there as if there were none.)
     """
-    if situation.view.feature_set:
+    if situation.view.is_of_pacemaker:
         return frozenset()
     begun = [(item, item.home) for item in situation.primitives() if item.migrating_to is not None]
     starts = ((item, graph.find_on(item, "start", home)) for item, home in begun)

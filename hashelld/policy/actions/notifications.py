@@ -202,7 +202,7 @@ class _Teller:
             if self._happens[task]:
                 found.require()
             # A stop that is under way is required once more, but is not notified again.
-            if self._happens[task] or (task == "stop" and self._situation.view.feature_set):
+            if self._happens[task] or (task == "stop" and self._situation.view.is_of_pacemaker):
                 for item in self._parts:
                     self._tell(item, task, found)
         meta = self._meta()

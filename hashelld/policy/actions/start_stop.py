@@ -12,7 +12,7 @@ from typing import Final
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
 from hashelld.model.score import INFINITY
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import counted
 from hashelld.policy.actions.migration import add_migration, can_migrate
 from hashelld.policy.actions.monitors import Recurring
@@ -326,4 +326,6 @@ def _many(tally: Tally) -> str:
 
 def _is_unanswered(item: Item) -> bool:
     """Is it held because of its own agent? One that only waits for another can be monitored."""
-    return bool(item.why_unasked) and any(one.operation == HELD for found in item.results.values() for one in found)
+    return bool(item.why_unasked) and any(
+        one.operation == UNANSWERED for found in item.results.values() for one in found
+    )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.model.history import OCF_RUNNING_PROMOTED
-from hashelld.model.unasked import HELD, MARKS
+from hashelld.model.unasked import MARKS, UNANSWERED
 from hashelld.policy.history.observation import block
 from hashelld.policy.history.on_fail import is_slow_to_end
 from hashelld.policy.history.operations import IGNORED, Reading
@@ -51,9 +51,9 @@ def _take_mark(reading: Reading) -> None:
     item, node = reading.item, reading.node
     for mark in (one for one in item.results.get(node.index, ()) if one.operation in MARKS):
         node.unasked[item.history_id] = item, mark
-        if mark.operation == HELD and reading.stage is Stage.UNKNOWN:
+        if mark.operation == UNANSWERED and reading.stage is Stage.UNKNOWN:
             reading.stage = Stage.PROMOTED if mark.rc == OCF_RUNNING_PROMOTED else Stage.STARTED
-        if mark.operation == HELD and item.is_promotable and Stage.STOPPED < reading.stage < Stage.PROMOTED:
+        if mark.operation == UNANSWERED and item.is_promotable and Stage.STOPPED < reading.stage < Stage.PROMOTED:
             item.may_be_promoted |= node.id in reading.notes.situation.view.unmanaged.probes.get(mark.resource, ())
 
 

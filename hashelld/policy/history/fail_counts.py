@@ -40,7 +40,7 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
     counts = notes.counts[at].get(name)
     if not counts:
         return None
-    is_own = not notes.situation.view.feature_set
+    is_own = not notes.situation.view.is_of_pacemaker
     if item.failure_timeout_ms and is_to_block(item, item.results.get(at, ())):
         item.failure_timeout_ms = 0
     total = ignored = 0
@@ -97,7 +97,9 @@ def is_expired(notes: Observation, item: Item, at: int, result: ActionResult) ->
         if not tally.is_expired:
             return False
         item.tallies[at] = Tally(tally.count, tally.last_ms, is_expired=True, why_cleared="it expired")
-    elif item.reconnect_ms and (result.is_failed if not notes.situation.view.feature_set else result.is_failure_record):
+    elif item.reconnect_ms and (
+        result.is_failed if not notes.situation.view.is_of_pacemaker else result.is_failure_record
+    ):
         item.tallies[at] = Tally(0, 0, is_expired=True, why_cleared="the reconnect interval is over")
     is_probe = result.operation == "monitor" and not result.interval_ms
     return not (is_probe and result.rc in _PLAIN_PROBES)
@@ -110,7 +112,7 @@ def heed_parameters(notes: Observation, item: Item, at: int, result: ActionResul
     relies on that until it has cleared the failure.)
     """
     situation = notes.situation
-    is_own = not situation.view.feature_set
+    is_own = not situation.view.is_of_pacemaker
     is_failure = (result.is_failed or result.rc in CANNOT_RUN) if is_own else result.is_failure_record
     if not (result.digest and result.operation in _COUNTED and is_failure):
         return False

@@ -92,7 +92,7 @@ class Migrating:
     @property
     def _is_own(self) -> bool:
         """Do the histories come from hashelld?"""
-        return not self._notes.situation.view.feature_set
+        return not self._notes.situation.view.is_of_pacemaker
 
     def _index(self, name: NodeId | None) -> int | None:
         return None if name is None else self._notes.situation.node_by_id.get(name)

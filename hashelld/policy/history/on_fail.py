@@ -47,7 +47,7 @@ def is_hung_primary(situation: Situation, item: Item, node: Node, result: Action
     """Does `fence-hung-primary` apply? Notification, demote and stop would each time out, and end in fencing, too."""
     if result.status is not OpStatus.TIMED_OUT or not result.interval_ms or result.expected_rc != OCF_RUNNING_PROMOTED:
         return False
-    if situation.view.feature_set or not truth(item.meta.get("fence-hung-primary"), default=False):
+    if situation.view.is_of_pacemaker or not truth(item.meta.get("fence-hung-primary"), default=False):
         return False
     # An operation that has succeeded since then, perhaps under an older DC, shows that it no longer hangs.
     later = (one for one in item.results.get(node.index, ()) if one.call > result.call and not one.is_failed)
@@ -58,7 +58,7 @@ def is_hung_primary(situation: Situation, item: Item, node: Node, result: Action
 
 def is_slow_to_end(situation: Situation, item: Item, node: Node) -> bool:
     """`fence-hung-primary` again: has an operation timed out after the primary had failed, and none succeeded since?"""
-    if situation.view.feature_set or not truth(item.meta.get("fence-hung-primary"), default=False):
+    if situation.view.is_of_pacemaker or not truth(item.meta.get("fence-hung-primary"), default=False):
         return False
     has_failed = is_slow = False
     for one in item.results.get(node.index, ()):
@@ -74,7 +74,7 @@ def is_slow_to_end(situation: Situation, item: Item, node: Node) -> bool:
 
 def is_weighed(situation: Situation, item: Item, result: ActionResult) -> bool:
     """Is it a failed stop that fences only for a gain? A written on-fail holds, and Pacemaker always fences."""
-    if result.operation != "stop" or situation.view.feature_set or not situation.view.is_of_hashelld:
+    if result.operation != "stop" or not situation.view.is_of_hashelld:
         return False
     is_plain = not (item.obstacle or item.container or item.is_remote_connection)
     return result.is_failed and is_plain and not _written(item, "stop", situation.operation(item, "stop", 0))

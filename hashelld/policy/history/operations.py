@@ -83,7 +83,7 @@ class Reading:
 
     @property
     def _is_own(self) -> bool:
-        return not self.notes.situation.view.feature_set
+        return not self.notes.situation.view.is_of_pacemaker
 
     def rise(self) -> None:
         """The resource is active, but its role is not known."""
@@ -246,7 +246,7 @@ class Reading:
             ban(item, node.index, text)
         elif status is OpStatus.FATAL:
             # Agents also blame the configuration for a file that is wrong on one node only.
-            ban(item, node.index if self._is_own and self.notes.situation.view.is_of_hashelld else None, text)
+            ban(item, node.index if self.notes.situation.view.is_of_hashelld else None, text)
 
     def _on_fail_of(self, result: ActionResult) -> str:
         situation = self.notes.situation
@@ -268,7 +268,7 @@ class Reading:
         """Treat an ignored failure as a success."""
         self._succeed(result, _DEGRADED.get(_expected(result), _expected(result)))
         self.item.is_failure_ignored = True
-        self.item.is_threshold_lifted = bool(self.notes.situation.view.feature_set)
+        self.item.is_threshold_lifted = self.notes.situation.view.is_of_pacemaker
         if self.failure is None:
             self.failure = _failure(result, on_fail)
         if on_fail != IGNORED and not is_graver(self.on_fail, on_fail):

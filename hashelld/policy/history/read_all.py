@@ -48,7 +48,7 @@ def _read_reachable(notes: Observation) -> bool:
     situation = notes.situation
     settings = situation.settings
     reads_offline = settings.has_fencing or settings.locks_on_shutdown
-    is_own = not situation.view.feature_set
+    is_own = not situation.view.is_of_pacemaker
     has_read = False
     for node in notes.nodes:
         if notes.is_read[node.index]:
@@ -136,7 +136,7 @@ def _has_only_monitors(notes: Observation, results: list[ActionResult]) -> bool:
 
     Its result disappears when a stop begins, and only the result of a start or probe reveals changed parameters.
     """
-    is_own = not notes.situation.view.feature_set
+    is_own = not notes.situation.view.is_of_pacemaker
     return is_own and bool(results) and all(one.interval_ms and not one.is_failed for one in results)
 
 
@@ -202,7 +202,7 @@ def _count(notes: Observation, name: str, node: Node) -> None:
     """Count the failures of a resource, even if the node has no other history of it."""
     situation = notes.situation
     item = situation.by_id.get(name) or situation.by_id.get(f"{name}:0")
-    if item is None and not situation.view.feature_set and without_number(name) == name:
+    if item is None and not situation.view.is_of_pacemaker and without_number(name) == name:
         item = notes.add_removed(name, None)  # Otherwise its failures would never be cleared.
     if item is not None and item.kind is Kind.PRIMITIVE:
         count_failures(notes, item, node.index)

@@ -19,7 +19,7 @@ def is_suspected(situation: Situation, item: Item, node: Node, results: list[Act
     """Has the node only failed to probe the item, and perhaps to stop it? Written reactions keep their meaning."""
     if not results or not results[0].is_failed or results[0].operation != "monitor":
         return False
-    if situation.view.feature_set or not situation.view.is_of_hashelld:
+    if not situation.view.is_of_hashelld:
         return False
     if item.clone is not None or item.is_device or item.is_removed or item.multiple_active != "stop_start":
         return False

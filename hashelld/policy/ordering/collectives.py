@@ -127,7 +127,7 @@ class _Members:
             if member.active:
                 last_active = member
             previous = member
-        if group.is_ordered and not self._orderer.situation.view.feature_set:
+        if group.is_ordered and not self._orderer.situation.view.is_of_pacemaker:
             self._await_starts()
 
     def _await_starts(self) -> None:
@@ -167,7 +167,7 @@ class _Members:
                 between(member, "stop", previous, "start", _BLOCKS | Edge.THEN_IMPLIES_FIRST)
             if last_active is not None:
                 # Pacemaker stops the earlier member even if this one cannot stop.
-                binding = 0 if self._orderer.situation.view.feature_set else Edge.INTERMEDIATE_STOP
+                binding = 0 if self._orderer.situation.view.is_of_pacemaker else Edge.INTERMEDIATE_STOP
                 between(member, "stop", last_active, "stop", Edge.SEQUENCE | binding)
 
 
@@ -213,7 +213,7 @@ def _order_roles(orderer: Orderer, clone: Item) -> None:
             between(previous, "promote", instance, "promote", Edge.SEQUENCE)
             between(instance, "demote", previous, "demote", Edge.SEQUENCE)
         previous = instance
-        if not orderer.situation.view.feature_set:
+        if not orderer.situation.view.is_of_pacemaker:
             _order_successors(orderer, clone, instance)
 
 

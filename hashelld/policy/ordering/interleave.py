@@ -26,7 +26,7 @@ def pair_instances(situation: Situation, graph: Graph, orderings: list[Interleav
             if not ordering.edge & _MANDATORY or _is_down(ordering):
                 continue
             for instance in instances_of(ordering.then):
-                if not situation.view.feature_set and all(part.is_stuck for part in instance.primitives()):
+                if not situation.view.is_of_pacemaker and all(part.is_stuck for part in instance.primitives()):
                     continue  # It stays where it is, with or without a partner.
                 home = home_of(instance)
                 if home is not None and partner_on(ordering.first, home, is_now=False) is None:
@@ -37,7 +37,7 @@ def pair_instances(situation: Situation, graph: Graph, orderings: list[Interleav
         settle_events(graph, whole)
     for ordering in orderings:
         _pair(graph, ordering)
-        if ordering.first_task in DOWN and not situation.view.feature_set:
+        if ordering.first_task in DOWN and not situation.view.is_of_pacemaker:
             _await_probes(graph, ordering)
 
 

@@ -123,7 +123,7 @@ class Orderer:
 
         Pacemaker does not wait for these, and a preview on its clusters shows what it does.
         """
-        for part in first.primitives() if thens and not self.situation.view.feature_set else ():
+        for part in first.primitives() if thens and not self.situation.view.is_of_pacemaker else ():
             self._add_probes(part, thens, edge)
 
     def _add_probes(self, first: Item, thens: list[Step], edge: int) -> None:

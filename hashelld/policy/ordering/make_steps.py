@@ -31,7 +31,7 @@ class Maker:
         self.graph = graph
         self.nodes = situation.nodes
         self._cleared: dict[tuple[str, int], Step] = {}
-        self.is_own = not situation.view.feature_set
+        self.is_own = not situation.view.is_of_pacemaker
         """The histories come from hashelld, not from Pacemaker."""
         self.under_way = {item: found for item in situation.primitives() if (found := under_way(situation, item))}
         """For the items that have any: what `under_way` finds."""
@@ -113,7 +113,7 @@ class Maker:
 
 def under_way(situation: Situation, item: Item) -> dict[int, str]:
     """By node: the operation of the item that a hashelld daemon is carrying out."""
-    if situation.view.feature_set:
+    if situation.view.is_of_pacemaker:
         return {}
     pending = OpStatus.PENDING
     return {

@@ -101,7 +101,7 @@ def _add_simple(orderer: Orderer, constraint: Order, first: Item, then: Item) ->
     is_symmetric = _is_symmetric(kind, constraint.symmetrical)
     edge = _edge(kind, first_task, is_symmetric=is_symmetric)
     # Instances that are stopped or demoted already have no such step, and could never be enough.
-    is_counted = first_task not in _DOWN or bool(orderer.situation.view.feature_set)
+    is_counted = first_task not in _DOWN or orderer.situation.view.is_of_pacemaker
     needed = _instances_needed(first, constraint) if is_counted else 0
     if needed > 0:
         event = _some_of(orderer, f"clone-one-or-more:{constraint.id}", needed)

@@ -40,7 +40,7 @@ def note_old_copies(situation: Situation) -> None:
 
     Call it after `observe`. A node that stops everything by itself names no agents, so none of its stops waits.
     """
-    if situation.view.feature_set:
+    if situation.view.is_of_pacemaker:
         return
     stopped: dict[int, int] = {}
     for item in situation.primitives():
@@ -100,7 +100,7 @@ class Renames:
         olds = [item for item in situation.primitives() if item.old_on]
         for at in sorted({at for old in olds for at in old.old_on}):
             self._order(at, [old for old in olds if at in old.old_on])
-        if not situation.view.feature_set and (deleted := [item for item in situation.top if item.is_removed]):
+        if not situation.view.is_of_pacemaker and (deleted := [item for item in situation.top if item.is_removed]):
             self._keep_histories(deleted)
 
     def before_restarts(self, item: Item) -> list[Step]:

@@ -170,7 +170,7 @@ class _Locating:
         is_inverted = text.startswith("!")
         # Where Pacemaker runs the cluster, the plan has to foresee what Pacemaker makes of the pattern.
         stack = self._situation.settings.values.given(INFRASTRUCTURE)
-        only_posix = self._situation.view.can_reach and stack == "corosync"
+        only_posix = self._situation.view.is_of_pacemaker and stack == "corosync"
         for item in self._situation.top:
             try:
                 found = search(text.removeprefix("!"), item.id, only_posix=only_posix)
@@ -407,7 +407,7 @@ def _apply_stickiness(situation: Situation, item: Item) -> None:
 def is_retried(situation: Situation, item: Item) -> bool:
     """Does the DC try it again if its failures leave it no node? Pacemaker does not."""
     view = situation.view
-    return view.is_of_hashelld and not view.feature_set and any(may_retry(situation, item, at) for at in item.tallies)
+    return view.is_of_hashelld and any(may_retry(situation, item, at) for at in item.tallies)
 
 
 def may_retry(situation: Situation, item: Item, at: int) -> bool:

@@ -98,7 +98,7 @@ def choose_roles(placement: Placement, clone: Item, instances: list[Item]) -> No
         ranked.sort(key=lambda instance: home_of(instance) != home or instance.sort_index < 0)
     clone.ranked = ranked
     clone.counts = {}
-    is_own = not placement.situation.view.feature_set
+    is_own = not placement.situation.view.is_of_pacemaker
     promoted = {instance.index for instance in instances if is_own and _stays_promoted(instance)}
     for instance in ranked:
         chosen = None

@@ -117,7 +117,7 @@ class Builder:
         item.source = source
         item.agent = shared.agent
         item.is_device = shared.agent is not None and shared.agent.standard == DEVICE
-        item.is_remote_connection = shared.agent == REMOTE_AGENT and self.situation.view.can_reach
+        item.is_remote_connection = shared.agent == REMOTE_AGENT and self.situation.view.is_of_pacemaker
         item.param_sets, item.params_by_node = shared.sets, shared.params
         item.has_node_params = shared.has_node_params
         item.utilization = shared.utilization
@@ -227,7 +227,7 @@ class Builder:
         item.is_removed = True
         item.agent = agent
         item.is_device = agent is not None and agent.standard == DEVICE
-        item.is_remote_connection = agent == REMOTE_AGENT and situation.view.can_reach
+        item.is_remote_connection = agent == REMOTE_AGENT and situation.view.is_of_pacemaker
         self.settle(item)
         if not situation.settings.stops_removed:
             item.is_managed = False
@@ -324,7 +324,7 @@ class Builder:
     def _unfences(self, resource: Primitive, agent: Agent) -> bool:
         if not self.situation.view.can_unfence:
             return False
-        is_fabric = agent.type in self.situation.view.fabric and not self.situation.view.feature_set
+        is_fabric = agent.type in self.situation.view.fabric and not self.situation.view.is_of_pacemaker
         return is_fabric or is_unfencing(value_of(resource.meta, PROVIDES))
 
 

@@ -18,7 +18,7 @@ from hashelld.policy.state.situation import Ledger, Premises, Situation
 
 def expand(view: ClusterView, ledger: Ledger | None = None, resting: Mapping[str, Resting] | None = None) -> Situation:
     """The nodes and items of a view, without `resting`. Later phases report all scores to the ledger."""
-    attributes = Attributes(view.cib, view.now_ms, is_own=view.is_of_hashelld and not view.feature_set)
+    attributes = Attributes(view.cib, view.now_ms, is_own=view.is_of_hashelld)
     situation = Situation(view, attributes, read_settings(attributes, has_watchdog=view.has_watchdog), ledger)
     situation.resting = resting or {}
     add_nodes(situation)
@@ -29,13 +29,13 @@ def expand(view: ClusterView, ledger: Ledger | None = None, resting: Mapping[str
         if resource.id in inside or resource.id in situation.resting:
             continue
         if isinstance(resource, Bundle):
-            if view.can_reach:
+            if view.is_of_pacemaker:
                 add_bundle(builder, resource)
             elif view.is_of_hashelld:
                 builder.add_blocked_bundle(resource)
         else:
             builder.add_top(resource)
-    if view.can_reach:
+    if view.is_of_pacemaker:
         add_guests(builder)
         link_connections(situation)
     link_containers(situation)

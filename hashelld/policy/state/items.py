@@ -16,7 +16,7 @@ import msgspec
 from hashelld.model.history import ActionResult
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, Group, Primitive
 from hashelld.model.score import INFINITY, Score
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.state.stages import Kind, Needs, Stage
 from hashelld.policy.state.table import Table
 
@@ -286,7 +286,7 @@ class Item(msgspec.Struct, eq=False):
     @property
     def is_shown_blocked(self) -> bool:
         """Does Pacemaker's status call it blocked? It has no word for a resource whose agent does not answer."""
-        is_held = any(one.operation == HELD for at in self.active for one in self.results.get(at, ()))
+        is_held = any(one.operation == UNANSWERED for at in self.active for one in self.results.get(at, ()))
         return self.is_blocked or is_held or bool(self.obstacle and not self.active)
 
     @property

@@ -41,7 +41,7 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
     reasons = reasons or Reasons(situation, graph)
     kept = needed_steps(situation, graph)
     held = [] if situation.view.may_start else _hold_starts(kept)
-    if not situation.view.feature_set:
+    if not situation.view.is_of_pacemaker:
         _drop_announcements(kept)
     renames = Renames(situation, graph, kept)
     add_restart_waits(situation, graph, kept, renames.before_restarts)
@@ -204,7 +204,7 @@ def _merged(situation: Situation, then: Step, kept: dict[int, Step]) -> dict[int
         at = first.index
         if at in kept:
             edges[at] = edges.get(at, 0) | edge
-        elif first.flags & _BROKEN == PSEUDO and first.task in GOING_DOWN and not situation.view.feature_set:
+        elif first.flags & _BROKEN == PSEUDO and first.task in GOING_DOWN and not situation.view.is_of_pacemaker:
             for index in _ahead(situation, first, kept):
                 edges.setdefault(index, Edge.SEQUENCE)
     return edges

@@ -22,7 +22,7 @@ _UP: Final = frozenset({"start", "promote"})
 def put_fencing_first(situation: Situation, kept: Mapping[int, Step], before: dict[int, set[int]]) -> None:
     """Add these waits to `before`. They close no circle, because nothing that a fencing waits for gets one."""
     fencings = [index for index, step in kept.items() if step.kind is ActionKind.FENCE]
-    if not fencings or situation.view.feature_set or not situation.view.is_of_hashelld:
+    if not fencings or not situation.view.is_of_hashelld:
         return
     after: dict[int, set[int]] = {index: set() for index in kept}
     for index, firsts in before.items():

@@ -15,7 +15,7 @@ from hashelld.policy.state.stages import Stage
 
 def drawn_clones(situation: Situation, graph: Graph) -> frozenset[str]:
     """The clones whose role this plan moves, perhaps because of the stickiness of a resource that it stops."""
-    if situation.view.feature_set:
+    if situation.view.is_of_pacemaker:
         return frozenset()
     clones = [item for item in situation.top if item.is_promotable and _of_any_role(item) and _moves_role(item)]
     if not clones:

@@ -61,7 +61,7 @@ class _Propagation:
         self._wholes: list[CollectiveEvent | None] = [None] * len(graph.steps)
         self._above: dict[int, list[CollectiveEvent]] = {}
         """By part: the events that stand for it."""
-        self._holds = Holds(graph, self._wholes, is_own=not situation.view.feature_set)
+        self._holds = Holds(graph, self._wholes, is_own=not situation.view.is_of_pacemaker)
 
     def run(self) -> None:
         self._sum_up()
@@ -244,7 +244,7 @@ class _Propagation:
     def _binds(self, first: Step, then: Step) -> bool:
         """Does an asymmetric ordering hold `then` back, since `first` is not possible? In Pacemaker it always does."""
         situation = self._situation
-        return bool(situation.view.feature_set) or not (is_over(first) or has_to_end(situation, then))
+        return situation.view.is_of_pacemaker or not (is_over(first) or has_to_end(situation, then))
 
     def _unmigrate(self, first: Step, then: Step, raw: int) -> None:
         if raw & MIGRATABLE and not then.flags & (OPTIONAL | MIGRATABLE):

@@ -24,7 +24,7 @@ _STOPPED: Final = frozenset({"stop", "stopped"})
 def held_by_stuck(situation: Situation, graph: Graph) -> dict[str, str]:
     """What should stop, be demoted or start, and cannot, because something else cannot stop; and why."""
     items = list(situation.primitives())
-    if situation.view.feature_set or not any(item.is_stuck for item in items):
+    if situation.view.is_of_pacemaker or not any(item.is_stuck for item in items):
         return {}
     obstacles = Obstacles(situation, graph)
     return {

@@ -87,7 +87,7 @@ class Writer:
         """What the history will say about the parameters; in Pacemaker's history, it is written as Pacemaker does."""
         situation, node = self._situation, step.node
         assert node is not None
-        is_own = not situation.view.feature_set
+        is_own = not situation.view.is_of_pacemaker
         if is_own and step.interval_ms:
             return own_operation_digest(situation, item, op, node)
         task = "" if is_own else f"{step.task} {step.interval_ms}"
@@ -105,7 +105,7 @@ class Writer:
             meta["on_node"] = node
         if step.task == "start" and not self._situation.settings.start_failure_is_fatal:
             meta["start-failure-is-fatal"] = "false"
-        if step.task == "stop" and item.is_stopped_for_good and not self._situation.view.feature_set:
+        if step.task == "stop" and item.is_stopped_for_good and not self._situation.view.is_of_pacemaker:
             meta[FINAL_STOP] = "true"
         if step.task == "demote" and like_monitor(item) == "block":
             meta["on_fail"] = "block"  # The only inherited value that Pacemaker passes on.

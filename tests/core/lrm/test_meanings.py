@@ -12,7 +12,7 @@ from hashelld.core.lrm.meanings import Evidence, Knew, Meaning, Outcome, Task, m
 from hashelld.model.action import UNWATCHED
 from hashelld.model.history import OpStatus
 from hashelld.model.resource import Agent
-from hashelld.model.unasked import HELD, MARKS, NOTIFY_TIMED_OUT, is_not_run
+from hashelld.model.unasked import MARKS, NOTIFY_TIMED_OUT, UNANSWERED, is_not_run
 from tests.core.lrm.lrm_rig import VIP, WALL_MS, Rig, act, probe, watch
 
 
@@ -86,7 +86,7 @@ class Node(Rig):
 
     @property
     def is_held(self):
-        return f"vip_{HELD}_0" in self.shown()
+        return f"vip_{UNANSWERED}_0" in self.shown()
 
 
 @pytest.mark.parametrize(("knew", "evidence", "task", "end", "meant"), CELLS)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.model.action import Action
-from hashelld.model.unasked import HELD
+from hashelld.model.unasked import UNANSWERED
 from tests.core.lrm.lrm_rig import VIP, Rig, act, probe, watch
 
 
@@ -54,5 +54,5 @@ def test_a_resource_is_held_until_a_probe_finds_its_program_again():
     for now, rc, words in ((10_000, 5, NO_PROGRAM), (12_000, 5, NO_PROGRAM), (14_000, 0, "")):
         rig.at(now)
         rig.end("vip_monitor", rc, stderr=words)
-        assert (f"vip_{HELD}_0" in rig.shown()) is bool(rc)
+        assert (f"vip_{UNANSWERED}_0" in rig.shown()) is bool(rc)
     assert not rig.lrm.status().failures

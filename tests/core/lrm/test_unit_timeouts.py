@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
 
 from hashelld.agents.systemd_scripts import WORKING
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.model.action import Action
 from hashelld.model.history import NodeStatus
 from hashelld.model.units import FOLLOWS_UNIT
@@ -15,10 +14,10 @@ from tests.build import configuration
 from tests.core.lrm.lrm_rig import NODE, VIP, Rig
 
 
-def planned_start(text: str, **more: object) -> Action:
+def planned_start(text: str, stack: Stack = Stack.HASHELLD) -> Action:
     cib = configuration(f"node {NODE}\nprimitive vip {text}\nproperty stonith-enabled=false")
     view = ClusterView(cib=cib, nodes=(NodeView(node=NODE, online=True, status=NodeStatus(node=NODE)),))
-    return next(one for one in plan(replace(view, **more)).actions if one.operation == "start")
+    return next(one for one in plan(view.under(stack)).actions if one.operation == "start")
 
 
 @pytest.mark.parametrize(
@@ -37,7 +36,7 @@ def test_the_default_is_only_for_units_without_a_timeout(text: str, timeout_s: i
 
 
 def test_pacemaker_keeps_its_default() -> None:
-    assert planned_start("systemd:app", feature_set="3.16.2").timeout_ms == 20_000
+    assert planned_start("systemd:app", stack=Stack.PACEMAKER).timeout_ms == 20_000
 
 
 def continued() -> Rig:

@@ -98,18 +98,18 @@ def test_a_failure_on_a_node_that_will_be_fenced_needs_no_action():
     assert places(found, "a") == {"n1": Stage.STARTED}
 
 
-def test_a_failed_stop_fences_the_node_or_blocks_the_resource():
-    found = seen(f"{FENCED}\nactive a on n1\nfailed a stop on n1")
+def test_on_pacemaker_a_failed_stop_fences_the_node_or_blocks_the_resource():
+    found = seen(f"{FENCED.replace('fencing=yes', 'fencing=yes pacemaker=yes')}\nactive a on n1\nfailed a stop on n1")
     assert node(found, "n1").fence_reason == "stop of a failed there"
     assert 0 in found.by_id["a"].bans
     found = seen(f"{HEAD}\nactive a on n1\nfailed a stop on n1")
     assert found.by_id["a"].is_blocked
 
 
-@pytest.mark.parametrize(("rc", "banned", "everywhere"), [(5, True, False), (6, False, True), (1, False, False)])
-def test_some_return_codes_ban_the_resource(rc: int, banned: bool, everywhere: bool):
+@pytest.mark.parametrize(("rc", "banned"), [(5, True), (6, True), (1, False)])
+def test_some_return_codes_ban_the_resource_from_the_node(rc: int, banned: bool):
     _, item = read_alone(result("start", 1, rc))
-    assert (0 in item.bans, bool(item.banned_everywhere)) == (banned, everywhere)
+    assert (0 in item.bans, item.banned_everywhere) == (banned, "")
 
 
 def test_an_unsupported_monitor_does_not_ban_the_resource():

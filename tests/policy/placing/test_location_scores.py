@@ -210,7 +210,8 @@ def test_a_shutdown_lock_ends_at_its_limit_or_when_the_resource_is_active() -> N
 
 def test_devices_and_connections_stay_off_remote_nodes() -> None:
     found = scored(
-        f"cluster nodes=n1 remote=far fencing=yes\n  primitive far ocf:pacemaker:remote\n  primitive a {DUMMY}"
+        "cluster nodes=n1 remote=far fencing=yes pacemaker=yes\n"
+        f"  primitive far ocf:pacemaker:remote\n  primitive a {DUMMY}"
     )
     far = found.node_by_id[NodeId("far")]
     assert [found.by_id[name].table.score(far) for name in ("fencer", "far", "a")] == [-INFINITY, -INFINITY, 0]
@@ -218,7 +219,7 @@ def test_devices_and_connections_stay_off_remote_nodes() -> None:
 
 def test_the_nodes_of_a_bundle_are_for_its_own_resource_only() -> None:
     found = scored(f"""
-cluster nodes=n1 remote=b-0
+cluster nodes=n1 remote=b-0 pacemaker=yes
   primitive web {DUMMY}
   primitive a {DUMMY}
   bundle b podman image=x network ip-range-start=10.0.0.5 primitive web

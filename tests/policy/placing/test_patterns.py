@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
 
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Stack
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view
@@ -42,7 +41,7 @@ def test_on_pacemaker_the_plan_is_that_of_its_scheduler(pattern: str):
 
 def test_on_hashelld_a_pattern_of_python_keeps_its_meaning():
     """Also in a configuration that came from Pacemaker."""
-    view = replace(banned(r"web\d", "property cluster-infrastructure=corosync"), can_reach=False)
+    view = banned(r"web\d", "property cluster-infrastructure=corosync").under(Stack.HASHELLD)
     assert set(NAMES) - started(view) == {"web1", "my-web2"}
 
 

@@ -7,7 +7,7 @@ from random import Random
 
 from msgspec.structs import replace
 
-from hashelld.cib.view import ClusterView, Expected, NodeView
+from hashelld.cib.view import ClusterView, Expected, NodeView, Stack
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent
@@ -40,7 +40,8 @@ class Walk:
         self.configuration = Configuration(self._random)
         nodes = tuple(NodeView(node=name, online=True, status=_booted(name)) for name in NODES)
         view = ClusterView(cib=self.configuration.cib(), nodes=nodes, now_ms=START_MS, dc=NODES[0], can_unfence=True)
-        self.view = whatif.ticket(replace(view, can_reach=self._random.random() < 0.1), "T", is_granted=True)
+        stack = Stack.PACEMAKER if self._random.random() < 0.1 else Stack.HASHELLD
+        self.view = whatif.ticket(view.under(stack), "T", is_granted=True)
         self.change = "start"
         """What has led to the view."""
         self._changes: dict[str, tuple[int, Callable[[], None]]] = {

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from hashelld.cib.document import Cib
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.cib.xml.status import read_view
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
@@ -212,7 +212,7 @@ def test_nodes_have_builtin_attributes_and_transient_ones_win():
 
 
 def test_a_configured_node_without_a_view_is_offline():
-    view = cluster("cluster nodes=n1\n  node n9")
+    view = cluster("cluster nodes=n1 pacemaker=yes\n  node n9")
     found = expand(view)
     assert [(node.id, node.is_online) for node in found.nodes] == [("n1", True), ("n9", False)]
 
@@ -234,7 +234,7 @@ def bundle_view(bundle: Bundle, child: Primitive | None = None) -> ClusterView:
     names = [NodeId("n1"), NodeId("n2")]
     objects = (*(Node(id=name) for name in names), *((child,) if child else ()), bundle)
     nodes = tuple(NodeView(node=name, online=True, status=NodeStatus(node=name)) for name in names)
-    return ClusterView(cib=Cib(objects), nodes=nodes, can_reach=True, can_unfence=True)
+    return ClusterView(cib=Cib(objects), nodes=nodes, can_unfence=True).under(Stack.PACEMAKER)
 
 
 WEB = Bundle(

@@ -14,7 +14,7 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes
 from hashelld.cib.document import Cib
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, Stack
 from hashelld.model.history import NodeStatus
 from hashelld.wire.client import Changed
 from tests.shell.memory import NOON_MS, WEB, MemoryClient, TestAgents
@@ -51,9 +51,9 @@ ENDING = [
 class Joining(MemoryClient):
     """node3 is pending, and joins after a few looks."""
 
-    def __init__(self, *, has_history: bool = False, feature_set: str = "3.20.0") -> None:
+    def __init__(self, *, has_history: bool = False, stack: Stack = Stack.PACEMAKER) -> None:
         super().__init__(WEB + MORE)
-        known = ClusterView(cib=Cib(), nodes=(), now_ms=NOON_MS, dc=self.status.dc, feature_set=feature_set)
+        known = ClusterView(cib=Cib(), nodes=(), now_ms=NOON_MS, dc=self.status.dc).under(stack)
         self.status = replace(self.status, view=known)
         self.settle()
         *others, last = self.views
@@ -103,10 +103,10 @@ def test_other_commands_do_not_wait_for_a_node_that_may_never_join(line):
     assert client.views[-1].pending
 
 
-@pytest.mark.parametrize("feature_set", ["", "3.20.0"])
+@pytest.mark.parametrize("stack", [Stack.HASHELLD, Stack.PACEMAKER])
 @pytest.mark.parametrize("option", ["", " --wait"])
-def test_a_start_that_follows_the_join_is_not_denied(feature_set, option):
-    client, options = Joining(feature_set=feature_set), Options(tells_effects=True)
+def test_a_start_that_follows_the_join_is_not_denied(stack, option):
+    client, options = Joining(stack=stack), Options(tells_effects=True)
     session = Session(client, options, ask_user=lambda _: True, agents=TestAgents())
     outcome = run_line(session, f"configure primitive new ocf:test:Dummy{option}").outcome
     assert "No resource starts" not in outcome.effect
@@ -131,7 +131,7 @@ def test_a_restart_does_not_stop_what_could_not_start_again(name):
 
 
 def test_on_hashelld_a_restart_waits_for_the_join_before_it_stops_anything():
-    client = Joining(feature_set="")
+    client = Joining(stack=Stack.HASHELLD)
     with pytest.raises(TimedOut, match="the DC waits for node3"):
         run_line(waiting(client, 0), "resource restart web")
     run_line(waiting(client, 0), "resource restart web --dry-run")
@@ -164,10 +164,10 @@ def test_a_resource_that_is_created_as_stopped_waits_for_no_node():
     assert client.views[-1].pending
 
 
-@pytest.mark.parametrize("feature_set", ["", "3.20.0"])
+@pytest.mark.parametrize("stack", [Stack.HASHELLD, Stack.PACEMAKER])
 @pytest.mark.parametrize("line", ["resource stop spare", "pcs resource disable spare"])
-def test_in_maintenance_a_stop_that_is_not_certain_fails_at_once(feature_set, line):
-    client = Joining(feature_set=feature_set)
+def test_in_maintenance_a_stop_that_is_not_certain_fails_at_once(stack, line):
+    client = Joining(stack=stack)
     run_line(Session(client, agents=TestAgents()), "configure property maintenance-mode=true")
     with pytest.raises(Failed, match="not known whether spare runs on node3"):
         run_line(waiting(client), line)

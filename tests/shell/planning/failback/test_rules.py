@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hashell.configuration.failback_rules import DAY_MINUTES, Hours
 from hashell.errors import HashellError, Refused
 from hashell.outcomes import Planned
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, Stack
 from hashelld.policy.plan import plan
 from hashelld.policy.rules import Facts, holds, next_change_ms
 from tests.shell.conftest import Run
@@ -121,7 +121,7 @@ def test_the_hours_are_local_but_hashelld_reads_rules_in_utc():
 @pytest.mark.parametrize("zone", ["IST-5:30"], indirect=True)
 def test_pacemaker_reads_local_hours_and_is_made_to_look_often_enough():
     cluster = Cluster(WEB)
-    view = ClusterView(cib=cluster.client.cib, now_ms=cluster.client.now_ms, feature_set="3.16.2")
+    view = ClusterView(cib=cluster.client.cib, now_ms=cluster.client.now_ms).under(Stack.PACEMAKER)
     cluster.client.status = replace(cluster.client.status, view=view)
     before = cluster.client.cib
     assert "every 15min" in cluster.said("resource failback web auto --between 02:00 04:00")

@@ -15,6 +15,7 @@ from hashell.views.as_json import to_json
 from hashell.views.check import render_check
 from hashell.views.render import render
 from hashell.views.theme import Theme
+from hashelld.cib.view import Stack
 from hashelld.cib.xml.tree import read_tree
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import ResourceId
@@ -231,11 +232,13 @@ def test_only_what_should_run_can_be_down(text: str, summary: str) -> None:
     assert [one.text for one in found.findings if one.kind == "stopped"] == ([summary] if summary else [])
 
 
-@pytest.mark.parametrize(("feature_set", "told"), [("", "node3 left the cluster"), ("3.16.2", "node3 is offline")])
-def test_only_hashelld_knows_that_an_absent_node_has_left(feature_set: str, told: str):
+@pytest.mark.parametrize(
+    ("stack", "told"), [(Stack.HASHELLD, "node3 left the cluster"), (Stack.PACEMAKER, "node3 is offline")]
+)
+def test_only_hashelld_knows_that_an_absent_node_has_left(stack: Stack, told: str):
     shell = Shell()
     shell.client.lose("node3")
-    status, view = shell.session.status(), replace(shell.session.view(), feature_set=feature_set)
+    status, view = shell.session.status(), shell.session.view().under(stack)
     links = tuple(replace(one, presence="left") if one.node == "node3" else one for one in status.links)
     found = report_of(replace(status, links=links, view=view), shell.client.cib).findings
     assert [one.text for one in found if one.label == "OFFLINE"] == [told]
