@@ -38,6 +38,8 @@ from hashelld.model.units import FOLLOWS_UNIT, unit_name
 
 SYSTEMCTL: Final = "/usr/bin/systemctl"
 PID_PREFIX: Final = "MainPID="
+STOPPING_PREFIX: Final = "StoppingPID="
+"""A stop names the main process before it acts, because systemd forgets one that it has given up on."""
 _NO_SUCH_UNIT: Final = 5
 _SHELL: Final = "/bin/sh"
 _ALIVE: Final = frozenset({"active", "reloading", "refreshing"})

@@ -297,6 +297,7 @@ began=$now main= said=
 find_daemon
 if [ -e "$order" ] || [ -e "$last" ]; then rm -f "$order" "$last"; fi
 survey
+echo "StoppingPID=$main"
 for _ in 1 2 3; do
 	[ -n "$running" ] || break
 	if [ -n "$daemon_job" ]; then

@@ -26,7 +26,7 @@ from typing import Final
 
 from hashelld.cib.digest import digest
 from hashelld.config.reading import content_of
-from hashelld.model.ids import ResourceId
+from hashelld.model.ids import Millis, ResourceId
 
 
 MARK_HANDLE: Final = 123
@@ -35,6 +35,7 @@ MARK_PREFIX: Final = "hashell-"
 JOURNAL_NAME: Final = "agents.journal"
 """A daemon keeps this file of its state directory open."""
 _VARIABLE: Final = "HASHELL_MARK"
+_START_VARIABLE: Final = "HASHELL_START"
 
 
 def mark_of(state: str, resource: ResourceId) -> str:
@@ -42,14 +43,19 @@ def mark_of(state: str, resource: ResourceId) -> str:
     return digest((os.fsencode(_real_path(state)), resource))
 
 
+def start_mark_of(mark: str, start_ms: Millis) -> str:
+    """The mark of one start of the resource with this mark."""
+    return digest((mark, start_ms))
+
+
 @cache
 def _real_path(path: str) -> str:
     return os.path.realpath(path)
 
 
-def mark_variables(mark: str) -> dict[str, str]:
+def mark_variables(mark: str, start_mark: str) -> dict[str, str]:
     """What a marked agent has in its environment. LVM's commands would warn of the open file."""
-    return {_VARIABLE: mark, "LVM_SUPPRESS_FD_WARNINGS": "1"}
+    return {_VARIABLE: mark, "LVM_SUPPRESS_FD_WARNINGS": "1"} | ({_START_VARIABLE: start_mark} if start_mark else {})
 
 
 def state_of(daemon: int) -> str | None:
@@ -64,11 +70,20 @@ def state_of(daemon: int) -> str | None:
 
 def read_mark(pid: int) -> str:
     """The mark of a process; empty if it has none. This can block while the process hangs in the kernel."""
-    with suppress(OSError):
+    return _read(pid, 0, _VARIABLE)
+
+
+def read_start_mark(pid: int) -> str:
+    """The same for the mark of its start. In the name of the file, that follows the other mark after a space."""
+    return _read(pid, 1, _START_VARIABLE)
+
+
+def _read(pid: int, word: int, variable: str) -> str:
+    with suppress(OSError, IndexError):
         name = os.readlink(f"/proc/{pid}/fd/{MARK_HANDLE}")  # noqa: PTH115 - a Path costs more than the call
         if name.startswith(prefix := f"/memfd:{MARK_PREFIX}"):
-            return name.removeprefix(prefix).partition(" ")[0]
+            return name.removeprefix(prefix).split(" ")[word]
     with suppress(OSError):
-        rest = (b"\0" + content_of(f"/proc/{pid}/environ")).partition(f"\0{_VARIABLE}=".encode())[2]
+        rest = (b"\0" + content_of(f"/proc/{pid}/environ")).partition(f"\0{variable}=".encode())[2]
         return rest.partition(b"\0")[0].decode(errors="replace")
     return ""

@@ -19,7 +19,7 @@ from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import BeatContent, Envelope, Lease, WatchdogPromise
 from hashelld.wire.sector import Sector
-from hashelld.wire.started import StartRecord
+from hashelld.wire.started import SeenProcess, StartRecord
 
 
 class Send(msgspec.Struct, frozen=True):
@@ -156,6 +156,21 @@ class Urgency(Enum):
     MONITOR = "monitor"
 
 
+class Proof(msgspec.Struct, frozen=True, kw_only=True):
+    """The processes to look for when an agent has exited. `AgentEnded.survivors` has those that live."""
+
+    start_ms: Millis | None = None
+    """What the start with this `RunAgent.start_ms` has left. It gets TERM, then KILL."""
+    server: SeenProcess | None = None
+    """This process. It gets no signal."""
+    counts_marked: bool = False
+    """All processes with the resource's mark. They get TERM if the agent has succeeded, but never KILL."""
+    may_signal: bool = False
+    """Otherwise, nothing gets a signal."""
+    is_patient: bool = False
+    """A stop waits for their end for the rest of its timeout, and not only for a moment."""
+
+
 class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Run a program without a shell, in a process group of its own, and report `AgentEnded` with this `run`.
 
@@ -181,6 +196,11 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     resource: ResourceId | None = None
     operation: str = ""
     """What a resource agent is to do. If it cannot be killed, later agents of the resource may have to wait."""
+    start_ms: Millis | None = None
+    """Now, for a marked start. What it leaves behind also gets a mark of this start."""
+    pid_files: tuple[str, ...] = ()
+    """These are read before the agent runs, for `AgentEnded.server`."""
+    proof: Proof | None = None
 
     @classmethod
     def of(

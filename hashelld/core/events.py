@@ -14,6 +14,7 @@ from hashelld.wire.peer import BeatContent, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
 from hashelld.wire.self_check import SbdDisk
 from hashelld.wire.setup import Link
+from hashelld.wire.started import SeenProcess
 
 
 class HeardBeat(msgspec.Struct, frozen=True):
@@ -97,6 +98,10 @@ class AgentEnded(msgspec.Struct, frozen=True, kw_only=True):
     is_shortage: bool = False
     """The `error` is no fault of a file: the machine lacks processes, memory or handles, or the file is busy."""
     duration_ms: Millis = 0
+    server: SeenProcess | None = None
+    """The main process that `RunAgent.pid_files` named before the agent ran."""
+    survivors: tuple[int, ...] = ()
+    """The processes of `RunAgent.proof` that still live."""
 
 
 class SignGone(msgspec.Struct, frozen=True):

@@ -24,6 +24,7 @@ from hashelld.io.agents.hanging import Hanging, changed_by
 from hashelld.io.agents.launching import Launch, Launcher
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
+from hashelld.io.agents.survivors import Survivors
 from hashelld.io.agents.unprivileged import Accounts
 from hashelld.io.agents.waiting import Waiting
 from hashelld.io.agents.watching import watch
@@ -32,6 +33,7 @@ from hashelld.io.journal import Journal, members, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
 from hashelld.model.secret import SECRETS_DIR, Told
+from hashelld.wire.started import SeenProcess
 
 
 _PROBE_MS: Final = 500
@@ -85,11 +87,13 @@ class _Run:
         "outputs",
         "pid",
         "resolved",
+        "server",
         "stalled_ms",
     )
 
     resolved: Told
     pid: int
+    server: SeenProcess | None
     awaited: int
     """The process whose end is awaited: the agent, and after it was killed each of its children."""
     outputs: tuple[_Output, _Output]
@@ -137,6 +141,7 @@ class Processes:
         )
         self._launches: dict[int, Launch] = {}
         self._hanging = Hanging(journal)
+        self._survivors = Survivors(calls, journal.state)
         self._looked_ms: Millis = 0
         self._held: set[int] = set()
         """The runs that wait for the end of a hanging agent."""
@@ -196,7 +201,8 @@ class Processes:
     def _take_over(self, run: _Run) -> AgentEnded | None:
         """Watch the process of a start that has ended. Returns the event if there is no process."""
         number = run.effect.run
-        started = self._launches.pop(number).outcome()
+        launch = self._launches.pop(number)
+        started, run.server = launch.outcome(), launch.server
         if isinstance(started, AgentEnded):
             self._forget(number)
             return started
@@ -271,7 +277,8 @@ class Processes:
         """When `on_time` has to be called next."""
         first = self._deadlines[:1]
         moments = [*first, *self._waiting.deadlines()] if self._waiting else first
-        return min(moments)[0] if moments else None
+        dues = [min(moments)[0] if moments else None, self._survivors.deadline()]
+        return min((due for due in dues if due is not None), default=None)
 
     def on_time(self, now: Millis, pause_ms: Millis = 0) -> None:
         """End process groups that have timed out, first with SIGTERM, later with SIGKILL. A new turn begins."""
@@ -287,6 +294,8 @@ class Processes:
             self._looked_ms = now
             self._hanging.look()
         self._resume_held(now)
+        for proven in self._survivors.take(now):
+            self._give_up(proven)
         for late in [number for due, number in self._waiting.deadlines() if due <= now] if self._waiting else ():
             self._waiting.drop(late)
             self._give_up(AgentEnded(run=late, rc=None, error=_CROWDED, is_shortage=True))
@@ -327,6 +336,7 @@ class Processes:
             stdout, stderr = run.outputs
             self._read(stdout if handle == stdout.handle else stderr)
         ended += filter(None, (self._end(now, run) for run in over))
+        ended += self._survivors.take(now)
         while self._left_s >= 0 and (effect := self._waiting.next(now, len(self._runs))) is not None:
             if (failed := self._start_timed(now, effect)) is not None:
                 ended.append(failed)
@@ -373,7 +383,10 @@ class Processes:
             self._held.add(run.effect.run)
             return None
         self._forget(run.effect.run)
-        return ended
+        if run.effect.proof is None:
+            return ended
+        self._survivors.begin(now, run.effect, ended, self._due_ms(run) - now)
+        return None
 
     def _collect(self, now: Millis, run: _Run, rc: int | None) -> AgentEnded:
         """Read and close the pipes. Do not wait for other processes that still hold them."""
@@ -388,6 +401,7 @@ class Processes:
             stdout=run.resolved.without_secrets(stdout.text, self._secrets.nodes, is_data=rc == 0),
             stderr=run.resolved.without_secrets(stderr.text, self._secrets.nodes),
             duration_ms=now - run.begun_ms,
+            server=run.server,
         )
 
     def _read(self, output: _Output) -> None:

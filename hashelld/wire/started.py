@@ -5,8 +5,15 @@ from __future__ import annotations
 import msgspec
 
 from hashelld.model.history import StopTerms
-from hashelld.model.ids import ResourceId
+from hashelld.model.ids import Millis, ResourceId
 from hashelld.model.resource import Agent
+
+
+class SeenProcess(msgspec.Struct, frozen=True):
+    """The process that had this pid at this time since the boot."""
+
+    pid: int
+    seen_ms: Millis
 
 
 class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -28,3 +35,9 @@ class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """False: no operation has shown it running."""
     sign_gone: str = ""
     """What has happened to its main process or address, if the agent has not answered since."""
+    unproven_start_ms: Millis | None = None
+    """When its start began, until that start or a monitor has succeeded."""
+    has_failed_stop: bool = False
+    """This outlasts a cleanup. It ends with the record, or when a recurring monitor succeeds after the cleanup."""
+    server: SeenProcess | None = None
+    """The process that a stop was to end, if systemd, the agent or a pid file has named it."""

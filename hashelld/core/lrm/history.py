@@ -28,6 +28,7 @@ from hashelld.wire.started import StartRecord
 
 _COUNTED: Final = frozenset({"start", "stop", "promote", "demote"})
 _RECOVERING: Final = frozenset({"start", "migrate_from", "promote", "monitor"})
+_SINCE: Final = "; now "
 
 
 class OperationHistory:
@@ -133,6 +134,16 @@ class OperationHistory:
         if known is not None and known.is_late != is_late and not known.is_failed:
             self._results.rewrite(operation, msgspec.structs.replace(known, is_late=is_late))
             self._changed(known.resource)
+
+    def explain_stop(self, resource: ResourceId, reason: str) -> bool:
+        """Add to a failed stop why its repeat does not count. Returns whether that is news."""
+        known = self.newest((resource, "stop", 0))
+        if known is None or not known.is_failed or known.reason.endswith(reason):
+            return False
+        told = f"{known.reason.partition(_SINCE)[0]}{_SINCE}{reason}"
+        self._results.rewrite(operation_of(known), msgspec.structs.replace(known, reason=told))
+        self._changed(resource)
+        return True
 
     def put(self, result: ActionResult) -> None:
         """Keep a result in place of the operation's last one."""

@@ -28,6 +28,7 @@ from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.late import LateMonitors
 from hashelld.core.lrm.meanings import Meaning
+from hashelld.core.lrm.proofs import Proofs
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
@@ -57,9 +58,9 @@ from hashelld.core.lrm.schedule import Schedule
 from hashelld.core.lrm.scripts import Scripts
 from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.tolerance import tolerated
-from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, as_probe, why_unasked
+from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked, as_probe
 from hashelld.core.lrm.unit_journals import UnitJournals
-from hashelld.core.lrm.unit_stops import UnitStops, continued, within_limit
+from hashelld.core.lrm.unit_stops import UnitStops, as_one_run, continued, within_limit
 from hashelld.core.lrm.watches import DEAD_MS
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
@@ -108,6 +109,7 @@ class Lrm(Schedule):
         self._unasked = Unasked(self._history)
         self._judge = Judge(self.started, self._unasked, self.watches, self._exists)
         self._stops = StopRepeats(self._history)
+        self._proofs = Proofs(self._history, self.watches, self._exists)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._late = LateMonitors(self._history)
         self._reported_serial = 0
@@ -154,12 +156,13 @@ class Lrm(Schedule):
         run = self._runs.pop(event.run)
         resource = resource_of(run.job.action)
         queue = self._queues[resource]
+        self._proofs.note_server(now, run.job.action, event)
         event = within_limit(now, run, event)
         if run.effect is not None and is_at_work(run.job.action, event.stdout):
             queue.run, run.is_continued = self._next_run(), True
             self._runs[queue.run] = run
             return [continued(now, run, queue.run)]
-        queue.run, event = None, _as_one_run(now, run, event)
+        queue.run, event = None, as_one_run(now, run, event)
         self._late.on_ended(now, run)
         self._out += [*said(run, event), *note_restored(run.job, now, event)]
         if run.is_cancelled:
@@ -168,6 +171,8 @@ class Lrm(Schedule):
             # Such a timeout says nothing of the service. The sole survivor of a pair would be fenced for it.
             self._note("agent.awaits-dc", run.job.action, {})
             queue.jobs.append(run.job)
+        elif objection := self._proofs.objection(run, event):
+            self._on_disproved(now, wall_ms, run, objection)
         else:
             # A unit's monitor says nothing itself, and must not replace the lines of the failure that it has found.
             if run.job.recurring is None or not is_unit(run.job.action, self._exists):
@@ -184,6 +189,7 @@ class Lrm(Schedule):
         if watched is None:
             return []
         self._unasked.try_by(event.resource, now + DEAD_MS)
+        self._stops.hurry(now, event.resource)
         if watched.monitor is not None:
             watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
             if watched.monitor.due is not None:
@@ -380,7 +386,7 @@ class Lrm(Schedule):
         self._note("agent.begun", action, {})
         urgency = _URGENCIES.get(action.operation, Urgency.USUAL)
         effect = RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists))
-        run.effect = msgspec.structs.replace(effect, resource=action.resource, operation=action.operation)
+        run.effect = self._proofs.added_to(now, effect, run, is_managed=not self._is_unmanaged(resource_of(action)))
         self._out.append(run.effect)
         if job.recurring is not None and job.key is not None:
             self._out += self.watches.on_first_run(now, run, marked_sign(action, self._exists))
@@ -414,6 +420,16 @@ class Lrm(Schedule):
             self._on_dead(now, wall_ms, action, why)
         if (why is not None or action.operation == "stop") and self.started.has(resource):
             self._out += self.watches.on_unanswered(now, action, marked_sign(action, self._exists))
+
+    def _on_disproved(self, now: Millis, wall_ms: int, run: Run, reason: str) -> None:
+        """The agent calls the resource stopped while a process of it lives. So the operation has failed."""
+        action = run.job.action
+        if not run.job.is_own_stop:
+            self._on_called(now, action, None)
+            self._fail(now, wall_ms, run, reason)
+            self._out += self.watches.on_unanswered(now, action, marked_sign(action, self._exists))
+        elif self._history.explain_stop(resource_of(action), reason):
+            self._note("agent.disproved", action, {"reason": reason})
 
     def _on_own_stop(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded, why: NoAnswer | None) -> None:
         """Only a success is news."""
@@ -456,6 +472,8 @@ class Lrm(Schedule):
         is_plain = self.watches.has_lost(result.resource) or fails_only_when_down(action, self._exists)
         instead = tolerated(job.recurring, result, is_plain=is_plain)
         self._finish(now, run, wall_ms, instead or result, event.stdout)
+        if not result.is_failed:
+            self._proofs.on_monitored(action)
         if instead is None:
             self._out += self.watches.on_monitored(now, run, sign_of(action, result, event.stdout, self._exists))
         else:
@@ -564,12 +582,3 @@ class Lrm(Schedule):
             self._reported_serial = self.table.serial
             out.insert(0, StatusChanged())
         return out
-
-
-def _as_one_run(now: Millis, run: Run, event: AgentEnded) -> AgentEnded:
-    """A start that was continued has begun, whatever has become of its last script. So it needs a stop."""
-    if not run.is_continued:
-        return event
-    if run.job.action.operation == "start" and (why := why_unasked(run.job.action, event)) is not None:
-        event = AgentEnded(run=event.run, rc=OCF_ERR_GENERIC, duration_ms=0, stdout="", stderr=why.reason)
-    return msgspec.structs.replace(event, duration_ms=now - run.started)

@@ -76,8 +76,16 @@ class Started:
 
     def set_sign_gone(self, resource: ResourceId, reason: str) -> None:
         """Keep that evidence for the next daemon, which could not see it again; empty: it no longer counts."""
+        self.amend(resource, sign_gone=reason)
+
+    def record_of(self, resource: ResourceId) -> StartRecord | None:
+        """The record of an instance, if it has one."""
+        return self._records.get(resource)
+
+    def amend(self, resource: ResourceId, **fields: object) -> None:
+        """Change fields of a record, if there is one."""
         if (record := self._records.get(resource)) is not None:
-            self._set(resource, replace(record, sign_gone=reason))
+            self._set(resource, replace(record, **fields))
 
     def promoted(self) -> frozenset[ResourceId]:
         """The instances that are promoted, or may be."""
@@ -234,6 +242,8 @@ class Started:
         elif operation in STARTS or (operation == "monitor" and self._is_new(action)):
             self._define(action, StopTerms() if record is None else record.terms, is_doubtful=result.is_failed)
             self.active[resource] = action
+            if record is not None and operation in STARTS and result.is_failed:
+                self.amend(resource, unproven_start_ms=record.unproven_start_ms)
         elif record is not None:
             self._update(record, action, result)
         if (record := self._records.get(resource)) is not None:
@@ -249,8 +259,10 @@ class Started:
             self._set(record.resource, replace(record, parameters=action.parameters, hidden={}, digest=action.digest))
         elif action.operation == "stop" or (action.interval_ms and not result.is_failed):
             self._set(record.resource, replace(record, is_doubtful=result.is_failed))
-        if action.operation == "monitor" and not result.is_failed and not record.has_worked:
-            self._set(record.resource, replace(self._records[record.resource], has_worked=True))
+        if action.operation == "stop":
+            self.amend(record.resource, has_failed_stop=True)
+        elif action.operation == "monitor" and not result.is_failed:
+            self.amend(record.resource, has_worked=True, unproven_start_ms=None)
         if action.operation == "monitor":
             self.active.setdefault(record.resource, action)
 

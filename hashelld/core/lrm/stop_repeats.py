@@ -11,6 +11,7 @@ from typing import Final
 
 from hashelld.core.backoff import backoff_ms
 from hashelld.core.lrm.history import OperationHistory
+from hashelld.core.lrm.watches import DEAD_MS
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, ResourceId
@@ -41,6 +42,11 @@ class StopRepeats:
             self._failed[result.resource] = _Failed(action, now + FIRST_PAUSE_MS)
         elif is_absent or action.operation in ("stop", "start", "migrate_from"):
             self._failed.pop(result.resource, None)
+
+    def hurry(self, now: Millis, resource: ResourceId) -> None:
+        """A process of the resource has ended, so the stop may count now."""
+        if (failed := self._failed.get(resource)) is not None:
+            failed.due_ms = min(failed.due_ms, now + DEAD_MS)
 
     def take(self, now: Millis) -> list[Action]:
         """The stops that are due. A cleanup ends them: the next plan decides anew."""

@@ -14,6 +14,8 @@ from hashelld.agents.systemd import is_at_work
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import LOCAL, Run, resource_of
+from hashelld.core.lrm.unasked import why_unasked
+from hashelld.model.history import OCF_ERR_GENERIC
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.model.units import FOLLOWS_UNIT
 
@@ -54,3 +56,12 @@ def continued(now: Millis, run: Run, number: int) -> RunAgent:
     assert run.effect is not None
     timeout_ms = run.effect.timeout_ms if run.ends_ms is None else run.ends_ms - now
     return replace(run.effect, run=number, timeout_ms=timeout_ms)
+
+
+def as_one_run(now: Millis, run: Run, event: AgentEnded) -> AgentEnded:
+    """A start that was continued has begun, whatever has become of its last script. So it needs a stop."""
+    if not run.is_continued:
+        return event
+    if run.job.action.operation == "start" and (why := why_unasked(run.job.action, event)) is not None:
+        event = AgentEnded(run=event.run, rc=OCF_ERR_GENERIC, duration_ms=0, stdout="", stderr=why.reason)
+    return replace(event, duration_ms=now - run.started)

@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from hashelld.agents.signs import MarkedSign, Sign
+from hashelld.agents.signs import MarkedSign, ProcessSign, Sign
 from hashelld.core.effects import Watch
 from hashelld.core.events import SignFound, SignGone
 from hashelld.core.lrm.queues import Recurring, Run, resource_of
@@ -18,6 +18,7 @@ from hashelld.core.lrm.started import Started
 from hashelld.model.action import UNWATCHED, Action
 from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import Millis, ResourceId
+from hashelld.wire.started import SeenProcess
 
 
 STEADY_MS: Final[Millis] = 1_000
@@ -145,6 +146,11 @@ class Watches:
     def is_alive(self, resource: ResourceId) -> bool:
         """Does the node see a process or an address of this resource?"""
         return self.has_sign(resource) or (resource in self._watched and self._watched[resource].is_found)
+
+    def named_process(self, resource: ResourceId) -> SeenProcess | None:
+        """The process that a monitor has named last."""
+        watch = self._named.get(resource)
+        return SeenProcess(watch.sign.pid, watch.seen_ms) if watch and isinstance(watch.sign, ProcessSign) else None
 
     def why_dead(self, now: Millis, resource: ResourceId) -> str:
         """What has happened to its main sign; empty if nothing has, or only just."""

@@ -14,11 +14,12 @@ from typing import Final, NamedTuple
 
 from hashelld.agents.kinds import BASE_ENVIRONMENT
 from hashelld.config.limits import STDIN_BYTES_MAX
-from hashelld.config.marks import mark_of, mark_variables
+from hashelld.config.marks import mark_of, mark_variables, start_mark_of
 from hashelld.config.programs import shell_for
 from hashelld.config.reading import start_of
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.main_processes import main_processes, reapers
 from hashelld.io.agents.oom_score import OomScore
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.sbd import with_disks
@@ -29,6 +30,7 @@ from hashelld.io.calls import Calls
 from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, processes, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.secret import SecretRefused, Told
+from hashelld.wire.started import SeenProcess
 
 
 _F_SETPIPE_SZ: Final = 1031
@@ -70,6 +72,8 @@ class Launch:
         """Whoever takes it first decides whether a process is made. It is never released."""
         self._pipe = ""
         self._is_cancelled = False
+        self.server: SeenProcess | None = None
+        """What the effect's pid files named before the agent ran."""
         self.call = launcher.calls.begin(self._start)
 
     def outcome(self) -> Started | AgentEnded:
@@ -111,7 +115,11 @@ class Launch:
         own = {TOKEN_VARIABLE: self._token, NODE_VARIABLE: state}
         mark = "" if effect.marked_as is None else mark_of(state, effect.marked_as)
         if mark:
-            own |= mark_variables(mark)
+            start_mark = "" if effect.start_ms is None else start_mark_of(mark, effect.start_ms)
+            own |= mark_variables(mark, start_mark)
+            mark = f"{mark} {start_mark}".rstrip()
+        if effect.pid_files and (named := main_processes((), effect.pid_files, reapers())):
+            self.server = SeenProcess(named[0].pid, named[0].started_ms)
         home = {} if account is None else {"HOME": account.home}
         environment = {**launcher.variables, **home, **resolved.environment, **own}
         shell = "" if account is None else shell_for(self._path)

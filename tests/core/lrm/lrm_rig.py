@@ -104,7 +104,7 @@ class Rig:
         key = OrderKey(epoch, next(self._calls) if call is None else call)
         return self.take(self.lrm.on_order(self.now, WALL_MS + self.now, key, action))
 
-    def end(self, label: str, rc: int | None = 0, **more: str) -> list[str]:
+    def end(self, label: str, rc: int | None = 0, **more: object) -> list[str]:
         run = next(number for number, agent in self.running.items() if agent.label.startswith(label))
         del self.running[run]
         event = AgentEnded(run=run, rc=rc, duration_ms=5, **more)

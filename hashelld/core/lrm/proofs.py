@@ -1,0 +1,81 @@
+"""After a failure, processes prove the stop (hashelld-safety(7), After a failure, processes prove the stop).
+
+A failed stop often destroys what the next one looks at, such as a pid file. A failed start may leave a server that has
+yet to write one. So from such a failure on, an agent's "stopped" counts only if the node sees no process of the
+resource either. The record of the instance says which processes count, so a cleanup or a new daemon changes nothing.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hashelld.agents.classes import is_unit, marked_sign
+from hashelld.agents.kinds import Exists
+from hashelld.agents.signs import process_sign
+from hashelld.agents.systemd import STOPPING_PREFIX
+from hashelld.core.effects import Proof, RunAgent
+from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.history import OperationHistory
+from hashelld.core.lrm.queues import Run, resource_of
+from hashelld.core.lrm.results import result_of_agent
+from hashelld.core.lrm.watches import Watches
+from hashelld.model.action import Action
+from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
+from hashelld.model.ids import Millis
+from hashelld.wire.started import SeenProcess
+
+
+class Proofs:
+    """Tells the world which processes to look for, and judges what it finds."""
+
+    def __init__(self, history: OperationHistory, watches: Watches, exists: Exists) -> None:
+        self._history, self._started, self._watches, self._exists = history, history.started, watches, exists
+
+    def added_to(self, now: Millis, effect: RunAgent, run: Run, *, is_managed: bool) -> RunAgent:
+        """Complete the effect of an operation that begins."""
+        action = run.began.action
+        resource, marked = resource_of(action), marked_sign(action, self._exists)
+        effect = replace(effect, resource=resource, operation=action.operation)
+        if action.operation in STARTS and marked is not None:
+            self._started.amend(resource, unproven_start_ms=now)
+            return replace(effect, start_ms=now)
+        record, is_stop = self._started.record_of(resource), action.operation == "stop"
+        if record is None or not (is_stop or action.operation == "monitor"):
+            return effect
+        server = record.server if record.has_failed_stop else None
+        proof = Proof(
+            start_ms=record.unproven_start_ms,
+            server=server,
+            counts_marked=record.has_failed_stop and server is None and marked is not None,
+        )
+        if proof != Proof():
+            is_ordered = is_stop and not run.job.is_own_stop  # A repeat must not keep orders waiting.
+            effect = replace(effect, proof=replace(proof, may_signal=is_stop and is_managed, is_patient=is_ordered))
+        return replace(effect, pid_files=marked.pid_files) if is_stop and marked is not None else effect
+
+    def note_server(self, now: Millis, action: Action, event: AgentEnded) -> None:
+        """Hold on to the process that a stop was to end, unless it has succeeded. The next stop may not find it."""
+        resource = resource_of(action)
+        record = self._started.record_of(resource)
+        if action.operation != "stop" or event.rc == OCF_OK or record is None:
+            return
+        named = process_sign(event.stdout, STOPPING_PREFIX) if is_unit(action, self._exists) else None
+        server = event.server if named is None else SeenProcess(named.pid, now)
+        self._started.amend(resource, server=server or record.server or self._watches.named_process(resource))
+
+    def objection(self, run: Run, event: AgentEnded) -> str:
+        """Why an agent's "stopped" does not count; empty if it counts, or if the agent says something else."""
+        if not event.survivors or run.job.is_own_trial:
+            return ""
+        result = result_of_agent(run.began, run.began.wall_ms, event, self._exists)
+        if not (result.finds_stopped or (result.operation == "stop" and not result.is_failed)):
+            return ""
+        return f"the agent calls it stopped, but process {event.survivors[0]} still runs"
+
+    def on_monitored(self, action: Action) -> None:
+        """A recurring monitor has succeeded. After a cleanup, that makes the next stop an ordinary one again."""
+        record = self._started.record_of(resource_of(action))
+        if record is None or not (record.has_failed_stop or record.server) or action.expected_rc == OCF_NOT_RUNNING:
+            return
+        if not self._history.has_failed_stop(record.resource):
+            self._started.amend(record.resource, has_failed_stop=False, server=None)
