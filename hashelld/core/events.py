@@ -120,6 +120,8 @@ class SignFound(msgspec.Struct, frozen=True):
 
     resource: ResourceId
     sign: Sign
+    pid: int | None = None
+    """The first of them."""
 
 
 class LinkBack(msgspec.Struct, frozen=True):

@@ -352,10 +352,17 @@ class Node:
             # Otherwise the restart of a switch would ban the address from one node after the other, for good.
             self.state.note("watch.link-back", resource=event.resource, interface=event.interface)
             self._on_lrm(now, machines.lrm.cleanup(event.resource))
-        elif machines.lrm.owns(event.run):
+        else:
+            self._on_agent_ended(now, wall_ms, event)
+
+    def _on_agent_ended(self, now: Millis, wall_ms: int, event: AgentEnded) -> None:
+        machines = self.machines
+        if machines.lrm.owns(event.run):
             self._on_lrm(now, machines.lrm.on_agent_ended(now, wall_ms, event))
         elif machines.lrm.advice.owns(event.run):
             machines.lrm.advice.on_agent_ended(now, event)
+        elif machines.lrm.disks.owns(event.run):
+            self._on_lrm(now, [*machines.lrm.disks.on_agent_ended(now, event)])
         elif machines.lrm.journals.owns(event.run):
             self._on_lrm(now, [*machines.lrm.journals.on_agent_ended(event)])
         elif machines.fencer.owns(event.run):

@@ -15,12 +15,12 @@ from typing import Final, NamedTuple
 
 from hashelld.io.agents.start_records import LAST_BOOT
 from hashelld.io.calls import Call, Calls
+from hashelld.io.clock import Clock
 from hashelld.io.stored.disk_errors import is_broken_disk
+from hashelld.model.dead_disks import LOOK_PAUSE_MS, ErrorSeries
 from hashelld.model.ids import Millis
 
 
-_PAUSE_MS: Final = 1_000
-"""The time between two looks. It only sets a pace."""
 _SHELL: Final = "/bin/sh"
 """Hardly any agent can run without it."""
 
@@ -34,24 +34,23 @@ class Broken(NamedTuple):
 
 
 class DiskWatch:
-    """Looks in another thread. An error counts when the next look, which follows at once, finds one too."""
+    """Looks in another thread. Errors count when they have lasted."""
 
-    def __init__(self, state: str, calls: Calls) -> None:
-        self._state, self._calls = state, calls
+    def __init__(self, state: str, calls: Calls, clock: Clock) -> None:
+        self._state, self._calls, self._clock = state, calls, clock
         self._folder = os.open(state, os.O_PATH | os.O_CLOEXEC)
         self._is_on_system_disk = False
         with suppress(OSError):
             self._is_on_system_disk = os.fstat(self._folder).st_dev == Path(_SHELL).stat().st_dev
         self._call: Call[None] = Call.ended(None)
         self._due_ms: Millis = 0
-        self._suspected: Broken | None = None
+        self._series = ErrorSeries()
         self._confirmed: Broken | None = None
 
     def broken(self, now: Millis) -> Broken | None:
-        """What the last two looks have found. Call it in every turn of the loop."""
-        is_in_doubt = self._suspected is not None and self._confirmed is None
-        if self._call.has_ended and (is_in_doubt or now >= self._due_ms):
-            self._call, self._due_ms = self._calls.begin(self._look), now + _PAUSE_MS
+        """The disk whose errors have lasted, if there is one. Call it in every turn of the loop."""
+        if self._call.has_ended and now >= self._due_ms:
+            self._call, self._due_ms = self._calls.begin(self._look), now + LOOK_PAUSE_MS
         return self._confirmed
 
     def close(self) -> None:
@@ -59,13 +58,13 @@ class DiskWatch:
         os.close(self._folder)
 
     def _look(self) -> None:
-        found = None
+        found, began_ms = None, self._clock.now()
         if error := self._error_of(_SHELL, os.O_RDONLY):
             found = Broken(f"{_SHELL}: {error}", has_system=True)
         elif error := self._error_of(LAST_BOOT, os.O_RDWR):  # This fails on a file system that has turned read-only.
             found = Broken(f"{self._state}: {error}", self._is_on_system_disk)
-        self._confirmed = None if self._suspected is None else found
-        self._suspected = found
+        is_dead = self._series.has_lasted(began_ms, self._clock.now(), is_error=found is not None)
+        self._confirmed = found if is_dead else None
 
     def _error_of(self, path: str, access: int) -> str:
         """Read a block past the cache. A file system does not know that its device is gone until it needs it."""

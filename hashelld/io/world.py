@@ -140,7 +140,7 @@ class World:
             self._prepare_for_agents()
             self._life = life_of_machine()
             self.stored = self._inherit()
-            self._disks = opened.enter_context(closing(DiskWatch(config.state, self._calls)))
+            self._disks = opened.enter_context(closing(DiskWatch(config.state, self._calls, clock)))
             _end_orphans(self.journal)
             self._open_agents(opened)
             self.pings = opened.enter_context(closing(Pinger()))

@@ -98,7 +98,7 @@ def test_only_the_first_process_of_a_resource_is_its_main_one(node: Node, dying:
     pids = node.serve(), node.serve()
     node.watch(pids[1])
     node.kill(pids[dying])
-    assert node.events[0] == SignFound(WEB, MarkedSign())
+    assert node.events[0] == SignFound(WEB, MarkedSign(), pids[0])
     assert [one.is_main for one in node.events if isinstance(one, SignGone)] == [not dying]
 
 

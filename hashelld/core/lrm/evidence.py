@@ -8,6 +8,7 @@ from hashelld.agents.classes import refusal_of
 from hashelld.agents.kinds import Exists
 from hashelld.agents.no_answer import NoAnswer
 from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.dead_disks import DeadDisks
 from hashelld.core.lrm.meanings import Evidence, Knew, Meaning, Outcome, Task, meaning
 from hashelld.core.lrm.queues import Job, resource_of
 from hashelld.core.lrm.results import MERELY_TOLD
@@ -29,8 +30,9 @@ _TASKS: Final = {"monitor": Task.MONITOR, "demote": Task.DEMOTE, "stop": Task.ST
 class Judge:
     """Remembers the refusals of agents. It compares their words, but does not read them."""
 
-    def __init__(self, started: Started, unasked: Unasked, watches: Watches, exists: Exists) -> None:
+    def __init__(self, started: Started, unasked: Unasked, watches: Watches, disks: DeadDisks, exists: Exists) -> None:
         self._started, self._unasked, self._watches, self._exists = started, unasked, watches, exists
+        self._disks = disks
         self._always: dict[ResourceId, tuple[int, str]] = {}
         """The only code and words that an agent has given since its resource was stopped."""
         self._refused: dict[ResourceId, dict[str, Millis | None]] = {}
@@ -58,6 +60,7 @@ class Judge:
             (Evidence.EDITED, job.ordered is not None),
             (Evidence.PROBE_ANSWERED, _is_recent(now, answered_ms)),
             (Evidence.SIGN_GONE, bool(self._watches.why_dead(now, resource))),
+            (Evidence.DISK_DEAD, bool(self._disks.why_dead(resource))),
             (Evidence.REBOOTED, action.follows_fencing),
             (Evidence.OVERDUE, is_overdue(now, job)),
         ):
@@ -67,7 +70,13 @@ class Judge:
         meant = meaning(self._knew(action), task, outcome, evidence)
         if refusal is not None:
             self._remember(now, job, refusal)
+        if meant in (Meaning.UNKNOWN, Meaning.DEAD) and self._started.has(resource):
+            self._disks.on_unanswered(now, job.with_old_secrets or action)
         return meant, None if meant is Meaning.RESULT else why
+
+    def why_dead(self, now: Millis, resource: ResourceId) -> str:
+        """The evidence for `Meaning.DEAD`, in words."""
+        return self._disks.why_dead(resource) or self._watches.why_dead(now, resource)
 
     def _knew(self, action: Action) -> Knew:
         if self._started.has(resource_of(action)):

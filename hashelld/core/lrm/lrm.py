@@ -22,6 +22,7 @@ from hashelld.core.lrm.advice import Advice
 from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.crash_loops import CrashLoops
+from hashelld.core.lrm.dead_disks import DeadDisks
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.evidence import Judge
 from hashelld.core.lrm.first_run import first_delay_ms
@@ -107,7 +108,9 @@ class Lrm(Schedule):
         self.advice = Advice(settings, next_run, read, self._history, self._wakes)
         self._exists = Scripts(read, self.started).exists
         self._unasked = Unasked(self._history)
-        self._judge = Judge(self.started, self._unasked, self.watches, self._exists)
+        parts = self.started, self._unasked, self.watches
+        self.disks = DeadDisks(next_run, *parts, self.unit_stops, is_unmanaged, self._exists)
+        self._judge = Judge(*parts, self.disks, self._exists)
         self._stops = StopRepeats(self._history)
         self._proofs = Proofs(self._history, self.watches, self._exists)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
@@ -207,6 +210,7 @@ class Lrm(Schedule):
         self._loops.on_time(now)
         self._late.on_time(now)
         self.advice.on_time(now)
+        self._out += self.disks.on_time(now)
         for trial in self._unasked.take_trials(now):
             if not (jobs := self._queue(resource_of(trial)).jobs):
                 jobs.append(Job(trial, None, now))
@@ -231,7 +235,7 @@ class Lrm(Schedule):
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
         parts = self.transient, self._wakes, self._loops, self._unasked, self._late, self._stops, self.advice
-        return min([at for part in parts if (at := part.deadline()) is not None], default=None)
+        return min([at for part in (*parts, self.disks) if (at := part.deadline()) is not None], default=None)
 
     def cleanup(self, resource: ResourceId | None, *, is_refresh: bool = False) -> list[LrmOutput]:
         """Forget failures and history of a resource (of all its instances), so that it is probed again.
@@ -447,7 +451,7 @@ class Lrm(Schedule):
         job = Job(as_probe(action) if monitor is None else monitor.action, None, now, monitor)
         self._calls += 1
         run = Run(job, Began(job.action, self._calls, wall_ms), now)
-        self._fail(now, wall_ms, run, f"{self.watches.why_dead(now, resource)}; agent: {why.reason}")
+        self._fail(now, wall_ms, run, f"{self._judge.why_dead(now, resource)}; agent: {why.reason}")
 
     def _fail(self, now: Millis, wall_ms: int, run: Run, reason: str) -> None:
         self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, OCF_ERR_GENERIC, reason))

@@ -55,6 +55,8 @@ class Evidence(Flag):
     """The agent has refused this operation before, and has answered the probe right after that."""
     SIGN_GONE = auto()
     """The watched process or address is gone, or the agent's last answer was a failed promotion."""
+    DISK_DEAD = auto()
+    """A path or a mount that the resource needs has had errors for some time."""
     OVERDUE = auto()
     """A recovery waits for this operation, and the time for further attempts is over."""
     REBOOTED = auto()
@@ -102,6 +104,8 @@ _TABLE: Final = (
     _Row(Knew.RUNNING, ~Task.PROBE, Outcome.REFUSED, Evidence.PROBE_ANSWERED, Meaning.RESULT),
     # The agent has said nothing of the resource, so only other evidence can end the waiting.
     _Row(_ANY_STATE, Task.DEMOTE | Task.STOP, _SILENT, Evidence.OVERDUE, Meaning.FAILED),
+    _Row(_ACTIVE, Task.DEMOTE | Task.STOP, _SILENT, Evidence.DISK_DEAD, Meaning.FAILED),
+    _Row(_ACTIVE, _ANY_TASK, _SILENT, Evidence.DISK_DEAD, Meaning.DEAD),
     _Row(_ACTIVE, _ANY_TASK, _SILENT, Evidence.SIGN_GONE, Meaning.DEAD),
 )
 

@@ -175,6 +175,8 @@ class Run:
     """The limit of a unit's stop for which a recovery waits."""
     is_for_recovery: bool = False
     """That limit stays."""
+    disk_error: str = ""
+    """Why the stop of a unit is cut short."""
     awaits_dc: bool = False
     """Its agent has tried to change the configuration while there was no DC."""
 

@@ -62,6 +62,11 @@ class Started:
             table.agents.put(resource, record.agent)
             self._report(resource, record.terms)
 
+    @property
+    def cib(self) -> Cib:
+        """The newest configuration."""
+        return self._configured.cib
+
     def has(self, resource: ResourceId) -> bool:
         """Was it started or seen running here, and not seen stopped since?"""
         return resource in self.active or resource in self._unprobed

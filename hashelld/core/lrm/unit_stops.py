@@ -1,7 +1,7 @@
 """Limits the stop of a unit that has no timeout, from the moment at which a recovery waits for it.
 
 The limit then stays, because the service is down even if the fault heals. Only a planned stop gets systemd's time back
-when the quorum returns.
+when the quorum returns. A unit whose disk is dead cannot save anything, so its stop fails before the limit.
 """
 
 from __future__ import annotations
@@ -11,7 +11,9 @@ from collections.abc import Container, Mapping
 from msgspec.structs import replace
 
 from hashelld.agents.systemd import is_at_work
-from hashelld.core.effects import RunAgent
+from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
+from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import LOCAL, Run, resource_of
 from hashelld.core.lrm.unasked import why_unasked
@@ -31,6 +33,22 @@ class UnitStops:
         stops = (run for run in self._runs.values() if run.job.action.operation == "stop")
         return [run for run in stops if FOLLOWS_UNIT in run.job.action.meta]
 
+    def to_cut_short(self, cib: Cib) -> list[Run]:
+        """Those that get no time on a dead disk: their failure can lead to a fencing.
+
+        Any other would only block its resource, although systemd may still end the unit.
+        """
+        stops = (run for run in self.running() if run.job.action.meta.get("on_fail", "fence") == "fence")
+        return [run for run in stops if properties(cib).has_fencing]
+
+    def cut_short(self, cib: Cib, resource: ResourceId, error: str) -> list[KillAgent]:
+        """A disk of this resource is dead: stop waiting for its unit. The unit's processes may live on."""
+        for run in self.to_cut_short(cib):
+            if run.job.action.resource == resource and not run.disk_error:
+                run.disk_error = error
+                return [KillAgent(number) for number, one in self._runs.items() if one is run]
+        return []
+
     def limit(self, now: Millis, *, by_dc: Container[ResourceId], alone: Container[ResourceId]) -> None:
         """A recovery waits for these resources: according to the DC, or because this node has to stop them alone."""
         for run in self.running():
@@ -46,6 +64,9 @@ class UnitStops:
 def within_limit(now: Millis, run: Run, event: AgentEnded) -> AgentEnded:
     """The end of a script as it counts. At its limit, the stop has timed out, whatever the script was doing."""
     is_unfinished = event.rc is None or is_at_work(run.job.action, event.stdout)
+    if run.disk_error and is_unfinished:
+        reason = f"the unit gets no time to save its data on a dead disk: {run.disk_error}"
+        return AgentEnded(run=event.run, rc=OCF_ERR_GENERIC, stderr=reason, duration_ms=event.duration_ms)
     if run.ends_ms is not None and now >= run.ends_ms and is_unfinished:
         return AgentEnded(run=event.run, rc=None, duration_ms=event.duration_ms)
     return event

@@ -47,6 +47,7 @@ class Watched:
     alarms: int = 0
     rechecks_ms: tuple[Millis, ...] = ()
     is_found: bool = False
+    found_pid: int | None = None
 
     @property
     def pause_ms(self) -> Millis:
@@ -141,7 +142,13 @@ class Watches:
         """A process has the mark of a resource."""
         known = self._watched.get(event.resource)
         if known is not None and known.sign == event.sign:
-            known.is_found = True
+            known.is_found, known.found_pid = True, event.pid
+
+    def process_of(self, resource: ResourceId) -> int | None:
+        """The main process of a resource, if one is watched."""
+        if (known := self._watched.get(resource)) is None:
+            return None
+        return known.sign.pid if isinstance(known.sign, ProcessSign) else known.found_pid if known.is_found else None
 
     def is_alive(self, resource: ResourceId) -> bool:
         """Does the node see a process or an address of this resource?"""

@@ -127,7 +127,7 @@ class Signs:
         if not watched.is_searched:  # Once more, for a server that was too young, or was just detaching itself.
             watched.is_searched = True
             self._search(search.resource, max(watched.age_ms, _SETTLED_MS))
-        return SignFound(search.resource, watched.sign) if watched.handles else None
+        return SignFound(search.resource, watched.sign, next(iter(watched.handles)).pid) if watched.handles else None
 
     def _add(self, resource: ResourceId, process: MainProcess) -> SignGone | None:
         if len(self._processes) >= self._files.limit // _SHARE_OF_FILES:

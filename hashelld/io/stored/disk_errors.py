@@ -6,12 +6,10 @@ import errno
 from pathlib import Path
 from typing import Final
 
+from hashelld.model.dead_disks import ERRORS
 
-_OF_DEVICES: Final = frozenset({errno.EIO, errno.ENXIO, errno.ENODATA, errno.ENOLINK, errno.EREMOTEIO})
-"""A read past the cache tells errors of the medium, the link and the target apart."""
-_OF_BROKEN_DISKS: Final = _OF_DEVICES | {errno.EROFS, errno.EUCLEAN, errno.EBADMSG}
-"""The last two mean a damaged file system."""
-_OF_DISKS: Final = _OF_BROKEN_DISKS | {errno.ENOSPC, errno.EDQUOT}
+
+_OF_DISKS: Final = ERRORS | {errno.ENOSPC, errno.EDQUOT}
 
 
 def is_disk_error(failure: BaseException | None) -> bool:
@@ -21,7 +19,7 @@ def is_disk_error(failure: BaseException | None) -> bool:
 
 def is_broken_disk(failure: OSError) -> bool:
     """Is the disk read-only or broken, and not merely full?"""
-    return failure.errno in _OF_BROKEN_DISKS
+    return failure.errno in ERRORS
 
 
 def failure_text(path: Path, failure: Exception) -> str:

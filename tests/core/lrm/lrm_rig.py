@@ -11,6 +11,7 @@ import msgspec
 from hashelld.agents.signs import Sign
 from hashelld.core.effects import KeepDevices, KeepStarted, KillAgent, Note, RunAgent, Watch
 from hashelld.core.events import AgentEnded, SignGone
+from hashelld.core.lrm.dead_disks import LABEL
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
 from hashelld.core.settings import Settings
@@ -67,6 +68,8 @@ class Rig:
         self.now = 0
         self.done: dict[int, ActionResult] = {}
         self.running: dict[int, RunAgent] = {}
+        self.looks: dict[int, RunAgent] = {}
+        """The looks at disks that are under way."""
         self.killed: list[int] = []
         self.changes = 0
         self.said: list[Note] = []
@@ -81,6 +84,8 @@ class Rig:
             match output:
                 case OrderDone(key=key, result=result):
                     self.done[key.call] = result
+                case RunAgent(run=run, label=label) if label.endswith(LABEL):
+                    self.looks[run] = output
                 case RunAgent(run=run, label=label):
                     self.running[run] = output
                     begun.append(label)
@@ -117,6 +122,11 @@ class Rig:
         begun = self.take(self.lrm.on_agent_ended(self.now, WALL_MS + self.now, event))
         assert not self.lrm.owns(run)
         return begun
+
+    def end_looks(self, error: str = "", rc: int | None = 0) -> None:
+        for run in list(self.looks):
+            del self.looks[run]
+            self.take([*self.lrm.disks.on_agent_ended(self.now, AgentEnded(run=run, rc=rc, stdout=error))])
 
     def at(self, now: int) -> list[str]:
         self.now = now

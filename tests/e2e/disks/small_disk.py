@@ -69,6 +69,22 @@ class SmallDisk:
         """The device has no blocks any more. The file system does not know it, and still answers from its cache."""
         self.run("sync", "--file-system", str(self.path))
         os.truncate(f"{self.path}.image", 0)
+        self._set_capacity()
+
+    @contextmanager
+    def unreadable(self) -> Iterator[None]:
+        """For a while, every read past the cache fails. Nothing is damaged unless somebody writes meanwhile."""
+        self.run("sync", "--file-system", str(self.path))
+        image = Path(f"{self.path}.image")
+        content = image.read_bytes()
+        self.empty_device()
+        try:
+            yield
+        finally:
+            image.write_bytes(content)
+            self._set_capacity()
+
+    def _set_capacity(self) -> None:
         self.run("sh", "-c", 'losetup --set-capacity "$(findmnt -n -o SOURCE --mountpoint "$0")"', str(self.path))
 
     @contextmanager

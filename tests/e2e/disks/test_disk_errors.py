@@ -133,6 +133,16 @@ def test_in_maintenance_the_node_stays_until_that_ends(tmp_path: Path) -> None:
         await_log(cluster[dc_of(cluster)], f"target={node.name} by=power")
 
 
+def test_a_moment_of_read_errors_costs_an_idle_node_nothing(tmp_path: Path) -> None:
+    with idle(tmp_path, "ext4", holds=("shell",)) as (cluster, node, disk):
+        for _ in range(2):
+            with disk.unreadable():
+                let_pass(1.5)
+            let_pass(2)
+        assert "event=node.store-failed" not in node.log.read_text()
+        assert deeds(cluster) == ["start node1"]
+
+
 def test_other_troubles_cost_an_idle_node_nothing(tmp_path: Path) -> None:
     with idle(tmp_path, "ext4", initdead="10s") as (cluster, node, disk):
         let_pass(3)

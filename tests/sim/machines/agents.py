@@ -9,6 +9,7 @@ from typing import Final, Protocol
 
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.core.lrm import dead_disks
 from hashelld.model.history import (
     OCF_ERR_GENERIC,
     OCF_ERR_INSTALLED,
@@ -187,6 +188,9 @@ class Agents:
 
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
         """Start a process."""
+        if effect.label.endswith(dead_disks.LABEL):
+            self._timeline.after(1, lambda: report(AgentEnded(run=effect.run, rc=0)))  # No data disk has errors.
+            return
         process = Process(effect, self._timeline.now, report)
         if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
             for listener in self.on_uncalled:

@@ -1,0 +1,127 @@
+"""Finds out whether a disk is dead that a resource needs (hashelld-safety(7), A dead disk is evidence).
+
+Rule: the node looks only while it waits for the resource, that is during a hold, or during the stop of a unit that has
+no timeout. What it has seen counts only while that wait lasts, and while the resource is managed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import Final
+
+from hashelld.agents import disk_look
+from hashelld.agents.classes import is_unit
+from hashelld.agents.kinds import Exists, agent_type, tail
+from hashelld.cib.relations import with_needed
+from hashelld.cib.resources import provided_path
+from hashelld.core.effects import KillAgent, RunAgent
+from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.queues import resource_of
+from hashelld.core.lrm.started import Started
+from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked
+from hashelld.core.lrm.unit_stops import UnitStops
+from hashelld.core.lrm.watches import Watches
+from hashelld.model.action import Action
+from hashelld.model.dead_disks import LOOK_PAUSE_MS, ErrorSeries
+from hashelld.model.ids import Millis, ResourceId, without_number
+from hashelld.model.secrecy.texts import secrets_of_value
+from hashelld.model.units import unit_name
+
+
+LABEL: Final = "disk-look"
+USUAL_STOP_MS: Final[Millis] = 2_000
+"""A stop gets its first look after this time, so that most cost none. It depends on servers, not on timers."""
+
+
+@dataclass(slots=True, eq=False)
+class _Wait:
+    action: Action
+    due_ms: Millis
+    """When the next look begins, or when the one under way has begun."""
+    run: int | None = None
+    series: ErrorSeries = field(default_factory=ErrorSeries)
+    lasting_error: str = ""
+
+
+class DeadDisks:
+    """At most one look for each resource is under way."""
+
+    def __init__(
+        self,
+        next_run: Callable[[], int],
+        started: Started,
+        unasked: Unasked,
+        watches: Watches,
+        stops: UnitStops,
+        is_unmanaged: Callable[[ResourceId], bool],
+        exists: Exists,
+    ) -> None:
+        self._next_run, self._started, self._unasked, self._watches = next_run, started, unasked, watches
+        self._stops, self._is_unmanaged, self._exists = stops, is_unmanaged, exists
+        self._waits: dict[ResourceId, _Wait] = {}
+        self._looks: dict[int, _Wait] = {}
+
+    def on_unanswered(self, now: Millis, action: Action) -> None:
+        """An agent has not answered, so its resource may be held from now on."""
+        self._waits.setdefault(resource_of(action), _Wait(action, now))
+
+    def why_dead(self, resource: ResourceId) -> str:
+        """A path that the resource needs, with its lasting error; empty if there is none."""
+        wait = self._waits.get(resource)
+        return "" if wait is None or self._is_unmanaged(resource) else wait.lasting_error
+
+    def on_time(self, now: Millis) -> list[RunAgent | KillAgent]:
+        """Begin the looks that are due. End those for which nothing waits: they would keep a mount busy."""
+        stops = {resource_of(run.job.action): run for run in self._stops.to_cut_short(self._started.cib)}
+        for resource, run in stops.items():
+            self._waits.setdefault(resource, _Wait(run.job.action, run.started + USUAL_STOP_MS))
+        out: list[RunAgent | KillAgent] = []
+        for resource, wait in list(self._waits.items()):
+            if self._is_unmanaged(resource) or not (resource in stops or self._unasked.is_held(resource)):
+                del self._waits[resource]
+                out += [] if wait.run is None else [KillAgent(wait.run)]
+            elif wait.run is None and wait.due_ms <= now:
+                out += self._look(now, wait)
+        return out
+
+    def deadline(self) -> Millis | None:
+        """When the next look is due."""
+        return min((wait.due_ms for wait in self._waits.values() if wait.run is None), default=None)
+
+    def owns(self, run: int) -> bool:
+        """Is this one of its looks?"""
+        return run in self._looks
+
+    def on_agent_ended(self, now: Millis, event: AgentEnded) -> list[KillAgent]:
+        """Take the result of a look. One that has hung or could not begin has seen no error."""
+        wait = self._looks.pop(event.run)
+        resource, error = resource_of(wait.action), tail(event.stdout) if event.rc == 0 else ""
+        was_dead, is_dead = bool(wait.lasting_error), wait.series.has_lasted(wait.due_ms, now, is_error=bool(error))
+        wait.run, wait.lasting_error = None, error if is_dead else ""
+        wait.due_ms = now + (LOOK_PAUSE_MS if error and not is_dead else MARKED_PAUSE_MS)
+        if self._waits.get(resource) is not wait or not self.why_dead(resource):
+            return []
+        if not was_dead:
+            self._unasked.try_by(resource, now)  # The agent gets a last chance, and the table decides.
+        return self._stops.cut_short(self._started.cib, resource, error)
+
+    def _look(self, now: Millis, wait: _Wait) -> list[RunAgent]:
+        action, resource = wait.action, resource_of(wait.action)
+        needed, pid = list(self._needed(resource)), self._watches.process_of(resource)
+        own = (value for name, value in action.parameters.items() if not secrets_of_value(name, value))
+        mounted = (provided_path(agent_type(one), one.parameters) for one in needed)
+        paths = [path for path in (*own, *mounted) if path.startswith("/")]
+        mount_units = (one for one in needed if agent_type(one).endswith(".mount"))
+        units = [unit_name(agent_type(one)) for one in (action, *mount_units) if is_unit(one, self._exists)]
+        if not (paths or pid or units):
+            wait.due_ms, wait.series, wait.lasting_error = now + MARKED_PAUSE_MS, ErrorSeries(), ""
+            return []
+        wait.run, wait.due_ms = self._next_run(), now
+        self._looks[wait.run] = wait
+        return [RunAgent.of(disk_look.invocation(paths, pid, units), wait.run, f"{resource}-{LABEL}")]
+
+    def _needed(self, resource: ResourceId) -> Iterator[Action]:
+        """For each resource on this node without which that one cannot run, the action that has started or found it."""
+        names = set(with_needed(self._started.cib, [without_number(resource)]))
+        return (one for name, one in self._started.active.items() if without_number(name) in names and one.agent)
