@@ -195,6 +195,8 @@ class Checkers:
         is_promised = promises.protection.is_promised and promises.protection.covers(machine)
         if is_promised and not promises.is_cloned(instance) and promises.protection.covers_resource(instance):
             check_copies(machine, operation, instance, self._active_elsewhere(machine, instance))
+        if operation == "start" and world.hosts[machine].agents.servers.has_stray(instance):
+            raise Violation(4, f"{machine} starts {instance} beside a server that its agent does not see")
         if is_promised and operation == "promote":
             promoted = [host.name for host in promises.others(machine) if host.agents.is_promoted(instance)]
             check_promoted(machine, instance, promoted, promises.promoted_max(instance))

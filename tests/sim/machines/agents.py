@@ -23,6 +23,7 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.wire.started import StartRecord
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.equipment import Equipment
+from tests.sim.machines.servers import Servers
 from tests.sim.machines.signs import Signs
 from tests.sim.machines.systemd import Systemd
 from tests.sim.machines.timeline import Timeline
@@ -128,7 +129,9 @@ class Agents:
         self.equipment = Equipment(timeline)
         self.systemd = Systemd(timeline)
         self.signs = Signs(timeline)
+        self.servers = Servers(timeline)
         self.running: dict[str, Running] = {}
+        """What runs, as far as the agents can see it."""
         self.died: set[str] = set()
         """Instances that have ended by themselves, which no agent has seen yet."""
         self.crashed: set[str] = set()
@@ -166,8 +169,8 @@ class Agents:
         return is_starting or self.is_running(instance)
 
     def is_running(self, instance: str) -> bool:
-        """Does an instance run, in any role?"""
-        return self.running.get(instance, Running.NO) is not Running.NO
+        """Does an instance run, in any role, and whatever its agent says?"""
+        return self.running.get(instance, Running.NO) is not Running.NO or self.servers.has_stray(instance)
 
     def is_promoted(self, instance: str) -> bool:
         """Is an instance promoted or being promoted?"""
@@ -176,12 +179,13 @@ class Agents:
 
     def active(self) -> list[str]:
         """Every instance that runs."""
-        return sorted(name for name, state in self.running.items() if state is not Running.NO)
+        return sorted(filter(self.is_running, {*self.running, *self.servers.forgotten, *self.servers.rising}))
 
     def let_die(self, instance: str) -> None:
         """An instance ends by itself."""
         if self.running.pop(instance, None) is Running.PROMOTED:
             self.crashed.add(instance)
+        self.servers.end(instance)
         self.died.add(instance)
         self.has_failure = True
         self.signs.on_ended(instance)
@@ -209,7 +213,7 @@ class Agents:
             self.notified.append(effect.environment)
         if process.operation in ("start", "promote", "migrate_from"):
             self._surroundings.begins(self._machine, process.instance, process.operation)
-        hangs = self._timeline.chance(self.faults.agent_hangs)
+        hangs = self._timeline.chance(self.faults.agent_hangs) or self._asks_hung_server(process)
         least, most = self.usual_ms.get(process.operation, (5, 40))
         duration = self._slowness(process.instance, process.operation, self._timeline.between(least, most))
         if process.is_probe:
@@ -245,6 +249,7 @@ class Agents:
         self.processes.clear()
         self.crashed.update(name for name, state in self.running.items() if state is Running.PROMOTED)
         self.running.clear()
+        self.servers.power_off()
         self.died.clear()
         self.devices = frozenset()
         self.records.clear()
@@ -253,6 +258,24 @@ class Agents:
         self.has_failed_stop = self.has_had_daemon = False
 
     # -- resource agents
+
+    def _asks_hung_server(self, process: Process) -> bool:
+        name = process.instance
+        is_reached = name in self.servers.hung and name not in self.refusing and not self.servers.has_stray(name)
+        return is_reached and process.operation in ("monitor", *_ROLE_TASKS)
+
+    def _misleads(self, process: Process) -> bool:
+        """Let a start or stop leave a server that the agent does not see, if the instance has that fault."""
+        name, is_seen = process.instance, self.running.get(process.instance, Running.NO) is not Running.NO
+        if process.operation == "stop" and name in self.servers.forgetful and is_seen:
+            del self.running[name]
+            self.servers.forgotten.add(name)
+            self.has_failed_stop = True
+            return True
+        if process.operation == "start" and name in self.servers.late_ms and not is_seen:
+            self.servers.rise(name, lambda: self.running.update({name: Running.YES}))
+            return True
+        return False
 
     def _end_after(self, process: Process, duration: Millis, *, hangs: bool) -> None:
         timeout = process.effect.timeout_ms
@@ -269,7 +292,8 @@ class Agents:
             self.has_failed_stop |= process.operation == "stop"
             self._end(process, self.refusing[process.instance])
             return
-        rc = self._rc_if_missing(process) or self._rc_if_crashed(process) or self._rc(process)
+        rc = self._rc_if_missing(process) or self._rc_if_crashed(process)
+        rc = rc or (OCF_ERR_GENERIC if self._misleads(process) else self._rc(process))
         if process.operation not in _HARMLESS:
             self.died.discard(process.instance)
         if process.agent == "Stateful":
@@ -357,7 +381,7 @@ class Agents:
         if process.is_over:
             return
         after = _AFTER.get(process.operation)
-        if after is not None and not process.is_fence and self._timeline.chance(0.5):
+        if after is not None and not (process.is_fence or self._misleads(process)) and self._timeline.chance(0.5):
             self.running[process.service] = after
         if process.operation == "stop":
             self.has_failed_stop = True
@@ -372,6 +396,7 @@ class Agents:
         self._timeline.record(self._machine, "agent-ended", f"{label} rc={rc} after {duration} ms")
         self._surroundings.ended(self._machine, process, rc)
         if not self.is_running(process.service):
+            self.servers.end(process.instance)
             self.signs.on_ended(process.instance)
         if process.report is not None:
             stdout = _metadata(process) if process.operation == "metadata" and rc == OCF_OK else ""
@@ -384,6 +409,8 @@ class Agents:
         return (instance, operation) in self.broken or ("*", operation) in self.broken
 
     def _slowness(self, instance: str, operation: str, usual: Millis) -> Millis:
+        if instance in self.servers.forgotten:
+            return usual  # The agent finds nothing to wait for.
         return self.slow_ms.get((instance, operation), self.slow_ms.get(("*", operation), usual))
 
     # -- fencing agents
