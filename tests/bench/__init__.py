@@ -22,7 +22,8 @@ the number of runs.
   take 1.3 times as much as in 0.2.0.
 - `python -m tests.bench.fencing`: With fencing, the time from the loss of a node until its service runs elsewhere.
   Needs root.
-- `python -m tests.bench.sick`: Copies, fencings and outage when a node is sick but alive, beside Pacemaker. Needs root.
+- `python -m tests.bench.sick`: Copies, fencings and outage when a node is sick but alive, beside Pacemaker.
+  `--against COMMIT` adds another commit. Needs root.
 - `python -m tests.bench.losing`: Whether a network that loses packets makes nodes look dead. Needs root.
 - `python -m tests.bench.queries`: The processor time of an agent's `crm_mon` and other queries, beside a real
   Pacemaker. Needs root.

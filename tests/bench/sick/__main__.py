@@ -13,10 +13,12 @@ import msgspec
 
 from tests.bench import sick
 from tests.bench.running import can_run, count_in, print_table, say, some_of
+from tests.bench.scale import compiled_trees
 from tests.bench.sick.cell import LOOK_S, TIMELINE, Cell
 from tests.bench.sick.clusters import STACKS
 from tests.bench.sick.faults import FAULTS
 from tests.bench.sick.results import FAILURES, Result, shortcomings
+from tests.labs.stacks.servers import HashelldLab
 from tests.labs.waiting import let_pass
 
 
@@ -30,6 +32,9 @@ def main() -> int:
     options = _options()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     stacks = [name for name in STACKS if name in options.stacks and can_run(name, *STACKS[name].needs)]
+    if options.against and can_run("--against", *HashelldLab.needs):
+        compiled_trees(options.against)
+        stacks += dict.fromkeys(options.against)
     faults = [name for name in FAULTS if name in options.faults and can_run(name, *FAULTS[name].needs)]
     if not (stacks and faults):
         return 3
@@ -55,6 +60,7 @@ def _options() -> argparse.Namespace:
     )
     parser.add_argument("--faults", type=some_of(FAULTS), default=FAULTS, help="with commas between them; default: all")
     parser.add_argument("--stacks", type=some_of(STACKS), default=STACKS, help=f"default: {','.join(STACKS)}")
+    parser.add_argument("--against", action="append", default=[], metavar="COMMIT", help="also run this commit")
     parser.add_argument("--jobs", type=count_in, default=8, help="cells that run side by side; default: %(default)s")
     parser.add_argument("--keep", type=Path, metavar="FOLDER", help="where each cell leaves its result and logs")
     parser.add_argument("--json", action="store_true", help="print JSON instead of the table")
@@ -90,8 +96,8 @@ def _summary(cell: Cell) -> str:
 
 
 def _worse(row: Row) -> list[str]:
-    ours, theirs = row.get("hashelld"), row.get("pacemaker")
-    return shortcomings(ours, theirs) if ours and theirs else []
+    ours = row.get(HashelldLab.name)
+    return shortcomings(ours, *filter(None, row.values())) if ours else []
 
 
 def _print(rows: dict[str, Row], stacks: list[str]) -> None:

@@ -17,7 +17,7 @@ from tests.bench.sick.clusters import cluster_for
 from tests.bench.sick.faults import FAULTS, Fault
 from tests.bench.sick.outside import Census, Client, note
 from tests.bench.sick.results import Result
-from tests.bench.sick.steps import Scene, await_idle, configure, on_all
+from tests.bench.sick.steps import OFF_S, Scene, await_idle, configure, on_all
 from tests.labs.hosts.frameswitch import NAMESPACES
 from tests.labs.hosts.netns import command
 from tests.labs.loopback import environment
@@ -39,7 +39,7 @@ class Cell:
 
     def __init__(self, fault: str, stack: str, parent: Path) -> None:
         self.fault, self.stack = fault, stack
-        self.folder = parent / f"{fault}.{stack}"
+        self.folder = parent / f"{fault}.{stack.replace('/', '-')}"
         shutil.rmtree(self.folder, ignore_errors=True)
         self.folder.mkdir(parents=True)
         words = ["unshare", "--mount", sys.executable, "-m", __name__, fault, stack, str(self.folder)]
@@ -113,7 +113,7 @@ def _watch(fault: Fault, scene: Scene, client: Client, census: Census) -> None:
         is_quiet = now - max(began, census.changed_at) >= SETTLED_S
         if now >= began + fault.watch_s and is_quiet and client.was_served_for(SETTLED_S):
             return
-        if fault.reboots and now - census.changed_at >= STEADY_S:
+        if fault.reboots and now - census.changed_at >= OFF_S:
             for name, boots in tuple(census.off):
                 if scene.lab[name].boots == boots:
                     note(f"{name} boots")

@@ -9,13 +9,15 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from hashelld.config.timers import INIT_TIMERS, TIMER_SETS
+from tests.bench.scale import tree_of
 from tests.bench.sick.faults import Fault
 from tests.bench.sick.services import DISK, Service
 from tests.labs.hosts.fenced import THREE
 from tests.labs.hosts.netns import Host, command
+from tests.labs.loopback import ROOT, Ran
 from tests.labs.pacemaker import LOG
 from tests.labs.stacks.servers import HashelldLab, Lab, PacemakerLab
-from tests.labs.stacks.stack import Setup
+from tests.labs.stacks.stack import LIMIT_S, Setup
 from tests.stacks.sbd.lab import FILE, OWN_LINES, PAIR, loop_devices, making
 
 
@@ -33,12 +35,30 @@ class Pacemaker(PacemakerLab):
         super()._start(host)
 
 
+class Commit(HashelldLab):
+    """Its hosts run the daemon and the shell of another commit."""
+
+    def __init__(self, folder: Path, setup: Setup, root: Path) -> None:
+        super().__init__(folder, setup)
+        self.root = root
+
+    def run(self, node: str, *words: str, text: str = "", limit_s: float = LIMIT_S) -> Ran:
+        return super().run(node, "env", f"PYTHONPATH={self.root}", *words, text=text, limit_s=limit_s)
+
+    def _format(self, host: Host) -> None:
+        for file in map(host.path, ("/etc/systemd/system.conf.d/tree.conf", "/etc/ssh/sshd_config")):
+            before, found, after = file.read_text().partition(f'"PYTHONPATH={ROOT}"')
+            assert found, f"{file} does not name the source"
+            file.write_text(f'{before}"PYTHONPATH={self.root}"{after}')
+        super()._format(host)
+
+
 STACKS: dict[str, type[Lab]] = {stack.name: stack for stack in (HashelldLab, Pacemaker)}
 
 
 @contextmanager
 def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[Lab]:
-    """An idle cluster without the service. At its end, the logs of its hosts are copied to `logs`."""
+    """An idle cluster without the service, of one of `STACKS` or of a commit. Its logs are copied to `logs`."""
 
     def prepare(host: Host) -> None:
         if fault.has_sbd:
@@ -58,7 +78,7 @@ def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[
         setup = Setup(
             names=names, deadtime_s=dead_s, timers=INIT_TIMERS, own=fault.service.own, prepare=prepare, at_boot=at_boot
         )
-        lab = STACKS[stack](folder, setup)
+        lab = STACKS[stack](folder, setup) if stack in STACKS else Commit(folder, setup, tree_of(stack))
         exits.callback(_copy_logs, lab, logs)
         exits.enter_context(lab)
         for name in names:

@@ -7,7 +7,7 @@ import sys
 import msgspec
 from msgspec.structs import replace
 
-from tests.bench.sick import steps
+from tests.bench.sick import steps, toy
 from tests.bench.sick.services import (
     DISK,
     NGINX,
@@ -24,8 +24,10 @@ from tests.bench.sick.services import (
     REDIS_DATA,
     Service,
 )
-from tests.bench.sick.steps import Step, configure, kill_server, on_all, on_other, on_sick
+from tests.bench.sick.steps import Step, configure, kill_server, on_all, on_other, on_second, on_sick
+from tests.bench.sick.toy import TOY, TOY_CLONE, misbehave
 from tests.databases.postgresql import CONFIG, DATA
+from tests.labs.hosts.netns import FLOATING
 from tests.stacks.sbd import lab as sbd
 
 
@@ -121,6 +123,27 @@ if pidof pacemakerd; then cibsecret stash server status10regex
 else hashell --yes resource secret server stash status10regex; fi
 """
 _SECRETS = "/etc/hashell/secrets /var/lib/pacemaker/lrm/secrets"
+_UNIT_THAT_KILLS_NOTHING = r"""
+mkdir /etc/systemd/system/nginx.service.d
+printf '[Service]\nKillMode=none\nExecStop=\nExecStop=/bin/true\n' >/etc/systemd/system/nginx.service.d/stop.conf
+systemctl daemon-reload
+"""
+_SHORT_STOP = "primitive server systemd:nginx op monitor interval=5s op stop timeout=8s"
+_STOP_AND_START = (
+    on_other("hashell --yes resource stop server"),
+    steps.pause(25),
+    on_other("hashell --yes --force resource start server"),
+)
+_DELAYED_DEVICE = configure("primitive power stonith:fence_dummy params pcmk_delay_base=15s")
+_UNRELATED = configure("primitive other ocf:heartbeat:Dummy op monitor interval=10s\nlocation beside other 50: $SICK")
+_MOVE = on_other("hashell --yes resource move service $SECOND")
+_STOP_FAILS = misbehave("server", "stop", "exit 1")
+_ADDRESS_BY_HAND = (
+    f"OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=address OCF_RESKEY_ip={FLOATING} OCF_RESKEY_cidr_netmask=24 "
+    "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
+)
+_PROBE_AGAIN = "if pidof pacemakerd; then crm_resource --refresh; fi"
+"""hashelld does that by itself when a maintenance ends."""
 
 FAULTS = {
     "typo-after-maintenance": Fault(
@@ -136,6 +159,13 @@ FAULTS = {
     ),
     "root-disk-dies": Fault(
         "The root disk returns errors, and nginx dies", NGINX, (steps.lose_root_disk, kill_server), root_disk="xfs"
+    ),
+    "root-disk-stutters": Fault(
+        "The root disk returns errors to reads for 1.5 s",
+        NGINX,
+        (steps.interrupt_root_disk(1.5),),
+        watch_s=25,
+        root_disk="xfs",
     ),
     "no-fork": Fault("No process can be forked, and nginx dies", NGINX, (steps.use_up_processes, kill_server)),
     "agent-unreadable": Fault(
@@ -266,6 +296,84 @@ FAULTS = {
         "nginx dies while an unrelated resource takes 40 s to start",
         NGINX,
         (configure(f"{_NEIGHBOUR} startdelay=40 stopdelay=0 op start timeout=60s"), steps.pause(3), kill_server),
+    ),
+    "stop-forgets-unit": Fault(
+        "A unit with KillMode=none is stopped, its nginx lives on, and it is started 25 s later",
+        NGINX_UNIT,
+        _STOP_AND_START,
+        before_start=(on_sick(_UNIT_THAT_KILLS_NOTHING),),
+        after_start=(configure(_SHORT_STOP),),
+        limit_s=60,
+    ),
+    "stop-forgets-pid-file": Fault(
+        "A server is stopped, removes its pid file and lives on, and is started 25 s later",
+        TOY,
+        (on_sick(toy.ENDS_SLOWLY), *_STOP_AND_START),
+        limit_s=60,
+    ),
+    "move-forgets-pid-file": Fault(
+        "A server is moved, removes its pid file and lives on; the fencing device waits 15 s",
+        TOY,
+        (on_sick(toy.ENDS_SLOWLY), _MOVE),
+        after_start=(_DELAYED_DEVICE,),
+        watch_s=35,
+        limit_s=75,
+    ),
+    "stop-fails-once": Fault(
+        "A server is moved away from another service, and its stop fails once; the fencing device waits 15 s",
+        TOY,
+        (on_sick(misbehave("server", "stop", "exit 1", once=True)), _MOVE),
+        after_start=(_DELAYED_DEVICE, _UNRELATED),
+        watch_s=35,
+        limit_s=75,
+    ),
+    "server-outlives-start": Fault(
+        "A server dies, and its next start through su takes longer than it may",
+        TOY,
+        (on_sick(toy.STARTS_SLOWLY), kill_server),
+        watch_s=toy.SLOW_START_S + 15,
+        limit_s=75,
+    ),
+    "instance-cannot-stop": Fault(
+        "The instance of a clone dies on the node with the address, and its stop times out",
+        TOY_CLONE,
+        (on_sick(misbehave("server", "stop", "sleep 60")), kill_server),
+        limit_s=75,
+    ),
+    "stuck-after-a-fencing": Fault(
+        "A node is fenced for a group's first member, and boots; the server dies on the other, and cannot stop",
+        toy.on_a_base(),
+        (
+            on_sick(f"{misbehave('base', 'stop', 'exit 1')}; rm {toy.FOLDER}/base.pid"),
+            steps.boot_when_fenced,
+            steps.pause(40),
+            on_second(_STOP_FAILS),
+            steps.kill_moved_server,
+        ),
+        limit_s=60,
+    ),
+    "stuck-after-a-probe": Fault(
+        "The probe of a group's first member once timed out on the other node; now the server dies and cannot stop",
+        toy.on_a_base("meta failure-timeout=0 resource-stickiness=0"),
+        (on_sick(_STOP_FAILS), kill_server),
+        before_start=(on_second(misbehave("base", "monitor", "sleep 60", once=True)),),
+        after_start=(steps.pause(40),),
+        limit_s=60,
+    ),
+    "moved-by-hand": Fault(
+        "In maintenance, a server is moved by hand and its program removed from the old node; later it dies",
+        TOY,
+        (
+            on_other("hashell --yes maintenance on"),
+            steps.await_idle,
+            on_sick(f"{_ADDRESS_BY_HAND} stop; {toy.by_hand('stop')}; rm {toy.PROGRAM}"),
+            on_second(f"{toy.by_hand('start')}; {_ADDRESS_BY_HAND} start >/dev/null 2>&1; {_PROBE_AGAIN}"),
+            steps.await_idle,
+            on_other("hashell --yes --force maintenance off"),
+            steps.pause(20),
+            steps.kill_moved_server,
+        ),
+        limit_s=60,
     ),
 }
 FAULTS |= {

@@ -79,7 +79,8 @@ class Census(Background):
 
     def _work(self) -> None:
         while not self._has_ended.wait(CENSUS_S):
-            self._count("server", self._has_server)
+            if self._service.active:
+                self._count("server", self._has_server)
             self._count("address", lambda name: f" {FLOATING}\n" in self._read(name, "net/fib_trie"))
             if self._service.file_system:
                 self._count("file system", lambda name: f"\n{DISK} " in self._read(name, "mounts"))

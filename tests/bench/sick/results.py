@@ -25,11 +25,18 @@ RESOLUTION_S = 0.5
 """The client cannot tell outages apart that differ by less."""
 
 
-def shortcomings(ours: Result, theirs: Result) -> list[str]:
-    """In what hashelld is worse than Pacemaker. A fencing that alone brings the service back does not count."""
+def shortcomings(ours: Result, *others: Result) -> list[str]:
+    """Say in what hashelld is worse than any of the others."""
+    return list(dict.fromkeys(found for theirs in others for found in _compare(ours, theirs)))
+
+
+def _compare(ours: Result, theirs: Result) -> list[str]:
+    """A fencing does not count if it alone brings the service back, nor does time or a fencing that saves a copy."""
     found = []
-    if ours.copies > theirs.copies:
+    if ours.copies > max(theirs.copies, 1):
         found.append(MORE_COPIES)
+    if theirs.copies > ours.copies and ours.outage_s is not None:
+        return found
     if theirs.outage_s is not None:
         if ours.outage_s is None:
             found.append(STAYS_DOWN)

@@ -16,10 +16,13 @@ from tests.labs.loopback import ROOT
 
 
 class Service(msgspec.Struct, frozen=True, kw_only=True):
-    """In scripts, $SICK is the node that gets the fault, and $SHARED a folder of all hosts."""
+    """In scripts, $SICK is the node that gets the fault, and $SHARED a folder of all hosts.
+
+    $SECOND is the first of the other nodes, and $THIRD the last.
+    """
 
     configuration: str
-    """Here, too, $SICK is that node."""
+    """It may use the same variables."""
     install: str
     """A script for each host, the sick one first."""
     port: int
@@ -28,7 +31,7 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
     processes: str
     """A pattern for the titles of all its processes."""
     active: str
-    """A pattern for the title of a process that only an active copy has."""
+    """A pattern for the title of a process that only an active copy has. Empty if all nodes may be active."""
     needs: tuple[str, ...]
     own: tuple[str, ...] = ()
     file_system: str = ""
@@ -39,7 +42,8 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
     """A script for the sick host. It succeeds when another node could take over."""
 
 
-def _get_page(server: socket.socket) -> bool:
+def get_page(server: socket.socket) -> bool:
+    """Ask a web server for its page."""
     server.sendall(b"GET /page HTTP/1.0\r\n\r\n")
     return _read_all(server).endswith(b"\r\n\r\nserved\n")
 
@@ -70,6 +74,9 @@ def _read_all(server: socket.socket) -> bytes:
 
 
 DEFAULTS = "rsc_defaults " + " ".join(map("=".join, META.items()))
+ADDRESS = (
+    f"primitive address ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24 op monitor interval=10s timeout=20s"
+)
 DISK = "/dev/data"
 PAGES, REDIS_DATA = "/srv/www", "/var/lib/redis"
 NGINX_AGENT, NGINX_CONFIG = "/usr/lib/ocf/resource.d/heartbeat/nginx", "/etc/nginx/nginx.conf"
@@ -84,7 +91,7 @@ def _group(server: str, folder: str = "", file_system: str = "") -> str:
     return f"""\
 {mount if folder else ""}
 primitive server {server}
-primitive address ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24 op monitor interval=10s timeout=20s
+{ADDRESS}
 group service {"fs" if folder else ""} server address
 {DEFAULTS}
 location home service 50: $SICK
@@ -112,7 +119,7 @@ NGINX = Service(
     configuration=_group(f"ocf:heartbeat:nginx {_NGINX_OPTIONS}"),
     install=f"{_INSTALL_NGINX}echo served >{PAGES}/page",
     port=80,
-    use=_get_page,
+    use=get_page,
     processes="nginx: ",
     active="nginx: worker",
     needs=("nginx", "curl", "heartbeat:nginx"),

@@ -20,6 +20,7 @@ from tests.labs.hosts.systemd import remove_group
 from tests.labs.loopback import Ran
 from tests.labs.stacks.servers import Lab
 from tests.labs.waiting import let_pass
+from tests.stacks.sbd.lab import BEHIND_THE_END, set_loop_offset
 
 
 class Scene(msgspec.Struct, frozen=True):
@@ -37,16 +38,24 @@ class Scene(msgspec.Struct, frozen=True):
 
     def run(self, node: str, script: str) -> Ran:
         """Run a script on a host."""
-        return self.lab.run(node, "env", f"SICK={self.sick.name}", f"SHARED={self.lab.shared}", "sh", "-ec", script)
+        names = (f"SICK={self.sick.name}", f"SECOND={self.others[0]}", f"THIRD={self.others[-1]}")
+        return self.lab.run(node, "env", *names, f"SHARED={self.lab.shared}", "sh", "-ec", script)
 
 
 Step = Callable[[Scene], object]
 MEMORY_MIB, FREE_MIB = 64, 2
+OFF_S = 3.0
+"""How long a host that boots again stays off. The census has to see it."""
 
 
 def on_sick(script: str) -> Step:
     """The sick host runs a script."""
     return lambda scene: scene.run(scene.sick.name, script).ok()
+
+
+def on_second(script: str) -> Step:
+    """The first of the other hosts runs a script."""
+    return lambda scene: scene.run(scene.others[0], script).ok()
 
 
 def on_other(script: str) -> Step:
@@ -74,9 +83,23 @@ def await_idle(scene: Scene) -> None:
     scene.lab.await_idle(*scene.lab.names)
 
 
+def boot_when_fenced(scene: Scene) -> None:
+    """The sick host is fenced, boots, and joins again."""
+    scene.lab.await_fenced(scene.sick.name)
+    let_pass(OFF_S)
+    scene.lab.boot(scene.sick.name)
+    await_idle(scene)
+
+
 def kill_server(scene: Scene) -> None:
     """All processes of the server die."""
     _send(scene.sick, scene.service.processes, signal.SIGKILL)
+
+
+def kill_moved_server(scene: Scene) -> None:
+    """The server dies on the healthy hosts, if it runs there."""
+    for name in scene.others:
+        _send_to_any(scene.lab[name], scene.service.processes, signal.SIGKILL)
 
 
 def suspend_server(scene: Scene) -> None:
@@ -95,13 +118,17 @@ def suspend_systemd(scene: Scene) -> None:
 
 
 def _send(host: Server, title: str, number: signal.Signals) -> None:
+    assert _send_to_any(host, title, number), f"{host.name} has no process like {title}"
+
+
+def _send_to_any(host: Server, title: str, number: signal.Signals) -> int:
     reached = 0
     for process in host.processes():
         with suppress(FileNotFoundError, ProcessLookupError):
             if re.match(title, (process / "cmdline").read_text()):
                 os.kill(int(process.name), number)
                 reached += 1
-    assert reached, f"{host.name} has no process like {title}"
+    return reached
 
 
 def hang(folder: str) -> Step:
@@ -122,6 +149,22 @@ def fill(folder: str) -> Step:
 def lose_root_disk(scene: Scene) -> None:
     """Every use of the root disk returns an error."""
     command("xfs_io", "-x", "-c", "syncfs", "-c", "shutdown", _root_disk(scene))
+
+
+def interrupt_root_disk(span_s: float) -> Step:
+    """The root disk returns errors for a while. It is frozen meanwhile, so that no write fails and damages it."""
+
+    def step(scene: Scene) -> None:
+        disk = _root_disk(scene)
+        device = command("findmnt", "-no", "SOURCE", disk).strip()
+        with ExitStack() as exits:
+            command("fsfreeze", "--freeze", disk)
+            exits.callback(command, "fsfreeze", "--unfreeze", disk)
+            set_loop_offset(device, BEHIND_THE_END)
+            exits.callback(set_loop_offset, device, 0)
+            let_pass(span_s)
+
+    return step
 
 
 def abort_root_disk(scene: Scene) -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
-import struct
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -12,7 +10,7 @@ from tests.labs.hosts.netns import GATEWAY, Host, file_of
 from tests.labs.stacks.servers import HashelldLab
 from tests.labs.stacks.stack import Setup
 from tests.stacks.readiness.cases import ADDRESS, AGENT, SCRIPT, SECRET, UNIT, Case
-from tests.stacks.sbd.lab import FILE, OWN_LINES, loop_devices, making
+from tests.stacks.sbd.lab import BEHIND_THE_END, FILE, OWN_LINES, loop_devices, making, set_loop_offset
 
 
 DEADTIME_S = 4
@@ -34,7 +32,6 @@ ip link add front up type veth peer back
 ip link set back up
 ip address add {ADDRESS.rpartition(".")[0]}.1/24 dev front
 """
-_LOOP_SET_STATUS64, _LOOP_GET_STATUS64, _STATUS_BYTES, _AT_OFFSET = 0x4C04, 0x4C05, 232, 24
 
 
 class CaseLab(HashelldLab):
@@ -56,10 +53,7 @@ class CaseLab(HashelldLab):
 
     def take_disk(self, name: str, number: int) -> None:
         """Let a host's loop device begin behind the end of its file. What has it open can read nothing more."""
-        with Path(self._devices[name][number]).open("rb") as device:
-            status = bytearray(fcntl.ioctl(device, _LOOP_GET_STATUS64, bytes(_STATUS_BYTES)))
-            struct.pack_into("Q", status, _AT_OFFSET, 1 << 30)
-            fcntl.ioctl(device, _LOOP_SET_STATUS64, bytes(status))
+        set_loop_offset(self._devices[name][number], BEHIND_THE_END)
 
     def alive(self) -> tuple[str, ...]:
         return tuple(name for name in self.members if self[name].pid)

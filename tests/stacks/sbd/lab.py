@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import os
+import struct
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
@@ -27,6 +29,8 @@ SBD_TIMEOUT_ACTION=noflush,reboot
 """
 APP = "primitive app ocf:heartbeat:Dummy op monitor interval=10s timeout=120s\nlocation home app 100: node2\n"
 _STATE = "/run/resource-agents/Dummy-app.state"
+BEHIND_THE_END = 1 << 30
+_LOOP_SET_STATUS64, _LOOP_GET_STATUS64, _STATUS_BYTES, _AT_OFFSET = 0x4C04, 0x4C05, 232, 24
 _LOSETUP = "/usr/sbin/losetup"
 
 
@@ -42,6 +46,14 @@ def loop_devices(folder: Path, count: int, size_mib: int = 8) -> Iterator[list[s
             devices.append(subprocess.check_output([_LOSETUP, "--find", "--show", image], text=True).strip())
             exits.callback(subprocess.run, [_LOSETUP, "--detach", devices[-1]], check=True)
         yield devices
+
+
+def set_loop_offset(device: str, offset: int) -> None:
+    """Let a loop device begin at this byte of its file. With `BEHIND_THE_END`, each read returns an error."""
+    with Path(device).open("rb") as handle:
+        status = bytearray(fcntl.ioctl(handle, _LOOP_GET_STATUS64, bytes(_STATUS_BYTES)))
+        struct.pack_into("Q", status, _AT_OFFSET, offset)
+        fcntl.ioctl(handle, _LOOP_SET_STATUS64, bytes(status))
 
 
 def making(path: str, device: str) -> str:
