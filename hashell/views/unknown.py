@@ -25,5 +25,5 @@ def doubt_of(instance: Instance) -> str:
     if not nodes:
         return ""
     named = " ".join(nodes) if len(nodes) <= NAMED_MAX else f"{len(nodes)} nodes"
-    text = f"may run on {named}" if instance.role == UNKNOWN else f"unknown on {named}"
+    text = f"may run on {named}" if instance.role == UNKNOWN or not instance.clone else f"unknown on {named}"
     return f"{text} {since(instance.unknown_since)}".rstrip()

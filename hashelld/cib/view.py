@@ -113,6 +113,8 @@ class Unmanaged(msgspec.Struct, frozen=True, omit_defaults=True):
     """The nodes that want to leave, and whose probes have become due for that reason."""
     resumed: tuple[ResourceId, ...] = ()
     """In the DC's summary: those of `resources` that are managed again, and only lack probes."""
+    found: tuple[tuple[ResourceId, int, NodeId], ...] = ()
+    """The copies that were found beside a held one: the resource, `started_ms` of the mark, and the copy's node."""
 
 
 class Stack(Enum):

@@ -16,11 +16,12 @@ from msgspec.structs import replace
 
 from hashelld.cib.view import Unmanaged
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import ACTIVITIES, OCF_NOT_RUNNING
+from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.unasked import BARRED
 from hashelld.policy.actions.probes import probe_op
 from hashelld.policy.graph import Transition
+from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.remembered import is_remembered
 from hashelld.policy.ordering.steps import RUNNABLE, Graph, Step
 from hashelld.policy.reasons.actions import Reasons
@@ -31,6 +32,7 @@ from hashelld.policy.state.parameters import last_beginning, own_digest
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 from hashelld.policy.transition.write_actions import Writer
+from hashelld.policy.unasked import found_copies
 
 
 _Places = dict[int, Item]
@@ -85,7 +87,7 @@ def _follow(situation: Situation) -> tuple[Unmanaged, dict[ResourceId, _Places]]
             probes[name] = names
     in_maintenance = tuple(sorted(node.id for node in nodes if node.is_maintenance))
     probing = tuple(node.id for node in leaving if resources or node.is_maintenance)
-    return Unmanaged(tuple(sorted(resources)), in_maintenance, probes, probing), due
+    return Unmanaged(tuple(sorted(resources)), in_maintenance, probes, probing, found=found_copies(situation)), due
 
 
 def _has_all_primaries(items: list[Item]) -> bool:
@@ -124,21 +126,16 @@ def _to_probe(situation: Situation, items: list[Item], node: Node) -> Item | Non
     """The instance to probe. A node without a history gets its first probe in the usual way.
 
     An older daemon does not probe what runs with outdated parameters: it would use the new ones, and miss it.
+    Nor is the source of a migration probed: a probe that finds nothing would prevent the stop that ends the migration.
     """
     at = node.index
-    if not node.is_online or _is_out_of_reach(node, items[0].history_id) or _is_migrating_from(items, at):
+    if not node.is_online or _is_out_of_reach(node, items[0].history_id) or is_migrating_from(items, at):
         return None
     if (active := next((item for item in items if at in item.stages), None)) is not None:
         begun = None if is_remembered(node, active.history_id) else last_beginning(active, at)
         return active if begun is None or begun.digest in ("", own_digest(situation, active, at)) else None
     known = (item for item in items if at in item.present and is_discovered(item.top, item, at))
     return next(known, None) if node.discovers else None
-
-
-def _is_migrating_from(items: list[Item], at: int) -> bool:
-    """Only the stop on its source ends a migration, and a probe that finds nothing there would prevent that stop."""
-    done = [one.operation for item in items for one in item.results.get(at, ()) if one.operation in ACTIVITIES]
-    return done[-1:] == ["migrate_to"]
 
 
 def _is_busy(places: _Places) -> bool:

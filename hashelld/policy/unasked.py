@@ -2,6 +2,9 @@
 
 A resource that such a node runs is stuck: it stays, and so does what it needs, or what could only move with it.
 That ends when it has failed, or when a recovery waits for it (`gains`). Any other resource avoids the node.
+
+The node may no longer run it: a user may have moved it by hand. A copy that is *found* on another node is then held
+too, because a start elsewhere might be a second one. But it is monitored, and the hold ends when it fails or is lost.
 """
 
 from __future__ import annotations
@@ -10,8 +13,10 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_RUNNING_PROMOTED, ActionResult
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
+from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
@@ -27,11 +32,12 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
         _hold(situation.by_id[name], text)
     for item, node, mark in _marked(situation):
         text, is_active = mark_text(mark, node.id), node.index in item.active
+        _keep_count(item, text)
         if mark.operation == UNANSWERED and item.is_managed and (is_active or node.index in _to_stop(item)):
             failure = item.failures.get(node.index)
             if node.view is not None and node.view.keeps_holds:
                 _hold(item, text)
-            elif _is_superseded(item, mark):
+            elif _is_superseded(item, mark) or _must_give_way(situation, item, mark):
                 item.released_on += (node.index,)
                 item.is_failed = item.is_recovering = True
                 ban(item, node.index, text)
@@ -41,11 +47,25 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
                     item.is_failed = item.is_recovering = True
             else:
                 item.awaits_answer_on += (node.index,)
-                _hold(item, text)
+                _hold_with_found(situation, item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
             ban(item, node.index, text)
             if item.is_managed and not item.active and is_too_sick_to_probe(situation, node, item):
                 _doubt(item, node, is_released=(item.history_id, node.id) in released)
+
+
+def found_copies(situation: Situation) -> tuple[tuple[ResourceId, int, NodeId], ...]:
+    """What the next plan has to know: once a found copy has ended, no history shows that it was the one that served."""
+    before, found = situation.view.unmanaged, set[tuple[ResourceId, int, NodeId]]()
+    for item, node, mark in _marked(situation):
+        name = mark.resource
+        if mark.operation != UNANSWERED or node.index not in (*item.awaits_answer_on, *item.released_on):
+            continue
+        found.update(one for one in before.found if one[:2] == (name, mark.started_ms))
+        for _, at in () if name in before.resources else _found(situation, item):
+            if situation.node_id(at) not in before.probes.get(name, ()):
+                found.add((name, mark.started_ms, situation.node_id(at)))
+    return tuple(sorted(found))
 
 
 def is_too_sick_to_probe(situation: Situation, node: Node, item: Item) -> bool:
@@ -62,9 +82,11 @@ def is_too_sick_to_probe(situation: Situation, node: Node, item: Item) -> bool:
 def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:
     """The healthy resources that were placed nowhere only because one on their node is held, each with the reason."""
     reasons = {
-        node.index: f"{node.id} cannot call the agent of {item.called}"
+        at: f"{node.id} cannot call the agent of {item.called}"
         for item, node, _ in _marked(situation)
-        if item.why_unasked and not (item.is_failed or node.is_leaving)
+        if item.why_unasked and not item.is_failed
+        for at in (node.index, *(at for _, at in _found(situation, item)))
+        if not situation.nodes[at].is_leaving
     }
     homeless = {
         item.id: reasons[item.active[0]]
@@ -106,6 +128,62 @@ def _hold(item: Item, text: str) -> None:
         block(item, text)  # Nothing may start after it.
 
 
+def _hold_with_found(situation: Situation, item: Item, text: str) -> None:
+    """Hold the found copies, too. What runs with the resource stays with those, and not with the doubtful one."""
+    found = _found(situation, item)
+    for one in dict.fromkeys((item, *(one for one, _ in found if one.is_managed))):
+        _hold(one, text)
+    if found:
+        item.held_on = [at for one, at in found if one is item]
+
+
+def _keep_count(item: Item, text: str) -> None:
+    """A surplus instance that may run counts for clone-max: no other one starts in its place."""
+    alike = _alike(item) if item.is_surplus and item.active else []
+    for one in alike if sum(bool(one.active) for one in alike) >= _most(item) else ():
+        if one.is_managed and not one.active:
+            _hold(one, text)
+
+
+def _found(situation: Situation, item: Item) -> list[tuple[Item, int]]:
+    """The healthy copies on nodes that answer, if there are too many together with the held ones."""
+    copies = [(one, at) for one in _alike(item) for at in one.active]
+    if len(copies) <= _most(item) or any(is_migrating_from([one], at) for one, at in copies):
+        return []
+    return [(one, at) for one, at in copies if _is_sound(situation, one, at) and not _is_marked(situation, one, at)]
+
+
+def _must_give_way(situation: Situation, item: Item, mark: ActionResult) -> bool:
+    """Has a found copy ended, or were too many found? The recovery then waits for the stop of the held one."""
+    alike = _alike(item)
+    for name, since_ms, node in situation.view.unmanaged.found:
+        at = situation.node_by_id.get(node)
+        if (name, since_ms) != (mark.resource, mark.started_ms) or at is None:
+            continue
+        is_unprobed = situation.nodes[at].is_online and not any(at in one.known for one in alike)
+        if not (is_unprobed or any(at in one.active and _is_sound(situation, one, at) for one in alike)):
+            return True
+    return len(_found(situation, item)) > _most(item)
+
+
+def _alike(item: Item) -> list[Item]:
+    return [one for one in item.top.primitives() if one.history_id == item.history_id]
+
+
+def _most(item: Item) -> int:
+    return item.clone.instance_max if item.clone is not None and item.is_anonymous else 1
+
+
+def _is_sound(situation: Situation, item: Item, at: int) -> bool:
+    failure = item.failures.get(at)
+    return not situation.nodes[at].is_unclean and (failure is None or failure.is_ignored)
+
+
+def _is_marked(situation: Situation, item: Item, at: int) -> bool:
+    _, mark = situation.nodes[at].unasked.get(item.history_id, (None, None))
+    return mark is not None and mark.operation == UNANSWERED
+
+
 def _is_superseded(item: Item, mark: ActionResult) -> bool:
     """Was it promoted when its agent last answered, and has another primary been found since? That one has to stay."""
     if item.clone is None or mark.rc != OCF_RUNNING_PROMOTED:
@@ -137,8 +215,9 @@ def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:
 def _is_serving(situation: Situation, item: Item) -> bool:
     """Does an instance run in its highest role, where the cluster manages it?"""
     stage = Stage.PROMOTED if item.is_promotable else Stage.STARTED
-    alike = (one for one in item.top.primitives() if one.history_id == item.history_id)
-    healthy = (one for one in alike if one.is_managed and one.stage is stage and not (one.is_failed or one.pending))
+    healthy = (
+        one for one in _alike(item) if one.is_managed and one.stage is stage and not (one.is_failed or one.pending)
+    )
     return any(situation.nodes[at].is_online and at in one.known for one in healthy for at in one.active)
 
 

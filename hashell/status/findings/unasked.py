@@ -11,6 +11,7 @@ from hashelld.cib.properties import properties
 from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
 from hashelld.model.ids import without_number
 from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, NO_SYSTEMD, UNANSWERED, UNPROBED, mark_text
+from hashelld.model.wording import listed
 
 
 _EFFECTS: Final = {
@@ -25,11 +26,16 @@ def unasked(facts: Facts) -> Iterator[Finding]:
     for view in facts.status.nodes:
         marks = {without_number(one.resource): one for one in view.status.operations if one.operation in MARKS}
         for name, mark in marks.items() if view.online else ():
-            text = f"{name} {_EFFECTS[mark.operation].format(node=view.node)}: {mark_text(mark, view.node)}"
+            effect, found = _EFFECTS[mark.operation].format(node=view.node), _found_on(facts, name, view.node)
+            if mark.operation == UNANSWERED and found:
+                effect = f"runs on {listed(found)}, and may also run on {view.node}"
+            text = f"{name} {effect}: {mark_text(mark, view.node)}"
             advice = f"correct that on {view.node}; the cluster then goes on by itself"
             if mark.operation == UNANSWERED and mark.reason.startswith("secret"):
                 text += f". If you have configured another secret instead: resource cleanup {name}"
-            if mark.operation == UNANSWERED:
+            if mark.operation == UNANSWERED and found:
+                advice += f". If you are sure that it is not running there: resource cleanup {name} {view.node} --force"
+            elif mark.operation == UNANSWERED:
                 advice += _ways_out(facts, name, view.node)
             elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
                 text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"
@@ -43,6 +49,12 @@ def unasked(facts: Facts) -> Iterator[Finding]:
                 advice=advice,
                 fault=_fault(facts, view.node, mark),
             )
+
+
+def _found_on(facts: Facts, name: str, node: str) -> tuple[str, ...]:
+    """Where a resource is known to run, beside the copy that it may have on this node."""
+    doubted = (one for one in facts.instances if one.resource == name and node in one.may_run_on)
+    return next((one.nodes for one in doubted if not one.is_promotable), ())
 
 
 def _fault(facts: Facts, node: str, mark: ActionResult) -> str:

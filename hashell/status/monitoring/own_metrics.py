@@ -42,6 +42,12 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
         "Is the resource running somewhere? Resources that are stopped on purpose are left out",
         tuple(({"resource": name}, runs[name]) for name in dict.fromkeys(one.resource for one in wanted)),
     )
+    if doubts := [(one.resource, node) for one in report.instances for node in one.may_run_on]:
+        yield Metric(
+            "hashell_resource_may_run",
+            "The resource may be running on the node, but that is not known",
+            tuple(({"resource": name, "node": node}, True) for name, node in doubts),
+        )
     yield Metric(
         "hashell_node_silence_seconds",
         "How long this node has not heard another one",

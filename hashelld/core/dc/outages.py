@@ -7,6 +7,7 @@
 - A DC whose daemon ends records such stops at once, because there may be no other DC to take over its memory.
 - A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
   on two nodes is recorded afterwards.
+- A service whose agent does not answer on a node counts as working there only until it is found on another one.
 - Times are by the DC's clock. `told_ms` only makes the id of an outage: for a result, it is by the clock of the node
   that reported it, so that every DC makes the same id.
 """
@@ -26,12 +27,16 @@ from hashelld.model.ids import NodeId
 from hashelld.model.incident import ASSUMED_OFF, DOUBLE, LOST, MOVED, OUTAGE, RECOVERED, RESTARTED, STOPPED, Incident
 
 
+_About = Callable[[NodeId, str], bool]
+"""A question about a service on a node."""
+
+
 class Outages:
     """All services of the cluster, as far as the DC knows."""
 
-    def __init__(self, incident_log: IncidentLog, may_have_ended: Callable[[NodeId, str], bool]) -> None:
+    def __init__(self, incident_log: IncidentLog, may_have_ended: _About, is_unanswered: _About) -> None:
         self._incident_log = incident_log
-        self._may_have_ended = may_have_ended
+        self._may_have_ended, self._is_unanswered = may_have_ended, is_unanswered
         self.services = Services()
         self._suspects: set[str] = set()
         """Services that may work on two nodes at once."""
@@ -67,6 +72,8 @@ class Outages:
             service.found.add(node)
         else:
             service.found.discard(node)
+        if is_found and not nature.is_single:
+            self._drop_unanswered(name)
         if nature.is_single and not nature.is_device and len(service.up) > 1:
             self._suspects.add(name)
 
@@ -134,6 +141,7 @@ class Outages:
         """
         suspects, self._suspects = self._suspects, set()
         for name in suspects:
+            self._drop_unanswered(name)
             up = self.services[name].up
             if len(up) > 1 and any(self._may_have_ended(node, name) for node in up):
                 self._suspects.add(name)
@@ -187,6 +195,12 @@ class Outages:
 
     def _lasting(self, kind: str, name: str) -> tuple[Incident, ...]:
         return self._incident_log.lasting(kind, name)
+
+    def _drop_unanswered(self, name: str) -> None:
+        service = self.services[name]
+        if known := {node: since_ms for node, since_ms in service.up.items() if not self._is_unanswered(node, name)}:
+            service.up = known
+            self._end_double(name, service, max(known.values()))
 
     def _begin(self, name: str, gap: Gap) -> None:
         if not self._lasting(OUTAGE, name):

@@ -53,6 +53,7 @@ from hashelld.model.incident import (
     WRONG_KEY,
     Incident,
 )
+from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.ticket_needs import needs_of
 from hashelld.wire.log import Commit, Confirmation, Departure, Entry, Ticket, TicketChange
@@ -84,7 +85,7 @@ class Recorder:
         self._orders = orders
         self._dc_fencing = dc_fencing
         self.incident_log = IncidentLog(state)
-        self._outages = Outages(self.incident_log, self._may_have_ended)
+        self._outages = Outages(self.incident_log, self._may_have_ended, self._is_unanswered)
         self._results = Results(state)
         self._ignoring = Ignoring()
         self._causes = Causes()
@@ -361,6 +362,10 @@ class Recorder:
         results = table.of(ResourceId(name)) if table is not None else ()
         moves = [one for one in results if one.operation in _MOVES or (one.operation == "stop" and is_result(one))]
         return bool(moves) and moves[-1].operation == "migrate_to" and not moves[-1].is_failed
+
+    def _is_unanswered(self, node: NodeId, name: str) -> bool:
+        table = self._results.statuses.get(node)
+        return table is not None and any(one.operation == UNANSWERED for one in table.of(ResourceId(name)))
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
         """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""

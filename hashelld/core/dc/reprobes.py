@@ -48,4 +48,8 @@ class Reprobes:
 
 
 def _joined(one: Unmanaged, other: Unmanaged) -> Unmanaged:
-    return Unmanaged(tuple(sorted({*one.resources, *other.resources})), tuple(sorted({*one.nodes, *other.nodes})))
+    return Unmanaged(
+        resources=tuple(sorted({*one.resources, *other.resources})),
+        nodes=tuple(sorted({*one.nodes, *other.nodes})),
+        found=tuple(sorted({*one.found, *other.found})),
+    )

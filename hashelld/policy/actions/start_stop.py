@@ -19,6 +19,7 @@ from hashelld.policy.actions.monitors import Recurring
 from hashelld.policy.actions.probes import Prober
 from hashelld.policy.actions.restart_reload import NOT_CHANGED, Changes
 from hashelld.policy.actions.unfencing import Unfencing
+from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.suspects import is_stop_due
 from hashelld.policy.ordering.make_steps import Maker
 from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
@@ -325,7 +326,8 @@ def _many(tally: Tally) -> str:
 
 
 def _is_unanswered(item: Item) -> bool:
-    """Is it held because of its own agent? One that only waits for another can be monitored."""
-    return bool(item.why_unasked) and any(
-        one.operation == UNANSWERED for found in item.results.values() for one in found
+    """Is it held because of its own agent, with no copy that can be monitored? A migration's source has none."""
+    marked = [at for at, found in item.results.items() if any(one.operation == UNANSWERED for one in found)]
+    return bool(item.why_unasked and marked) and (
+        item.home is None or item.home in marked or is_migrating_from([item], item.home)
     )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
+from hashelld.model.history import ACTIVITIES, OCF_NOT_RUNNING, ActionResult, OpStatus
 from hashelld.model.ids import NodeId
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.state.items import Item
@@ -167,3 +167,9 @@ def _is_newer(result: ActionResult, moment: ActionResult, *, is_same_node: bool)
     elif is_same_node:
         return result.status is OpStatus.PENDING
     return bool(moment.ended_ms) and result.ended_ms > moment.ended_ms
+
+
+def is_migrating_from(items: list[Item], at: int) -> bool:
+    """Has one of these instances been sent away from the node, and not been stopped there yet?"""
+    done = [one.operation for item in items for one in item.results.get(at, ()) if one.operation in ACTIVITIES]
+    return done[-1:] == ["migrate_to"]

@@ -17,7 +17,7 @@ class Observation:
     """The data of one observation. Histories are found by node index, then by the resource's name in the history."""
 
     __slots__ = ("_builder", "_replaced", "condemned_containers", "counts", "histories", "is_read", "left_out",
-                 "located", "nodes", "past_failures", "pending", "situation", "suspected")  # fmt: skip
+                 "located", "nodes", "past_failures", "pending", "situation", "suspected", "unanswered")  # fmt: skip
 
     def __init__(self, situation: Situation) -> None:
         self.situation = situation
@@ -44,6 +44,8 @@ class Observation:
         """The node on which an item has a pending operation, including recurring monitors; by item index."""
         self.condemned_containers: list[Item] = []
         """Bundle containers that have to stop because the resource inside failed."""
+        self.unanswered: list[tuple[str, Node]] = []
+        """The histories of held copies. They are read late, so that they take no known copy's instance or place."""
         self.suspected: list[tuple[Item, Node, list[ActionResult]]] = []
         """The histories that are read last (`suspects`)."""
         self._builder: Builder | None = None

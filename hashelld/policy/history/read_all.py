@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
 from hashelld.model.ids import without_number
+from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.history.blocked import forgotten, is_void
 from hashelld.policy.history.consequences import conclude, note_known, stay_stopped
 from hashelld.policy.history.fail_counts import PAST_MS, add_fillers, count_failures
@@ -34,6 +35,8 @@ def observe(situation: Situation) -> None:
         for node in notes.nodes:
             if not notes.is_read[node.index]:
                 _read_node(notes, node)
+    for name, node in notes.unanswered:
+        _read_history(notes, name, node)
     for item, node, results in notes.suspected:
         _read_suspected(notes, item, node, results)
     _conclude_remote(notes)
@@ -68,27 +71,36 @@ def _read_node(notes: Observation, node: Node) -> None:
     if node.is_remote:
         judge(node, notes.situation.nodes)
         heed_state(notes.situation, node)
-    outdated = () if node.view is None else node.view.outdated
     histories = notes.histories[node.index]
     histories.update(forgotten(notes.situation, node, histories))
-    is_cut = node.view is not None and bool(node.view.cut)
     deleted = deleted_on(notes, node)
-    for name, results in histories.items():
-        is_idle = len(results) == 1 and _is_plain_probe(results[0])
-        item = item_of(notes, name, node, is_idle=is_idle)
-        if item is not None and item.obstacle and is_void(item, node, results):
-            item.void_on += (node.index,)
-        elif item is not None and not is_cut and is_suspected(notes.situation, item, node, results):
-            notes.suspected.append((item, node, results))
-        elif item is not None and not (is_cut and _is_harmless(node, item)):
-            _read_item(notes, item, node, results, is_idle=is_idle)
-            is_outdated = name in outdated and node.index not in item.active
-            if is_outdated or (not is_idle and _has_only_monitors(notes, results)):
-                item.known.discard(node.index)
+    results = () if node.view is None else node.view.status.operations
+    unanswered = {one.resource for one in results if one.operation == UNANSWERED}
+    for name in histories:
+        if name in unanswered and all(item.history_id != name for item in deleted):
+            notes.unanswered.append((name, node))
+        else:
+            _read_history(notes, name, node)
     for item in deleted:
         presume_active(notes, item, node)
     _read_locks(notes, node)
     _adopt_fillers(notes, node)
+
+
+def _read_history(notes: Observation, name: str, node: Node) -> None:
+    results = notes.histories[node.index][name]
+    is_cut = node.view is not None and bool(node.view.cut)
+    is_idle = len(results) == 1 and _is_plain_probe(results[0])
+    item = item_of(notes, name, node, is_idle=is_idle)
+    if item is not None and item.obstacle and is_void(item, node, results):
+        item.void_on += (node.index,)
+    elif item is not None and not is_cut and is_suspected(notes.situation, item, node, results):
+        notes.suspected.append((item, node, results))
+    elif item is not None and not (is_cut and _is_harmless(node, item)):
+        _read_item(notes, item, node, results, is_idle=is_idle)
+        is_outdated = node.view is not None and name in node.view.outdated and node.index not in item.active
+        if is_outdated or (not is_idle and _has_only_monitors(notes, results)):
+            item.known.discard(node.index)
 
 
 def _read_locks(notes: Observation, node: Node) -> None:
