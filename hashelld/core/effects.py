@@ -164,7 +164,9 @@ class Proof(msgspec.Struct, frozen=True, kw_only=True):
     server: SeenProcess | None = None
     """This process. It gets no signal."""
     counts_marked: bool = False
-    """All processes with the resource's mark. They get TERM if the agent has succeeded, but never KILL."""
+    """All processes with the resource's mark. They get TERM if the agent has succeeded."""
+    kills_marked: bool = False
+    """KILL follows that."""
     may_signal: bool = False
     """Otherwise, nothing gets a signal."""
     is_patient: bool = False

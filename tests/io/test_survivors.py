@@ -121,9 +121,10 @@ def test_the_server_of_a_deleted_pid_file_counts_and_gets_no_signal_and_nothing_
 
 
 @pytest.mark.gate
-def test_marked_processes_are_asked_to_end_after_a_success_but_not_killed(node: Node):
+def test_marked_processes_are_asked_to_end_after_a_success_and_killed_only_if_the_proof_says_so(node: Node):
     side, pid = node.start(0), node.start(0, f"setsid sh -c '{DEAF}'")
     proof = Proof(counts_marked=True, may_signal=True, is_patient=True)
     assert set(node.run("stop", "exit 1", proof=proof).survivors) == {side, pid}
     ended = node.run("stop", proof=proof, timeout_ms=3_000)
     assert (ended.survivors, ended.duration_ms > 2_900) == ((pid,), True)
+    assert node.run("stop", proof=Proof(counts_marked=True, kills_marked=True, may_signal=True)).survivors == ()

@@ -112,7 +112,7 @@ class Lrm(Schedule):
         self.disks = DeadDisks(next_run, *parts, self.unit_stops, is_unmanaged, self._exists)
         self._judge = Judge(*parts, self.disks, self._exists)
         self._stops = StopRepeats(self._history)
-        self._proofs = Proofs(self._history, self.watches, self._exists)
+        self._proofs = Proofs(self._history, self.watches, self._stops, self._exists)
         self._loops = CrashLoops(self._history, self._is_in_doubt)
         self._late = LateMonitors(self._history)
         self._reported_serial = 0

@@ -18,6 +18,7 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Run, resource_of
 from hashelld.core.lrm.results import result_of_agent
+from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
@@ -28,7 +29,8 @@ from hashelld.wire.started import SeenProcess
 class Proofs:
     """Tells the world which processes to look for, and judges what it finds."""
 
-    def __init__(self, history: OperationHistory, watches: Watches, exists: Exists) -> None:
+    def __init__(self, history: OperationHistory, watches: Watches, stops: StopRepeats, exists: Exists) -> None:
+        self._stops = stops
         self._history, self._started, self._watches, self._exists = history, history.started, watches, exists
 
     def added_to(self, now: Millis, effect: RunAgent, run: Run, *, is_managed: bool) -> RunAgent:
@@ -48,6 +50,8 @@ class Proofs:
             server=server,
             counts_marked=record.has_failed_stop and server is None and marked is not None,
         )
+        if proof.counts_marked and run.job.is_own_stop and self._stops.is_out_of_patience(now, resource):
+            proof = replace(proof, kills_marked=True)
         if proof != Proof():
             is_ordered = is_stop and not run.job.is_own_stop  # A repeat must not keep orders waiting.
             effect = replace(effect, proof=replace(proof, may_signal=is_stop and is_managed, is_patient=is_ordered))

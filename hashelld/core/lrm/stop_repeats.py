@@ -19,11 +19,14 @@ from hashelld.model.ids import Millis, ResourceId
 
 FIRST_PAUSE_MS: Final[Millis] = 5_000
 """Each further pause is twice as long, up to the usual limit. It only sets a pace."""
+PATIENCE_MS: Final[Millis] = 600_000
+"""So long after a failed stop, marked processes may outlive SIGTERM. It depends on servers, not on timers."""
 
 
 @dataclass(slots=True)
 class _Failed:
     stop: Action
+    since_ms: Millis
     due_ms: Millis
     repeats: int = 0
 
@@ -39,9 +42,13 @@ class StopRepeats:
         """An operation has ended. After a start, the old failure is not about the copy that runs."""
         is_absent = result.finds_stopped and not result.interval_ms
         if action.operation == "stop" and result.is_failed and "on_fail" not in action.meta:
-            self._failed[result.resource] = _Failed(action, now + FIRST_PAUSE_MS)
+            self._failed[result.resource] = _Failed(action, now, now + FIRST_PAUSE_MS)
         elif is_absent or action.operation in ("stop", "start", "migrate_from"):
             self._failed.pop(result.resource, None)
+
+    def is_out_of_patience(self, now: Millis, resource: ResourceId) -> bool:
+        """Has its stop been repeated for so long that a server would have finished its work?"""
+        return resource in self._failed and now >= self._failed[resource].since_ms + PATIENCE_MS
 
     def hurry(self, now: Millis, resource: ResourceId) -> None:
         """A process of the resource has ended, so the stop may count now."""

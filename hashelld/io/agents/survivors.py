@@ -101,9 +101,7 @@ class _Search:
             if not found and was_empty:  # One look misses a process that forks and exits, or is in an `exec`.
                 return ()
             if self._proof.may_signal:
-                self._ask_to_end([*left, *(marked if self._is_done else ())])
-                for one in left if spent_ms >= min(KILL_AFTER_MS, wait_ms // 2) else ():
-                    _signal(one, signal.SIGKILL)
+                self._end(left, marked if self._is_done else [], is_late=spent_ms >= min(KILL_AFTER_MS, wait_ms // 2))
             was_empty = not found
             select.poll().poll(pause_ms if found else _PAUSE_MS)
             pause_ms = min(pause_ms * 2, _LONGEST_PAUSE_MS)
@@ -130,11 +128,15 @@ class _Search:
         self._of_start = set(map(_key, left))
         return left
 
-    def _ask_to_end(self, found: list[ProcessStat]) -> None:
-        for one in found:
+    def _end(self, left: list[ProcessStat], marked: list[ProcessStat], *, is_late: bool) -> None:
+        """Send SIGTERM to each process once, and SIGKILL when its time is over."""
+        for one in (*left, *marked):
             if _key(one) not in self._asked:
                 self._asked.add(_key(one))
                 _signal(one, signal.SIGTERM)
+        if is_late:
+            for one in (*left, *marked) if self._proof.kills_marked else left:
+                _signal(one, signal.SIGKILL)
 
 
 def _key(process: ProcessStat) -> tuple[int, int]:

@@ -62,6 +62,12 @@ def test_a_repeated_stop_counts_only_when_the_process_has_ended():
     assert (node.lrm.active(), node.records[VIP]) == (set(), None)
 
 
+@pytest.mark.parametrize("server", [None, SERVER])
+def test_only_processes_that_may_be_side_processes_are_killed_and_only_after_ten_minutes(server):
+    node = after_failed_stop(server=server)
+    assert [node.repeat(survivors=(77,)).proof.kills_marked for _ in range(20)] == [False] * 19 + [server is None]
+
+
 def test_the_end_of_the_process_brings_the_repeat_forward():
     node = after_failed_stop()
     node.repeat(survivors=(77,))

@@ -22,7 +22,9 @@ AGENT = """\
 #!/bin/sh
 cd "$OCF_RESKEY_folder"
 case $1:$OCF_RESKEY_how in
-start:late) setsid env -i sh -c 'echo $$ >server; exec sleep 1000' >/dev/null 2>&1 & exec sleep 1000 ;;
+start:late)
+    [ ! -e server ] || exit 1
+    setsid env -i sh -c 'echo $$ >server; exec sleep 1000' >/dev/null 2>&1 & exec sleep 1000 ;;
 start:*)
     setsid sleep 1000 >/dev/null 2>&1 & echo $! >side
     setsid sh -c 'trap "" TERM; exec sleep 1000' >/dev/null 2>&1 & echo $! | tee server >pid ;;
@@ -73,14 +75,12 @@ def await_log(daemon: Daemon, event: str) -> None:
 @pytest.mark.parametrize("is_restarted", [False, True])
 def test_the_stop_ends_a_server_that_outlives_its_start(daemon: Daemon, is_restarted: bool):
     configure(daemon, f"how=late op start timeout={60 if is_restarted else 2}s")
-    pid = wait_until(lambda: living(daemon, "server"), LIMIT_S, "the server runs")
+    wait_until(lambda: living(daemon, "server"), LIMIT_S, "the server runs")
     if is_restarted:
         daemon.end(signal.SIGKILL)
         daemon.start()
     await_log(daemon, "agent.done action=app_stop_0")
-    assert living(daemon, "server") != pid
-    assert (found := read_stat(pid)) is None or not found.is_alive
-    daemon.end(signal.SIGKILL)
+    assert not living(daemon, "server")
 
 
 @pytest.mark.parametrize("is_named", [False, pytest.param(True, marks=pytest.mark.release)])
