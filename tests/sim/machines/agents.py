@@ -7,9 +7,11 @@ from enum import Enum
 from pathlib import PurePath
 from typing import Final, Protocol
 
-from hashelld.core.effects import RunAgent
+from msgspec.structs import replace
+
+from hashelld.config.limits import KILL_AFTER_MS
+from hashelld.core.effects import Proof, RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.core.lrm import dead_disks
 from hashelld.model.history import (
     OCF_ERR_GENERIC,
     OCF_ERR_INSTALLED,
@@ -49,6 +51,8 @@ _AFTER: Final = {
     "migrate_to": Running.NO,
     "migrate_from": Running.YES,
 }
+_PID: Final = 4711
+_PROOF_PAUSE_MS: Final[Millis] = 320
 _ROLE_TASKS: Final = ("demote", "promote")
 _HARMLESS: Final = frozenset({"meta-data", "validate-all", "notify", "reload", "reload-agent"})
 
@@ -183,18 +187,18 @@ class Agents:
 
     def let_die(self, instance: str) -> None:
         """An instance ends by itself."""
+        self.died.add(instance)
+        self.has_failure = True
+        self._end_server(instance)
+
+    def _end_server(self, instance: str) -> None:
         if self.running.pop(instance, None) is Running.PROMOTED:
             self.crashed.add(instance)
         self.servers.end(instance)
-        self.died.add(instance)
-        self.has_failure = True
         self.signs.on_ended(instance)
 
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
         """Start a process."""
-        if effect.label.endswith(dead_disks.LABEL):
-            self._timeline.after(1, lambda: report(AgentEnded(run=effect.run, rc=0)))  # No data disk has errors.
-            return
         process = Process(effect, self._timeline.now, report)
         if not process.is_fence and (refusal := self.equipment.refusal(effect)) is not None:
             for listener in self.on_uncalled:
@@ -202,13 +206,15 @@ class Agents:
             self.has_missed_stop |= process.operation == "stop"
             self._timeline.after(1, lambda: report(refusal))
             return
-        if self.systemd.takes(effect, report):
+        if self.servers.takes(effect, report) or self.systemd.takes(effect, report):
             return
         self.processes.append(process)
         if process.is_fence:
             self._run_fence(process)
             return
         self._surroundings.runs(self._machine, process)
+        if effect.start_ms is not None and not self.is_running(process.instance):
+            self.servers.start_marks[process.instance] = effect.start_ms
         if process.operation == "notify":
             self.notified.append(effect.environment)
         if process.operation in ("start", "promote", "migrate_from"):
@@ -401,9 +407,37 @@ class Agents:
         if process.report is not None:
             stdout = _metadata(process) if process.operation == "metadata" and rc == OCF_OK else ""
             stderr = self.words.get((process.instance, process.operation), "bad settings" if process.is_refused else "")
-            process.report(
-                AgentEnded(run=process.effect.run, rc=rc, duration_ms=duration, stdout=stdout, stderr=stderr)
-            )
+            ended = AgentEnded(run=process.effect.run, rc=rc, duration_ms=duration, stdout=stdout, stderr=stderr)
+            self._prove(process, ended, process.report)
+
+    def _prove(self, process: Process, ended: AgentEnded, report: Callable[[AgentEnded], None]) -> None:
+        """Look for survivors, as `hashelld.io.agents.survivors` does. A forgotten server ignores SIGTERM."""
+        name, proof = process.instance, process.effect.proof
+        if proof is None or ended.rc is None or not self._is_sought(name, proof):
+            report(ended)
+            return
+        wait_ms = 0
+        if proof.may_signal and self._is_left_by_start(name, proof):
+            self._end_server(name)
+        elif process.operation == "stop" and ended.rc == OCF_OK:
+            wait_ms = max(process.effect.timeout_ms - ended.duration_ms if proof.is_patient else 0, KILL_AFTER_MS)
+        begun_ms = self._timeline.now
+
+        def look() -> None:
+            spent_ms, survivors = self._timeline.now - begun_ms, (_PID,) if self._is_sought(name, proof) else ()
+            if survivors and spent_ms < wait_ms:
+                self._timeline.after(_PROOF_PAUSE_MS, look)
+            else:
+                report(replace(ended, survivors=survivors, duration_ms=ended.duration_ms + spent_ms))
+
+        look()
+
+    def _is_sought(self, instance: str, proof: Proof) -> bool:
+        has_process = instance in self.signs.servers and self.is_running(instance)
+        return has_process and (proof.counts_marked or self._is_left_by_start(instance, proof))
+
+    def _is_left_by_start(self, instance: str, proof: Proof) -> bool:
+        return proof.start_ms is not None and proof.start_ms == self.servers.start_marks.get(instance)
 
     def _is_broken(self, instance: str, operation: str) -> bool:
         return (instance, operation) in self.broken or ("*", operation) in self.broken

@@ -3,9 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Final
 
+from hashelld.core.effects import RunAgent
+from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.dead_disks import LABEL as DISK_LOOK
 from hashelld.model.ids import Millis
 from tests.sim.machines.timeline import Timeline
+
+
+_LOOK_MS: Final[Millis] = 20
 
 
 class Servers:
@@ -23,6 +30,10 @@ class Servers:
         """When the servers come up that a failed start has left behind. Until then, their agents do not see them."""
         self.hung: set[str] = set()
         """Servers that answer neither clients nor agents. A stop ends them."""
+        self.start_marks: dict[str, Millis | None] = {}
+        """The mark of the start that each server has come from."""
+        self.dead_paths: set[str] = set()
+        """The directories whose disks return errors."""
 
     def has_stray(self, instance: str) -> bool:
         """Does a process of this instance live that its agent does not see?"""
@@ -39,14 +50,24 @@ class Servers:
 
         self._timeline.after(self.late_ms[instance], come_up)
 
+    def takes(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> bool:
+        """Run the program, if it is the one that looks for dead disks."""
+        if not effect.label.endswith(DISK_LOOK):
+            return False
+        error = next((f"{path}: Input/output error" for path in effect.argv if path in self.dead_paths), "")
+        self._timeline.after(_LOOK_MS, lambda: report(AgentEnded(run=effect.run, rc=0, stdout=error)))
+        return True
+
     def end(self, instance: str) -> None:
         """All processes of an instance have ended."""
         self.forgotten.discard(instance)
         self.rising.pop(instance, None)
         self.hung.discard(instance)
+        self.start_marks.pop(instance, None)
 
     def power_off(self) -> None:
         """Nothing runs any more."""
         self.forgotten.clear()
         self.rising.clear()
         self.hung.clear()
+        self.start_marks.clear()
