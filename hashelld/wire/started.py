@@ -39,5 +39,7 @@ class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """When its start began, until that start or a monitor has succeeded."""
     has_failed_stop: bool = False
     """This outlasts a cleanup. It ends with the record, or when a recurring monitor succeeds after the cleanup."""
+    is_stopping: bool = False
+    """A stop is under way. For the next daemon it has failed, because nobody has seen its end."""
     server: SeenProcess | None = None
     """The process that a stop was to end, if systemd, the agent or a pid file has named it."""

@@ -44,6 +44,10 @@ class Proofs:
         record, is_stop = self._started.record_of(resource), action.operation == "stop"
         if record is None or not (is_stop or action.operation == "monitor"):
             return effect
+        if is_stop:
+            self._started.amend(
+                resource, is_stopping=True, server=record.server or self._watches.named_process(resource)
+            )
         server = record.server if record.has_failed_stop else None
         proof = Proof(
             start_ms=record.unproven_start_ms,
@@ -65,7 +69,7 @@ class Proofs:
             return
         named = process_sign(event.stdout, STOPPING_PREFIX) if is_unit(action, self._exists) else None
         server = event.server if named is None else SeenProcess(named.pid, now)
-        self._started.amend(resource, server=server or record.server or self._watches.named_process(resource))
+        self._started.amend(resource, server=server or record.server)
 
     def objection(self, run: Run, event: AgentEnded) -> str:
         """Why an agent's "stopped" does not count; empty if it counts, or if the agent says something else."""
@@ -82,4 +86,4 @@ class Proofs:
         if record is None or not (record.has_failed_stop or record.server) or action.expected_rc == OCF_NOT_RUNNING:
             return
         if not self._history.has_failed_stop(record.resource):
-            self._started.amend(record.resource, has_failed_stop=False, server=None)
+            self._started.amend(record.resource, has_failed_stop=False, is_stopping=False, server=None)

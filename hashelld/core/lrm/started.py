@@ -50,7 +50,10 @@ class Started:
     def __init__(self, table: StatusTable, inherited: Iterable[StartRecord] = ()) -> None:
         self._table = table
         self._configured = ConfiguredTerms(Cib(), 0)
-        self._records = {record.resource: record for record in inherited}
+        self._records = {
+            one.resource: replace(one, has_failed_stop=one.has_failed_stop or one.is_stopping, is_stopping=False)
+            for one in inherited
+        }
         self.active: dict[ResourceId, Action] = {}
         """What this daemon knows to be running, or perhaps running, with the action that has shown it."""
         self._unprobed = set(self._records)
@@ -228,6 +231,7 @@ class Started:
         """The agent was not run after all."""
         if resource in self._replaced:
             self._set(resource, self._replaced.pop(resource))
+        self.amend(resource, is_stopping=False)
 
     def on_result(self, action: Action, result: ActionResult) -> None:
         """An operation has ended. After a failed start or an unclear probe, the instance may be active."""
@@ -265,7 +269,7 @@ class Started:
         elif action.operation == "stop" or (action.interval_ms and not result.is_failed):
             self._set(record.resource, replace(record, is_doubtful=result.is_failed))
         if action.operation == "stop":
-            self.amend(record.resource, has_failed_stop=True)
+            self.amend(record.resource, has_failed_stop=True, is_stopping=False)
         elif action.operation == "monitor" and not result.is_failed:
             self.amend(record.resource, has_worked=True, unproven_start_ms=None)
         if action.operation == "monitor":

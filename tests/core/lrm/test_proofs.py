@@ -86,6 +86,26 @@ def test_neither_a_cleanup_nor_a_new_daemon_makes_the_agent_credible(action, rc,
     assert (node.answer.rc, node.answer.reason, node.lrm.active()) == (1, WHY, {VIP})
 
 
+@pytest.mark.parametrize(
+    ("named", "proof"), [("", Proof(counts_marked=True)), ("hashell-watch-pid:77\n", Proof(server=SERVER))]
+)
+def test_the_next_daemon_does_not_believe_a_probe_after_a_stop_that_has_lost_its_daemon(named, proof):
+    node = Node()
+    node.do(act())
+    node.do(watch(), stdout=named)
+    node.order(act("stop"))
+    node = node.next_daemon()
+    assert node.do(probe(), 7, survivors=(77,)).proof == proof
+    assert (node.answer.is_failed, node.lrm.active()) == (True, {VIP})
+
+
+def test_a_stop_whose_agent_could_not_be_called_leaves_the_next_daemon_nothing_to_prove():
+    node = Node()
+    node.do(act())
+    node.do(act("stop"), None, error="no such file")
+    assert node.next_daemon().do(probe()).proof is None
+
+
 def test_the_pid_files_are_read_before_a_stop_and_their_process_is_kept():
     node, parameters = Node(), {"pid": "/run/a.pid"}
     node.do(act(parameters=parameters))
