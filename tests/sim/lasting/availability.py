@@ -1,14 +1,16 @@
-"""At least one: with quorum and a node that can run it, a dead service runs again, although the fault stays.
+"""At least one: with quorum and a node that can run it, a client is served again, although the fault stays.
 
-The allowances are for what the cluster cannot know. Even then `status` must not say that a dead service runs.
+A process alone serves nobody: it may hang, have lost its disk, or lack a part that it needs on its node. Only the
+machines and the deeds of the administrators count. There are four allowances. Even then `status` must not say that a
+dead service runs.
 
-- An instance has died where its agent gives no answer, and nothing tells it from one that lives: it has no process,
-  or no daemon ran, or it was dead in a maintenance, when people may restart it as a process that nobody watches.
+- An instance has failed where its agent gives no answer, and nothing tells it from one that works: it hangs, or it has
+  no process, or no daemon ran, or it was dead in a maintenance, when people may restart it as a process that nobody
+  watches. That ends when an agent has seen the copy that they have started on another node.
 - Only nodes that had the fault too can run the service, because a reboot has cured them. Finding that out may cost
   another fencing, so the cluster may wait for ten minutes.
 - Probes and stops fail on so many nodes that the rest would have no quorum after fencing them.
-
-A node where a part is down below one that cannot stop could run it only after its own fencing, which is no gain.
+- A part is down below one that cannot stop, and could run on that node only after the node's own fencing.
 """
 
 from __future__ import annotations
@@ -19,7 +21,7 @@ from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.shown import cib_on, instances_in, status_on
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, Cluster
-from tests.sim.lasting.services import INTERVAL_MS, TIMEOUT_MS, Service, colocated
+from tests.sim.lasting.services import INTERVAL_MS, TIMEOUT_MS, Service, colocated, needed_by
 
 
 RECOVERED_MS: Final[Millis] = 75_000
@@ -34,7 +36,7 @@ class Availability:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self.down_ms: dict[str, Millis] = {}
-        """Since when each part has been down that could run."""
+        """Since when each part has served nobody that could run."""
         self._doubted: set[str] = set()
         """The parts that only cured nodes could run, while others were still sick."""
         self._ran_ms: dict[tuple[NodeId, str], Millis] = {}
@@ -49,13 +51,13 @@ class Availability:
         down = [
             part.name
             for service in cluster.services
-            for at, part in enumerate(service)
-            if not cluster.serving(part) and self._could_run(service[: at + 1])
+            for part in service
+            if not cluster.serving(part) and self._could_run(needed_by(service, part))
         ]
         self.down_ms = {name: self.down_ms.get(name, now) for name in down}
         for name, since_ms in self.down_ms.items():
             if now - max(since_ms, cluster.disturbed_ms) > self._limit_ms(name):
-                raise Violation("at-least-one", f"{name} could run, and has been down since {since_ms} ms")
+                raise Violation("at-least-one", f"{name} could run, and has served nobody since {since_ms} ms")
 
     def _limit_ms(self, resource: str) -> Millis:
         cluster = self._cluster
@@ -75,7 +77,7 @@ class Availability:
 
     def _is_stuck(self, node: NodeId, parts: Service) -> bool:
         fault, agents = self._cluster.faults.get(node), self._cluster.world.hosts[node].agents
-        if fault is None or not (fault.gives_no_answer or "stop" in fault.operations):
+        if fault is None or not fault.prevents_stop:
             return False
         service = self._cluster.service_of(parts[0].name)
         is_above = any(one.name == fault.resource for one in service[service.index(parts[-1]) + 1 :])
@@ -88,7 +90,7 @@ class Availability:
         for node, host in cluster.world.hosts.items():
             fault = cluster.fault_of(node, resource)
             is_unseen = (node, resource) in cluster.unwitnessed and resource in host.agents.died
-            if is_unseen and fault is not None and fault.gives_no_answer:
+            if (is_unseen or resource in host.agents.servers.hung) and fault is not None and fault.gives_no_answer:
                 return True
         faults = [fault for fault in cluster.faults.values() if fault.affects(resource)]
         unknown = sum({"probe", "stop"}.issubset(fault.operations) for fault in faults)

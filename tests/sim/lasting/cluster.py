@@ -7,13 +7,24 @@ from typing import Final
 
 from hashelld.cib.edit import Edit, Put
 from hashelld.core.settings import Watchdog
+from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.wire.client import Cleanup, Committed
 from tests.build import configuration
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import device, with_attribute
 from tests.sim.lasting.faults import Fault, Symptom
-from tests.sim.lasting.services import BYSTANDERS, TIMEOUT_MS, Kind, Part, Service, text_of, top_of
+from tests.sim.lasting.services import (
+    BYSTANDERS,
+    TIMEOUT_MS,
+    Kind,
+    Part,
+    Service,
+    colocated,
+    needed_by,
+    text_of,
+    top_of,
+)
 from tests.sim.machines.agents import Process, Running
 from tests.sim.machines.host import Host
 from tests.sim.world import SimWorld
@@ -35,6 +46,7 @@ class Cluster:
         self.service = service
         self.services = (service, *BYSTANDERS)
         self.parts = {part.name: part for one in self.services for part in one}
+        self._beside = {part.name: _beside(one, part) for one in self.services for part in one}
         self.faults: dict[NodeId, Fault] = {}
         self.standby: set[NodeId] = set()
         self.banned: dict[str, set[NodeId]] = {name: set() for name in self.parts}
@@ -45,6 +57,8 @@ class Cluster:
         """When a part last died, or was told to leave its node."""
         self.unwitnessed: set[tuple[NodeId, str]] = set()
         """Instances whose death no watch could see, or that were dead in a maintenance."""
+        self._moved: dict[tuple[NodeId, str], NodeId] = {}
+        """Instances that were started by hand, and that no agent has seen yet, each with the node that it has left."""
         self.cured: set[NodeId] = set()
         """The machines whose fault has ended with a reboot."""
         self.crashing: NodeId | None = None
@@ -89,9 +103,27 @@ class Cluster:
         return self.world.hosts[node].is_running and not (node in self.faults and self.faults[node].is_of_store)
 
     def serving(self, part: Part) -> list[NodeId]:
-        """The nodes on which a part runs in its highest role."""
-        role = Running.PROMOTED if part.kind is Kind.PROMOTABLE else Running.YES
-        return [name for name, host in self.world.hosts.items() if host.agents.running.get(part.name) is role]
+        """The nodes on which a client of this part is served: it works there, with all that it needs on its node."""
+        return [node for node in self.world.names if all(self.works(node, one) for one in self._beside[part.name])]
+
+    def works(self, node: NodeId, part: Part) -> bool:
+        """Does a part run on this node in its highest role, and answer?"""
+        agents = self.world.hosts[node].agents
+        if part.kind is Kind.PROMOTABLE:
+            is_there = agents.running.get(part.name) is Running.PROMOTED
+        else:
+            is_there = agents.running.get(part.name) is Running.YES or part.name in agents.servers.forgotten
+        return is_there and not self.is_useless(node, part.name)
+
+    def is_useless(self, node: NodeId, resource: str) -> bool:
+        """Does an instance run, but serve nobody?"""
+        agents, fault = self.world.hosts[node].agents, self.fault_of(node, resource)
+        has_no_data = fault is not None and fault.symptom is Symptom.DATA_DISK
+        return resource in agents.servers.hung or (has_no_data and agents.is_running(resource))
+
+    def closed_to(self, resource: str) -> set[NodeId]:
+        """The nodes that the administrators have closed to a part."""
+        return self.standby | self.banned[resource]
 
     def fault_of(self, node: NodeId, resource: str) -> Fault | None:
         """The fault that a resource has on a node."""
@@ -126,6 +158,19 @@ class Cluster:
             if fault.is_of_store and host.daemon is not None:  # An idle one has ended at once.
                 host.daemon.disk_broke(has_system=fault.symptom is Symptom.ROOT_DISK)
 
+    def repair(self, node: NodeId) -> None:
+        """The fault of a node ends."""
+        if node in self.faults:
+            self._disturb(f"{node} is repaired")
+            self.faults.pop(node).end(self.world.hosts[node])
+
+    def hang(self, node: NodeId, resource: str) -> None:
+        """A server stops answering, if it runs. Its process lives on."""
+        agents = self.world.hosts[node].agents
+        if agents.is_running(resource):
+            self._touch(resource, f"{resource} hangs on {node}")
+            agents.servers.hung.add(resource)
+
     def kill(self, node: NodeId, resource: str) -> None:
         """An instance dies, if it runs."""
         host = self.world.hosts[node]
@@ -156,6 +201,21 @@ class Cluster:
         self.unwitnessed.update((node, name) for node, host in self.world.hosts.items() for name in host.agents.died)
         self.configure(self._properties())
         self._disturb(f"maintenance {'on' if is_on else 'off'}")
+
+    def move_by_hand(self, parts: Service, old: NodeId, new: NodeId) -> None:
+        """Stop these parts on one node and start them on another; a primary and its standby change roles."""
+        assert self.is_in_maintenance
+        left, reached = self.world.hosts[old].agents, self.world.hosts[new].agents
+        for part in parts:
+            if part.kind is Kind.SINGLE:
+                left.let_die(part.name)
+                reached.running[part.name] = Running.YES
+                reached.died.discard(part.name)
+                self.unwitnessed.add((old, part.name))
+                self._moved[new, part.name] = old
+            elif part.kind is Kind.PROMOTABLE:
+                left.running[part.name], reached.running[part.name] = Running.YES, Running.PROMOTED
+            self._touch(part.name, f"{part.name} is moved by hand from {old} to {new}")
 
     def clean_up(self, resource: str) -> None:
         """Forget the failures of a resource, and probe it again."""
@@ -218,6 +278,9 @@ class Cluster:
         self.tell(text)
 
     def _on_ended(self, node: NodeId, process: Process, rc: int | None) -> None:
+        is_seen = rc in (OCF_OK, OCF_RUNNING_PROMOTED) and not self.is_in_maintenance
+        if is_seen and (old := self._moved.pop((node, process.instance), None)) is not None:
+            self.unwitnessed.discard((old, process.instance))
         if process.instance in self.parts and process.operation not in ("monitor", "meta-data"):
             self.tell(f"    {node} {process.operation} {process.instance}: {'killed' if rc is None else rc}")
 
@@ -229,3 +292,8 @@ class Cluster:
             self.cured.add(host.name)
             fault = self.faults.pop(host.name)
             self.world.timeline.after(0, lambda: fault.end(host))
+
+
+def _beside(service: Service, part: Part) -> Service:
+    """The parts that a client of this one needs on the same node."""
+    return next(parts for parts in colocated(needed_by(service, part)) if part in parts)

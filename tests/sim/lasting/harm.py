@@ -1,9 +1,14 @@
-"""No useless harm: each fencing has a gain, and each stop of a running instance has a cause.
+"""No useless harm: each fencing, and each stop of a running instance, has a cause on the machines.
 
-A node may be fenced if its daemon or store is gone, or reset if it has no quorum. Otherwise the fencing has to be
-followed by a start or promotion, of a service that was stuck there, which succeeds or had a chance: its node has not
-failed too, or a reboot has cured it.
-The allowance: if something else is done to the cluster in between, that may have taken the gain away.
+A node may be fenced if its daemon or store is gone, or reset if it has no quorum. Otherwise a stop or demote must have
+failed there, and one of these must still be true when the power is cut:
+
+- The resource runs, or is promoted, twice.
+- The administrators allow another node to run a part of its service, and the resource has run on this node, or a part
+  of the service serves nobody or is on a node that they have closed.
+
+It does not matter whether the fencing then helps, because the cluster may be in doubt. But it must not repeat.
+The one allowance: a fencing that was under way when its cause ended cannot be called off.
 
 An instance may be stopped if it has to leave its node, or if it or a part that it depends on has failed or moved.
 An agent that gives no answer is no failure.
@@ -13,33 +18,26 @@ from __future__ import annotations
 
 from collections import Counter
 from functools import partial
-from typing import Final, NamedTuple
+from typing import Final
 
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, NEVER, Cluster
-from tests.sim.lasting.services import FAILING, colocated
+from tests.sim.lasting.services import FAILING, Kind, Part, colocated
 from tests.sim.machines.agents import Process
 from tests.sim.machines.host import Host
 
 
-GAIN_WITHIN_MS: Final[Millis] = 45_000
+DEVICE_MS: Final[Millis] = 2_000
+"""A device cuts the power at most so long after the cause has ended."""
 LOSS_MS: Final[Millis] = 15_000
-"""A watchdog may still reset a node so long after the quorum is back."""
+"""A watchdog may still reset a node so long after the cause has ended, or the quorum is back."""
 CAUSE_MS: Final[Millis] = 75_000
 """A failure explains stops for so long: as long as a recovery may take."""
 FENCINGS_MAX: Final = 2
 """Of one node, while nothing new happens."""
-
-
-class Fencing(NamedTuple):
-    """A node with a working daemon has lost its power."""
-
-    at_ms: Millis
-    node: NodeId
-    stuck: set[str]
-    """The parts that may gain from it."""
+_ENDING: Final = ("stop", "demote")
 
 
 class Harm:
@@ -48,12 +46,14 @@ class Harm:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._failed_ms: dict[str, Millis] = {}
-        self._unable_ms: dict[tuple[NodeId, str], Millis] = {}
-        """When a start, promotion or stop last failed."""
+        self._ran: set[tuple[NodeId, str]] = set()
+        """The instances that have run since their last stop that left no process."""
+        self._stuck: set[tuple[NodeId, str]] = set()
+        """The instances whose stop or demote has failed since then."""
+        self._fenceable_ms: dict[NodeId, Millis] = {}
+        """When there was last a cause to fence a node."""
         self._unquorate_ms = NEVER
         self._fencings: Counter[tuple[NodeId, Millis]] = Counter()
-        self.unproven: list[Fencing] = []
-        """The fencings that have had no gain yet."""
         cluster.world.on_begun.append(self._on_begun)
         cluster.world.on_ended.append(self._on_ended)
         cluster.world.on_power_cut.insert(0, self._on_power_cut)  # Before a reboot cures the fault.
@@ -62,65 +62,92 @@ class Harm:
         self._look()
 
     def _look(self) -> None:
-        cluster, now = self._cluster, self._cluster.now
+        cluster = self._cluster
         cluster.world.timeline.after(LOOK_EVERY_MS, self._look)
         if not cluster.has_quorum:
-            self._unquorate_ms = now
-        self.unproven = [one for one in self.unproven if cluster.disturbed_ms < one.at_ms]
-        for fenced_ms, node, _ in self.unproven:
-            if now - fenced_ms > GAIN_WITHIN_MS:
-                raise Violation("no-useless-harm", f"the fencing of {node} at {fenced_ms} ms has gained nothing")
+            self._unquorate_ms = cluster.now
+        self._ran.update((node, name) for node, host in cluster.world.hosts.items() for name in host.agents.active())
+        self._note_causes()
+
+    # -- fencings
 
     def _on_power_cut(self, host: Host) -> None:
-        cluster, node, now = self._cluster, host.name, self._cluster.now
-        if node == cluster.crashing:
-            return
+        cluster, node = self._cluster, host.name
+        if node != cluster.crashing:
+            self._judge_fencing(node)
+        self._ran = {one for one in self._ran if one[0] != node}
+        self._stuck = {one for one in self._stuck if one[0] != node}
+
+    def _judge_fencing(self, node: NodeId) -> None:
+        cluster, now = self._cluster, self._cluster.now
+        self._note_causes()
         self._fencings[node, cluster.disturbed_ms] += 1
         if self._fencings[node, cluster.disturbed_ms] > FENCINGS_MAX:
             raise Violation("no-useless-harm", f"{node} is fenced again and again")
         if not cluster.is_up(node) or now - self._unquorate_ms < LOSS_MS:
             return
-        stuck = [name for name in cluster.parts if cluster.fault_of(node, name) and self._has_cause(node, name)]
-        waiting = {part.name for name in stuck for part in cluster.service_of(name)}
-        if not cluster.world.active_on(FAILING.name) and cluster.fault_of(node, FAILING.name):
-            waiting.add(FAILING.name)
-        if not waiting:
-            raise Violation("no-useless-harm", f"{node} is fenced, although nothing has to stop there")
-        self.unproven.append(Fencing(now, node, waiting))
+        if now - self._fenceable_ms.get(node, NEVER) <= (DEVICE_MS if cluster.world.watchdog is None else LOSS_MS):
+            return
+        if stuck := sorted(name for at, name in self._stuck if at == node):
+            raise Violation("no-useless-harm", f"{node} is fenced, although nothing can come of ending {stuck} there")
+        raise Violation("no-useless-harm", f"{node} is fenced, although nothing has to stop there")
+
+    def _note_causes(self) -> None:
+        self._fenceable_ms.update(
+            {node: self._cluster.now for node, name in self._stuck if self._has_to_end(node, name)}
+        )
+
+    def _has_to_end(self, node: NodeId, resource: str) -> bool:
+        cluster = self._cluster
+        if resource == FAILING.name or self._is_doubled(cluster.parts[resource]):
+            return True
+        service, others = cluster.service_of(resource), set(cluster.world.names) - {node}
+        may_move = cluster.is_committing or any(others - cluster.closed_to(part.name) for part in service)
+        is_waiting = any(not cluster.serving(part) or self._is_misplaced(part.name) for part in service)
+        return may_move and ((node, resource) in self._ran or is_waiting)
+
+    def _is_doubled(self, part: Part) -> bool:
+        machines = [host.agents for host in self._cluster.world.hosts.values()]
+        if part.kind is Kind.SINGLE:
+            return sum(one.is_active(part.name) for one in machines) > 1
+        return sum(one.is_promoted(part.name) for one in machines) > 1
+
+    def _is_misplaced(self, resource: str) -> bool:
+        cluster = self._cluster
+        closed = cluster.closed_to(resource) | {node for node in cluster.world.names if not cluster.is_up(node)}
+        return any(cluster.world.hosts[node].agents.is_active(resource) for node in closed)
+
+    # -- agents
 
     def _on_begun(self, node: NodeId, process: Process) -> None:
         cluster, name = self._cluster, process.instance
-        if process.operation in ("start", "promote") and not self._is_in_vain(node, name):
-            self._on_gain(name)
         if name not in cluster.parts:
             return
-        is_ending = process.operation in ("stop", "demote") and cluster.world.hosts[node].agents.is_running(name)
+        is_ending = process.operation in _ENDING and cluster.world.hosts[node].agents.is_running(name)
         if is_ending and not cluster.is_up(node):
             self._failed_ms[name] = cluster.now  # It has lost its node.
         if is_ending and not self._has_cause(node, name):
             raise Violation("no-useless-harm", f"{node} {process.operation}s {name}, which runs well")
 
     def _on_uncalled(self, node: NodeId, process: Process) -> None:
-        """Only the attempt has shown that this node cannot call the agent either."""
-        if process.operation in ("start", "promote"):
-            if not self._is_in_vain(node, process.instance):
-                self._on_gain(process.instance)
-            self._unable_ms[node, process.instance] = self._cluster.now
-
-    def _on_gain(self, resource: str) -> None:
-        self.unproven = [one for one in self.unproven if resource not in one.stuck]
-
-    def _is_in_vain(self, node: NodeId, resource: str) -> bool:
-        has_failed = self._unable_ms.get((node, resource), NEVER) >= self._cluster.disturbed_ms
-        return has_failed and (resource == FAILING.name or self._cluster.fault_of(node, resource) is not None)
+        if process.operation in _ENDING and process.instance in (*self._cluster.parts, FAILING.name):
+            self._stuck.add((node, process.instance))
+            self._note_causes()
 
     def _on_ended(self, node: NodeId, process: Process, rc: int | None) -> None:
-        if process.operation in ("start", "promote") and rc == OCF_OK:
-            self._on_gain(process.instance)
-        if process.instance in (*self._cluster.parts, FAILING.name) and self._is_failure(process, rc):
-            self._failed_ms[process.instance] = self._cluster.now
-            if process.operation != "monitor":
-                self._unable_ms[node, process.instance] = self._cluster.now
+        cluster, name = self._cluster, process.instance
+        if name not in (*cluster.parts, FAILING.name):
+            return
+        if self._is_failure(process, rc):
+            self._failed_ms[name] = cluster.now
+        if process.operation in _ENDING and rc != OCF_OK:
+            self._stuck.add((node, name))
+            self._note_causes()
+        elif process.operation == "stop" and not cluster.world.hosts[node].agents.is_running(name):
+            self._stuck.discard((node, name))
+            self._ran.discard((node, name))
+
+    # -- stops
 
     def _is_failure(self, process: Process, rc: int | None) -> bool:
         if rc in (OCF_OK, OCF_RUNNING_PROMOTED):
@@ -145,6 +172,8 @@ class Harm:
         cluster, hosts = self._cluster, self._cluster.world.hosts
         if cluster.now - max(cluster.touched_ms[resource], self._failed_ms.get(resource, NEVER)) < CAUSE_MS:
             return True
-        closed = cluster.standby | cluster.banned[resource] | {node for node in hosts if not cluster.is_up(node)}
-        is_dead = any(resource in host.agents.died for host in hosts.values())
-        return is_dead or any(hosts[node].agents.is_active(resource) for node in closed)
+        is_dead = any(
+            resource in host.agents.died or cluster.is_useless(node, resource) for node, host in hosts.items()
+        )
+        is_stuck = any(name == resource for _, name in self._stuck)
+        return is_dead or is_stuck or self._is_misplaced(resource)

@@ -16,13 +16,22 @@ from tests.sim.lasting.bystanders import Bystanders, is_settled
 from tests.sim.lasting.cluster import TIMERS, WATCHDOG, Cluster
 from tests.sim.lasting.faults import FOR_EVER_MS, Fault, Symptom
 from tests.sim.lasting.harm import Harm
-from tests.sim.lasting.services import BYSTANDERS, FAILING, Kind, Part, Service, draw_service, text_of
+from tests.sim.lasting.services import (
+    BYSTANDERS,
+    FAILING,
+    Kind,
+    Part,
+    Service,
+    colocated,
+    draw_service,
+    text_of,
+)
 from tests.sim.world import SimWorld
 
 
 PAUSES_MS: Final = (20, 1_000, 8_000, 15_000)
 ALONE_MS: Final[Millis] = 45_000
-"""The cluster is left alone for at least so long, and then until no checker waits for anything."""
+"""The cluster is left alone for at least so long, and then until all runs that could."""
 SETTLED_MS: Final[Millis] = 900_000
 SLOW_MS: Final[Millis] = 8_000
 _SYMPTOMS: Final = {
@@ -30,10 +39,14 @@ _SYMPTOMS: Final = {
     Symptom.UNCALLABLE: 3,
     Symptom.FAILS: 4,
     Symptom.HANGS: 4,
+    Symptom.FORGETS: 3,
+    Symptom.OUTLIVES: 3,
+    Symptom.DATA_DISK: 3,
     Symptom.NO_FORK: 2,
     Symptom.STORE: 1,
     Symptom.ROOT_DISK: 1,
 }
+_OF_SERVERS: Final = (Symptom.FORGETS, Symptom.OUTLIVES)
 _OPERATIONS: Final = ("probe", "start", "stop", "start stop", "probe stop", "probe monitor start stop promote demote")
 _ROLE_OPERATIONS: Final = ("demote", "demote stop", "monitor demote stop")
 
@@ -48,12 +61,17 @@ def make_world(seed: int, nodes: int, *, verbose: bool = False) -> SimWorld:
 def checked(world: SimWorld, service: Service) -> Iterator[Cluster]:
     """A running cluster with all checkers, which is left alone afterwards. A violation gets the story."""
     cluster = Cluster(world, service)
-    availability, harm = Availability(cluster), Harm(cluster)
+    availability = Availability(cluster)
+    Harm(cluster)
     Bystanders(cluster)
+
+    def is_at_rest() -> bool:
+        return not availability.down_ms
+
     try:
         yield cluster
         world.run(max(ALONE_MS - (cluster.now - cluster.disturbed_ms), SLOW_MS))
-        world.until(lambda: not (availability.down_ms or harm.unproven), SETTLED_MS, "the cluster comes to rest")
+        world.until(is_at_rest, SETTLED_MS, "the cluster comes to rest")
     except Violation as violation:
         cluster.tell("the violation")
         raise Violation(violation.invariant, "\n".join((violation.text, *cluster.story))) from violation
@@ -68,13 +86,19 @@ def play(world: SimWorld) -> None:
 
 def draw_fault(random: Random, part: Part) -> Fault:
     """A fault of this part, or of its machine."""
-    symptom = random.choices(list(_SYMPTOMS), list(_SYMPTOMS.values()))[0]
-    operations, code = "", 0
+    symptoms = {one: weight for one, weight in _SYMPTOMS.items() if part.has_process or one not in _OF_SERVERS}
+    symptom = random.choices(list(symptoms), list(symptoms.values()))[0]
+    operations, code, late_ms = "", 0, 0
     if symptom in (Symptom.FAILS, Symptom.HANGS):
         operations = random.choice(_OPERATIONS + (_ROLE_OPERATIONS if part.kind is Kind.PROMOTABLE else ()))
     elif symptom is Symptom.REFUSES:
         code = random.choice((OCF_ERR_ARGS, OCF_ERR_INSTALLED, OCF_ERR_CONFIGURED))
-    return Fault(symptom, part.name, tuple(operations.split()), code, ends_with_reboot=random.random() < 0.4)
+    elif symptom is Symptom.FORGETS:
+        operations = random.choice(("", "stop"))
+    elif symptom is Symptom.OUTLIVES:
+        operations, late_ms = random.choice(("", "start")), random.choice((100, 3_000, 20_000))
+    ends_with_reboot = random.random() < 0.4
+    return Fault(symptom, part.name, tuple(operations.split()), code, ends_with_reboot, late_ms)
 
 
 class Story:
@@ -86,20 +110,23 @@ class Story:
         self._random = random
         self._part = random.choice(cluster.service)
         self._fault = draw_fault(random, self._part)
-        self._node = self._place_of(self._part) if random.random() < 0.85 else random.choice(self._world.names)
+        self._node = self._place_of(self._part)
         self._killed: set[str] = set()
 
     def play(self) -> None:
         """The fault comes first, or right after a death, or in a maintenance."""
         random = self._random
+        self._node = self._place_of(self._part) if random.random() < 0.85 else random.choice(self._world.names)
         if random.random() < 0.5:
             self._add_failing()
-        work = (self._maintain, self._clean_up, self._restart_daemon, self._move, self._stand_by, self._crash)
-        deaths = random.choice(((), (self._kill,), (self._kill,), (self._kill_any,)))
+        work = [self._maintain, self._clean_up, self._restart_daemon, self._move, self._stand_by, self._crash]
+        work += [self._stop_and_start, self._move_in_maintenance]
+        deaths = random.choice(((), (self._kill,), (self._kill,), (self._kill_any,), (self._hang,)))
         deeds: list[Callable[[], None]] = [*deaths, *random.sample(work, random.randint(0, 3))]
         deeds += [self._use_bystander] * 2
         random.shuffle(deeds)
-        first = random.choice((self._break, self._break, self._break_after_death, self._break_in_maintenance))
+        firsts = (self._break, self._break, self._break_after_death, self._break_in_maintenance, self._break_after_move)
+        first = random.choice(firsts)
         for deed in (first, *deeds, *[self._use_bystander] * 3):
             deed()
             self._pause()
@@ -127,6 +154,17 @@ class Story:
             self._break()
         else:
             self._maintain(self._break, *self._random.choice(((), (), (self._kill,), (self._restart_daemon,))))
+
+    def _break_after_move(self) -> None:
+        if self._fault.is_of_store:
+            self._break()
+        else:
+            self._maintain(self._move_by_hand, self._break)
+            self._node = self._place_of(self._part)
+
+    def _hang(self) -> None:
+        if self._part.has_process:
+            self._cluster.hang(self._node, self._part.name)
 
     def _kill(self) -> None:
         self._cluster.kill(self._node, self._part.name)
@@ -170,6 +208,31 @@ class Story:
     def _move(self) -> None:
         part = self._random.choice(self._cluster.service)
         self._cluster.ban(part.name, [self._place_of(part)])
+
+    def _stop_and_start(self) -> None:
+        banned = self._cluster.banned[self._part.name]
+        self._cluster.ban(self._part.name, self._world.names)
+        self._pause()
+        self._cluster.ban(self._part.name, banned)
+
+    def _move_in_maintenance(self) -> None:
+        self._maintain(self._move_by_hand)
+
+    def _move_by_hand(self) -> None:
+        """People move only what works, while no agent is at work, and to a node that is ready for it."""
+        cluster, hosts = self._cluster, self._world.hosts
+        parts = next(one for one in colocated(cluster.service) if self._part in one)
+        old, names = self._place_of(parts[-1]), {part.name for part in parts}
+        ready = [
+            node for node in cluster.fit_for(parts) if node != old and all(self._is_ready(node, one) for one in parts)
+        ]
+        is_busy = any(one.instance in names for host in hosts.values() for one in host.agents.processes)
+        if ready and not is_busy and old in cluster.serving(parts[-1]):
+            cluster.move_by_hand(parts, old, self._random.choice(ready))
+
+    def _is_ready(self, node: NodeId, part: Part) -> bool:
+        is_running = self._world.hosts[node].agents.is_running(part.name)
+        return is_running is (part.kind is not Kind.SINGLE) and not self._cluster.is_useless(node, part.name)
 
     def _stand_by(self) -> None:
         self._cluster.stand_by(self._some_node())

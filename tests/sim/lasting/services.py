@@ -34,17 +34,23 @@ class Link(Enum):
     COLOCATION = "colocation"
 
 
+class Binding(Enum):
+    """How a clone depends on the address before it."""
+
+    BOUND = "it starts after the address, and the address runs beside one of its instances"
+
+
 class Part(msgspec.Struct, frozen=True):
     """A primitive of a service."""
 
     name: str
     kind: Kind = Kind.SINGLE
-    link: Link | None = None
+    link: Link | Binding | None = None
     has_process: bool = True
 
 
 Service = tuple[Part, ...]
-"""Each part needs the one before it."""
+"""Each part needs the one before it. A bound clone is the last part, and those before it form one group."""
 
 BYSTANDERS: Final[tuple[Service, ...]] = ((Part("mail"),), (Part("share"), Part("export", link=Link.GROUP)))
 FAILING: Final = Part("flaky")
@@ -60,7 +66,7 @@ def draw_service(random: Random) -> Service:
     return tuple(parts)
 
 
-def split(service: Service, *links: Link) -> list[Service]:
+def split(service: Service, *links: Link | Binding) -> list[Service]:
     """The runs of parts that are joined by these links."""
     runs: list[Service] = []
     for part in service:
@@ -73,7 +79,12 @@ def split(service: Service, *links: Link) -> list[Service]:
 
 def colocated(service: Service) -> list[Service]:
     """The runs of parts that have to share a node."""
-    return split(service, Link.GROUP, Link.BOTH, Link.COLOCATION)
+    return split(service, Link.GROUP, Link.BOTH, Link.COLOCATION, Binding.BOUND)
+
+
+def needed_by(service: Service, part: Part) -> Service:
+    """The parts that a client of this one needs, with the part itself."""
+    return service if service[-1].link is Binding.BOUND else service[: service.index(part) + 1]
 
 
 def text_of(service: Service, homes: Sequence[NodeId]) -> str:
@@ -84,10 +95,12 @@ def text_of(service: Service, homes: Sequence[NodeId]) -> str:
     for first, then in pairwise(service):
         action, role = ("promote", ":Promoted") if first.kind is Kind.PROMOTABLE else ("start", "")
         needed, needing = top_of(service, first), top_of(service, then)
-        if then.link in (Link.BOTH, Link.ORDER):
+        if then.link in (Link.BOTH, Link.ORDER, Binding.BOUND):
             lines.append(f"order {then.name}-after Mandatory: {needed}:{action} {needing}:start")
         if then.link in (Link.BOTH, Link.COLOCATION):
             lines.append(f"colocation {then.name}-with inf: {needing} {needed}{role}")
+        if then.link is Binding.BOUND:
+            lines.append(f"colocation {first.name}-beside inf: {needed} {needing}")
     for (part, *_), home in zip(colocated(service), homes, strict=False):
         if part.kind is Kind.SINGLE:
             lines.append(f"location {part.name}-home {top_of(service, part)} 1: {home}")
@@ -102,11 +115,17 @@ def top_of(service: Service, part: Part) -> str:
     return f"{group[0].name}-group" if len(group) > 1 else part.name
 
 
+def data_of(resource: str) -> str:
+    """The directory of a part's data."""
+    return f"/srv/{resource}"
+
+
 def _primitive(part: Part) -> str:
+    params = f"params passwd=secret:{part.name} data={data_of(part.name)}"
     monitor = f"op monitor interval={INTERVAL_MS}ms"
     clone = f"clone {part.name}-clone {part.name} meta interleave=true"
     if part.kind is Kind.PROMOTABLE:
         monitors = f"{monitor} role=Unpromoted op monitor interval={INTERVAL_MS - 1_000}ms role=Promoted"
-        return f"primitive {part.name} Stateful params passwd=secret:{part.name} {monitors}\n{clone} promotable=true"
-    primitive = f"primitive {part.name} Dummy params passwd=secret:{part.name} {monitor}"
+        return f"primitive {part.name} Stateful {params} {monitors}\n{clone} promotable=true"
+    primitive = f"primitive {part.name} Dummy {params} {monitor}"
     return f"{primitive}\n{clone}" if part.kind is Kind.CLONE else primitive

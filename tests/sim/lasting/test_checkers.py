@@ -19,7 +19,7 @@ from tests.sim.scenarios.steps import say
 
 pytestmark = pytest.mark.gate
 
-WEB: Final = "primitive web Dummy params passwd=secret:web"
+WEB: Final = "primitive web Dummy params passwd=secret:web data=/srv/web"
 FAILING_STOP: Final = Fault(Symptom.FAILS, "web", ("stop",))
 
 
@@ -57,17 +57,17 @@ def test_a_fencing_without_a_cause_is_found():
         say(cluster.world, f"node fence {node} --yes")
 
 
-def test_a_fencing_without_a_gain_is_found():
-    with violating("has gained nothing", f"{WEB} op stop on-fail=fence") as (cluster, node):
+def test_a_fencing_for_what_may_run_nowhere_else_is_found():
+    with violating("nothing can come of ending", f"{WEB} op stop on-fail=fence") as (cluster, node):
         cluster.give(FAILING_STOP, [node])
         cluster.ban("web", cluster.world.names)
 
 
 def test_a_fencing_loop_is_found():
-    text = f"{WEB} op monitor interval=5s on-fail=fence\nlocation back web inf: n2"
+    text = f"{WEB} op monitor interval=5s op stop on-fail=fence\nlocation back web inf: n2"
     with violating("n2 is fenced again and again") as (cluster, _):
         cluster.ban("web", [])
-        cluster.give(Fault(Symptom.FAILS, "web", ("monitor",)), [NodeId("n2")])
+        cluster.give(Fault(Symptom.FAILS, "web", ("monitor", "stop")), [NodeId("n2")])
         cluster.configure(text)
 
 

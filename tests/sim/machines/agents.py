@@ -417,7 +417,7 @@ class Agents:
             report(ended)
             return
         wait_ms = 0
-        if proof.may_signal and self._is_left_by_start(name, proof):
+        if proof.may_signal and (proof.kills_marked or self._is_left_by_start(name, proof)):
             self._end_server(name)
         elif process.operation == "stop" and ended.rc == OCF_OK:
             wait_ms = max(process.effect.timeout_ms - ended.duration_ms if proof.is_patient else 0, KILL_AFTER_MS)
