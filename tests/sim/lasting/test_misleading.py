@@ -7,7 +7,7 @@ import pytest
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
 from tests.sim.lasting.services import Kind, Part
-from tests.sim.lasting.test_stories import WEB, rebooted, roles
+from tests.sim.lasting.steps import WEB, rebooted, roles
 
 
 pytestmark = pytest.mark.gate

@@ -10,12 +10,12 @@ from tests.sim.lasting.cluster import Cluster
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
 from tests.sim.lasting.services import Kind, Link, Part
+from tests.sim.lasting.steps import WEB, rebooted, roles
 from tests.sim.machines.agents import Running
 
 
 pytestmark = pytest.mark.gate
 
-WEB: Final = Part("web")
 GROUP: Final = (WEB, Part("ip", link=Link.GROUP))
 REFUSAL: Final = Fault(Symptom.REFUSES, "web", code=6)
 NO_FORK: Final = Fault(Symptom.NO_FORK, "web")
@@ -23,17 +23,8 @@ FAILING: Final = Fault(Symptom.FAILS, "web", ("probe", "stop"))
 HANGING: Final = Fault(Symptom.HANGS, "web", ("probe", "stop"))
 
 
-def roles(cluster: Cluster) -> list[str]:
-    """The node that runs web, and then the others."""
-    return sorted(cluster.world.names, key=lambda node: node not in cluster.serving(WEB))
-
-
 def starts(cluster: Cluster) -> list[str]:
     return [node for _, node, name, _ in cluster.world.checkers.starts if name == "web"]
-
-
-def rebooted(cluster: Cluster) -> list[str]:
-    return [name for name, host in cluster.world.hosts.items() for _ in range(host.boots - 1)]
 
 
 @pytest.mark.parametrize("fault", [REFUSAL, NO_FORK, FAILING, HANGING], ids=str)
