@@ -28,6 +28,7 @@ In the daemon and the library that both programs share:
 - Read a file that is not the user's, up to a limit: `hashelld/config/reading.py`; TOML: `hashelld/config/toml.py`
 - In the daemon, make a call that may hang: `hashelld/io/calls.py`; writes in `hashelld/io/writer.py`.
   `tests/e2e/disks/test_loop_calls.py` watches the loop
+- Say which errors show a dead disk, and when they have lasted: `hashelld/model/dead_disks.py`
 - Keep a private JSON file for the next daemon: `hashelld/io/agents/state_folder.py`
 - Make a number of digits: `hashelld/model/number.py`
 - Count the outages of a group as one: `hashelld/policy/incident_text.py`
