@@ -180,6 +180,7 @@ class Dc:
             # The log has applied them, but the parts have not seen them: a plan made now would mix both states.
             return entries
         self.nodes.rejoins.note(wall_ms)
+        self._give_up_orders(now)
         self.nodes.ask_joins(now, self.controller.newest_call)
         self.nodes.look_for_missing(now)
         self.nodes.confirm_without_fencing(now, wall_ms)
@@ -196,6 +197,21 @@ class Dc:
         self._has_all = self.nodes.has_all(now)
         self.recorder.work(now, has_all=self._has_all, is_idle=is_idle)
         return ()
+
+    def _give_up_orders(self, now: Millis) -> None:
+        """Drop the join and the orders of a node whose store has failed, once an order is overdue.
+
+        It answers nothing, and only beats while something still runs there. Its orders would hold up others for ever.
+        """
+        state = self._state
+        for node in sorted(state.membership.leaving):
+            content = state.membership.content(node)
+            if content is None or content.is_voter or node in self.nodes.leaving or not self.nodes.is_joined(node):
+                continue
+            orders = (one for one in self.controller.orders if one.action.node == node)
+            if any(now >= one.ordered_ms + one.action.timeout_ms + state.settings.initdead_ms for one in orders):
+                self.nodes.on_not_joined(node)
+                self.controller.on_new_incarnation(node)
 
     def go_on(self, now: Millis) -> bool:
         """Only continue the transition under way. False if there is none any more, or other work is due at once."""

@@ -10,6 +10,7 @@ from hashelld.core.dc.handover import WAIT, Wait
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import FALL_SILENT, Exit
+from hashelld.core.log import LEFT
 from hashelld.core.lrm.member import Goodbye
 from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 
@@ -99,7 +100,7 @@ class Leave:
         is_blank = (not state.may_vote and state.log.is_empty) or state.is_spare_arbiter(state.node)
         # It was deleted while it was only assumed to be off: no DC plans for it, so nobody else stops its resources.
         is_deleted = state.node not in state.members and machines.stop_all.is_serving()
-        if state.is_store_broken or is_unheard or is_outside or is_blank or is_deleted:
+        if state.is_store_broken or is_unheard or is_outside or is_blank or is_deleted or self._has_left():
             if self._has_to_stop(now):
                 if state.is_store_broken:
                     self._stop_without_store(now)
@@ -114,6 +115,11 @@ class Leave:
                 done = "ended in maintenance; resources go on running" if is_running else "stopped everything and ended"
                 why = ", because the disk failed: repair it or make room on it" if state.is_store_broken else ""
                 state.emit(Exit(int(state.is_store_broken), f"{done} without a DC{why}"))
+
+    def _has_left(self) -> bool:
+        """Does the log say so? Then no DC orders what is left to stop, such as the source of a finished migration."""
+        state, applied = self._machines.state, self._machines.state.log.applied
+        return applied is not None and applied.off_by.get(state.node) == LEFT and state.off_nodes.is_off(state.node)
 
     def _go_on_as_dc(self, now: Millis, dc: Dc) -> None:
         """Only another DC can record that this node has left. If it ends as DC, the nodes that stay fence it."""

@@ -36,6 +36,7 @@ class SelfFencing:
         self._state = machines.state
         self._no_quorum = no_quorum
         self._quorate_ms: Millis = 0
+        self._joined_ms: Millis = 0
 
     @property
     def ends_itself(self) -> bool:
@@ -60,6 +61,7 @@ class SelfFencing:
         state = self._state
         if state.settings.watchdog is None or state.ended:
             return
+        self._heed_join(now)
         if self._is_counted_in():
             self._quorate_ms = now
             if not state.is_armed and (self._machines.role.dc or self._machines.member_replication.has_caught_up):
@@ -75,6 +77,19 @@ class SelfFencing:
         """When everything has to be stopped, if there is no quorum."""
         is_waiting = self._state.is_armed and not self._state.ended and not self._is_counted_in()
         return self._end_ms() if is_waiting and self._end_ms() > now else None
+
+    def _heed_join(self, now: Millis) -> None:
+        """Begin the time anew if this node has kept its promise, and a DC asks it to join.
+
+        That DC hears it, and sends orders before its next beat says so. They would count as not stopped in time.
+        """
+        joined_ms, seen_ms = self._machines.member.joined_ms, self._joined_ms
+        self._joined_ms = joined_ms
+        was_outside = self._state.is_armed and (self._no_quorum.is_applied or now >= self._end_ms())
+        if joined_ms == seen_ms or not was_outside or self.may_receive:
+            return
+        if not self._is_running(now, properties(self._state.log.cib).no_quorum_policy):
+            self._quorate_ms = joined_ms
 
     def _is_counted_in(self) -> bool:
         """Is this node DC, or does the DC hear it? If messages or beats go in one direction only, the DC has lost this
