@@ -121,6 +121,7 @@ def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
             facts.failure = failure
     found = rebuilds.with_locked(facts, copies.without_settling(facts, found))
     found = [*self_checks.without_repeats(facts, found), *cluster.unexamined(facts)]
+    found = list(tickets.without_fencing_steps(facts, found))
     return _with_causes(facts, in_order(_with_procedures(facts, found)))
 
 
