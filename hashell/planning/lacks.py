@@ -13,6 +13,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import CANNOT_RUN, OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, STARTS, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
+from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.model.wording import by_count, shortened
 from hashelld.takeover.devices import configured_devices
 from hashelld.takeover.hosts import assume, reach_of
@@ -24,7 +25,9 @@ if TYPE_CHECKING:
     from hashelld.policy.prospects import Prospects
 
 _NAMED_MAX: Final = 4
-_UNCALLABLE: Final = (AGENT, SECRET)
+_ANSWER: Final = "answer"
+"""The kind of lack of a node whose agent does not answer for another reason than a file."""
+_UNCALLABLE: Final = (AGENT, SECRET, _ANSWER)
 """Without these the daemon cannot call the agent at all."""
 
 
@@ -171,3 +174,13 @@ class Lacks:
 
     def _missing(self, node: NodeId, lack: Lack, resources: tuple[str, ...]) -> Missing:
         return Missing(node, lack, resources, (node, resources[0]) in self._failed)
+
+
+def with_unanswered(status: StatusIs, more: Mapping[NodeId, Sequence[Lack]]) -> dict[NodeId, Sequence[Lack]]:
+    """These lacks, and those of the nodes on which an agent refuses or cannot be run. A stop would fail there."""
+    found = dict(more)
+    for view in (view for view in status.nodes if view.online):
+        for mark in (one for one in view.status.operations if one.operation in (UNANSWERED, UNPROBED) and one.cause):
+            name, why = without_number(mark.resource), mark_text(mark, view.node)
+            found[view.node] = (*found.get(view.node, ()), Lack(kind=_ANSWER, name=name, resources=(name,), why=why))
+    return found

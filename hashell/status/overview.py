@@ -130,7 +130,7 @@ def report_of(
     findings = find(facts, is_thorough=is_thorough)
     if kept and facts.failure is None:
         kept.keep(key, derived, status.node)
-    return replace(shown, findings=findings, readiness=readiness)
+    return replace(shown, findings=findings, readiness=readiness and readiness.beside(findings))
 
 
 def _kept_for(session: Session) -> Kept | None:

@@ -21,6 +21,7 @@ from hashelld.model.unasked import BARRED, UNANSWERED, UNPROBED
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
+from hashelld.policy.unasked import found_copies
 from hashelld.takeover.coverage import Cover, Means
 
 
@@ -106,6 +107,13 @@ def scored_by_agents(view: ClusterView) -> frozenset[str]:
     """The resources whose agents have set a promotion score on some node."""
     names = (name for node in view.nodes for name in node.status.attributes)
     return frozenset(name.removeprefix(_SCORE) for name in names if name.startswith(_SCORE))
+
+
+def with_found_copies(view: ClusterView) -> ClusterView:
+    """The view with the DC's note of the copies that run beside held ones. The loss of such a copy ends the hold."""
+    if not any(one.operation == UNANSWERED for node in view.nodes for one in node.status.operations):
+        return view
+    return replace(view, unmanaged=replace(view.unmanaged, found=found_copies(whole_plan(view).situation)))
 
 
 def unprobed(view: ClusterView, resource: ResourceId, missing: Missing) -> ClusterView:

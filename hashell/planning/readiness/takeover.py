@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from functools import partial, reduce
 from itertools import product
@@ -11,10 +11,10 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes.readiness import Fate, FateKind, Wait
-from hashell.planning.lacks import Lacks, Missing
+from hashell.planning.lacks import Lacks, Missing, with_unanswered
 from hashell.planning.readiness.causes import Causes
 from hashell.planning.readiness.durations import Durations
-from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents, unprobed
+from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents, unprobed, with_found_copies
 from hashell.planning.readiness.sbd_disks import SbdDisks
 from hashell.planning.readiness.services import Running, fates, running_in, running_of
 from hashell.planning.readiness.voters import Voters
@@ -86,7 +86,7 @@ class Cluster:
         `idle` is the view with its histories read, if it is known that nothing is left to do.
         """
         self.status = status
-        self.lacks = Lacks(status, more_lacks)
+        self.lacks = Lacks(status, with_unanswered(status, more_lacks or {}))
         self.is_pacemaker = view.is_of_pacemaker
         self.has_fencing = properties(view.cib).has_fencing
         self.coverage = Coverage(view.cib, status)
@@ -104,6 +104,7 @@ class Cluster:
             self.view = recover(self.view, self.durations, covers, scored=self._scored).view
             self.durations.assumed.clear()
             self.running = running_in(self.view)
+        self.view = with_found_copies(self.view)
         self.stale = stale_copies(self.view.cib, self.view.nodes)
         """The copies that cannot take over, whatever their scores say."""
         self.view = with_unjudged_promotable(with_stale_unpromotable(self.view, self.stale))
@@ -260,17 +261,27 @@ class Cluster:
         """A node is fenced for a stop that fails, or with on-fail=fence for a start. That may cost the quorum."""
         missing = tuple(dict.fromkeys(recovery.failed.values()))
         off = {node.node for node in recovery.view.nodes if not node.online}
-        fenced = {one.node: one for one in missing if one.node in off}
+        fenced = {node: why for node, why in self._dangers(recovery) if node in off and node not in lost}
         if fenced and found.obstacle is None:
-            first, side = next(iter(fenced.values())), self.voters.present.difference(lost, fenced)
-            operation = "stop" if first.node in recovery.failed_stops else "start"
-            text = f"{first.text}; the {operation} fails there, so {stated(fenced, 'is fenced')}"
+            (why, advice), side = next(iter(fenced.values())), self.voters.present.difference(lost, fenced)
+            text = f"{why}, so {stated(fenced, 'is fenced')}"
             if obstacle := self.without_quorum(side):
-                obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", first.advice, is_midway=True)
+                obstacle = Obstacle("lack", f"{text}, and {obstacle.text}", advice, is_midway=True)
                 found = self._stopped(side, (*lost, *fenced), obstacle)
             else:
-                found = replace(found, obstacle=Obstacle("lack", text, first.advice))
+                found = replace(found, obstacle=Obstacle("lack", text, advice))
         return replace(found, missing=missing)
+
+    def _dangers(self, recovery: Recovery) -> Iterator[tuple[NodeId, tuple[str, str]]]:
+        """Why a recovery may fence nodes, and what to do. A stop may have failed while nothing waited for it."""
+        for one in dict.fromkeys(recovery.failed.values()):
+            operation = "stop" if one.node in recovery.failed_stops else "start"
+            yield one.node, (f"{one.text}; the {operation} fails there", one.advice)
+        for view in (view for view in self.view.nodes if view.online):
+            for stop in (one for one in view.status.operations if one.operation == "stop" and one.is_failed):
+                name, node = without_number(stop.resource), view.node
+                advice = f"repair the stop of {name} on {node}, then run resource cleanup {name} {node}"
+                yield node, (f"the stop of {name} has failed on {node}", advice)
 
     def without_quorum(self, side: frozenset[NodeId], silent_ping: str = "") -> Obstacle | None:
         """Why these voters may not go on by themselves; None if they may."""

@@ -52,7 +52,7 @@ def judge(
         state=state,
         summary="; ".join(told),
         findings=found,
-        readiness="" if is_partial or report.readiness is None else report.readiness.verdict,
+        readiness="" if is_partial or report.readiness is None else report.readiness.beside(exceeded).verdict,
         figures=tuple(
             Figure(name=name, value=value, max=most, **_written(name, limits)) for name, (value, most) in values.items()
         ),
