@@ -26,7 +26,7 @@ from hashelld.core.fencing.failed_stops import FENCINGS_TOLERATED
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Group
+from hashelld.model.resource import Agent, Group
 from hashelld.model.score import parse_score
 from hashelld.model.unasked import MARKS, UNPROBED
 from hashelld.policy.digests import all_digest, covered, restart_digest
@@ -51,6 +51,7 @@ class _Node:
         self.results: list[ActionResult] = []
         self.failures: list[FailureCount] = []
         self.locks: dict[ResourceId, int] = {}
+        self.agents: dict[ResourceId, Agent] = {}
 
     def add(self, result: ActionResult) -> None:
         key = (result.resource, result.operation, result.interval_ms)
@@ -64,6 +65,7 @@ class _Node:
             failures=tuple(self.failures),
             attributes=self.attributes,
             locks=self.locks,
+            agents=self.agents,
         )
         return NodeView(node=self.name, status=status, **self.flags, **self.fields)
 
@@ -251,7 +253,8 @@ class Builder:
             interval_ms = parse_duration(options["interval"]) or 0
         expected = 7 if operation == "monitor" and not interval_ms else 0
         self._note(
-            name, resource, operation, interval_ms, rc=int(options.get("rc", "1")), ended_ms=self._ago(options),
+            name, resource, operation, interval_ms, rc=int(options.get("rc", "1")), started_ms=self._ago(options),
+            ended_ms=self._ago(options),
             expected_rc=int(options.get("expected", expected)),
             status=(OpStatus.TIMED_OUT if options.get("timeout") else OpStatus.COMPLETE).value,
             reason=options.get("reason", "").replace("_", " "), **_ends(operation, name, options),
@@ -262,7 +265,7 @@ class Builder:
             self._failures([resource, operation, name], {**options, "count": str(count)}, interval_ms)
 
     def _failures(self, words: list[str], options: dict[str, str], interval_ms: int = 0) -> None:
-        """`failures web monitor on n1 count=3 ago=10s`: sets only the fail count."""
+        """`failures web monitor on n1 count=3 ago=10s`: only the fail count. A crash loop has `row=3 pause=4s`."""
         resource, operation, name = words
         self.nodes[name].failures.append(
             FailureCount(
@@ -271,6 +274,8 @@ class Builder:
                 interval_ms=interval_ms,
                 count=parse_score(options["count"]) or 0,
                 last_ms=self._ago(options),
+                in_a_row=int(options.get("row", "0")),
+                pause_ms=parse_duration(options.get("pause", "0")) or 0,
             )
         )
 
@@ -293,6 +298,11 @@ class Builder:
         interval_ms = parse_duration(options.get("interval", "0")) or 0
         ends = _ends(operation, name, options)
         self._note(name, resource, operation, interval_ms, status=OpStatus.PENDING.value, **ends)
+
+    def _agent(self, words: list[str], _options: dict[str, str]) -> None:
+        """`agent web ocf:heartbeat:Dummy on n1`: what a deleted resource was started with."""
+        resource, agent, name = words
+        self.nodes[name].agents[ResourceId(resource)] = Agent(*agent.split(":"))
 
     def _mark(self, words: list[str], options: dict[str, str]) -> None:
         """`mark web cannot-manage on n1 rc=8 cause=refusal`: the agent does not answer there."""

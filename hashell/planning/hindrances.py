@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
@@ -15,7 +15,7 @@ from hashelld.cib.lang.format_sets import Ids, format_rule
 from hashelld.cib.resources import is_promotable
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
-from hashelld.model.rule import AttributeTest, Condition, Rule
+from hashelld.model.rule import attributes_in
 from hashelld.policy.active import observed
 
 
@@ -37,14 +37,6 @@ def _rules(view: ClusterView, why: Why) -> Iterator[RuleTested]:
     found = [one for one in ruled if sources & {f"location {one.id}", f"location {one.id} for the role"}]
     nodes = observed(view).nodes if found else ()
     for one in found:
-        names = sorted(set(_attributes(one.rules)) - {"#uname"})
+        names = sorted(set(attributes_in(one.rules)) - {"#uname"})
         values = {str(node.id): {name: node.attributes.get(name) for name in names} for node in nodes if names}
         yield RuleTested(one.id, " ".join(format_rule(rule, Ids(frozenset())) for rule in one.rules), values)
-
-
-def _attributes(conditions: Iterable[Condition]) -> Iterator[str]:
-    for one in conditions:
-        if isinstance(one, AttributeTest):
-            yield one.attribute
-        elif isinstance(one, Rule):
-            yield from filter(None, (one.score_attribute, *_attributes(one.conditions)))

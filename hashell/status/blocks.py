@@ -23,7 +23,7 @@ class Block(msgspec.Struct, frozen=True, kw_only=True):
     is_paused: bool
     """It is also unmanaged by choice."""
     spared: tuple[str, ...] = ()
-    """The nodes that try its failed stop again, and are fenced only for a gain."""
+    """The nodes that try its failed stop again, and are fenced unless the DC names a reason to spare them."""
 
 
 def blocks_in(situation: Situation) -> dict[str, Block]:

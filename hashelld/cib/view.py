@@ -171,6 +171,8 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
 
     has_watchdog: bool | None = None
     """Do lost nodes reset themselves, so that no fencing device is needed? None: use the property have-watchdog."""
+    new: tuple[ResourceId, ...] = ()
+    """The primitives that are known to have never worked since they were added."""
 
     @property
     def stack(self) -> Stack:

@@ -136,6 +136,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "fence.asked": (Level.INFO, "a fencing device is asked which nodes it can fence, or whether its target is off"),
     "fence.called": (Level.WARNING, "a fencing device is called"),
     "fence.device-failed": (Level.ERROR, "a fencing device failed; the reason"),
+    "fence.called-off": (Level.WARNING, "a fencing was called off before any device was called: its reason has gone"),
     "fence.ended": (Level.WARNING, "a fencing device was stopped: its target is back and must not be fenced"),
     "fence.done": (Level.WARNING, "a node is confirmed off"),
     "fence.failed": (Level.ERROR, "fencing failed"),

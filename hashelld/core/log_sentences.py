@@ -76,6 +76,7 @@ SENTENCES: Final = {
     "fence.called": "{device} is called: {operation} {node}.",
     "fence.device-failed": "{device} failed for {node}: {reason}.",
     "fence.done": "{target} counts as off ({by}).",
+    "fence.called-off": "{target} will not be fenced after all: the reason has gone.",
     "fence.failed": "{target} could not be fenced: {reason}.",
     "io.exit": "hashelld exits with code {code}: {reason}.",
 }

@@ -519,6 +519,7 @@ class Node:
         dc = Dc(state, machines.disk, machines.lrm, machines.fencer, machines.moves, self.role.offers, now)
         dc.controller.rest_until(machines.arbiter.plans_after_ms(now))
         machines.fencer.history.adopt(last_summary(self.role.summary).fenced)
+        dc.controller.down.adopt(last_summary(self.role.summary).new)
         machines.member.on_own_office(dc.nodes.replication.epoch)
         wall_ms = now + state.wall_offset_ms
         founding = founding_by(state, machines.disk) if state.log.is_empty else None

@@ -20,6 +20,8 @@ MONITOR_RETRIES: Final = "monitor_retries"
 """Key in the meta of a recurring monitor: the monitor-retries of its resource."""
 FINAL_STOP: Final = "final-stop"
 """Key in the meta of a stop after which the resource stays stopped (multiple-active=stop_only)."""
+NOT_FENCED: Final = " is not fenced, because "
+"""In a plan's notice about a failed stop, between the node and the reasons. Shells recognise it, so keep the words."""
 
 
 class ActionKind(Enum):

@@ -135,6 +135,12 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
         return self.status is OpStatus.PENDING and not self.interval_ms
 
     @property
+    def shows_running(self) -> bool:
+        """Is it a start that has succeeded, or a probe or monitor that has found the resource working?"""
+        is_done = self.status is OpStatus.COMPLETE and self.rc in (OCF_OK, OCF_RUNNING_PROMOTED)
+        return is_done and self.operation in (*STARTS, "monitor")
+
+    @property
     def finds_stopped(self) -> bool:
         """Is this a probe or monitor that shows that the resource is not running?
 

@@ -439,7 +439,7 @@ OPERATION_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "on-fail",
         "restart",
         "restart ignore block stop demote fence standby restart-container",
-        "What to do if the operation fails (default: restart; for stop: fence, on hashelld only for a gain).",
+        "What to do if the operation fails (default: restart; for stop: fence, on hashelld unless that cannot help).",
     ),
     _enum(
         "role",

@@ -4,6 +4,7 @@ All values are kept as written; the policy engine parses what it needs. An `id` 
 id.
 """
 
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 import msgspec
@@ -82,3 +83,12 @@ class Rule(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag_fi
 Condition = AttributeTest | DateTest | ResourceTest | OperationTest | Rule
 Rule.__annotations__["conditions"] = tuple[Condition, ...]
 """Whoever decodes a rule would compile a name; the first `compile` would cost each command of the shell 1.5 ms."""
+
+
+def attributes_in(conditions: Iterable[Condition]) -> Iterator[str]:
+    """The node attributes that these conditions test, or take a score from."""
+    for one in conditions:
+        if isinstance(one, AttributeTest):
+            yield one.attribute
+        elif isinstance(one, Rule):
+            yield from filter(None, (one.score_attribute, *attributes_in(one.conditions)))

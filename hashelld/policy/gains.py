@@ -1,27 +1,55 @@
-"""Decides when patience ends: the plans' half of the table in hashelld-safety(7), What a result means.
+"""Decides whether a failed stop fences, and when a hold ends (hashelld-safety(7), What a result means).
 
-A plan first leaves alone what has failed to stop, and what is held because its agent does not answer. Then it is
-compared with trial plans, in which the node is off, or the hold is over. Only a gain justifies that harm.
+The promises have an order: at most one copy, then at least one, then no useless harm. A copy that may still run is
+never started elsewhere, so the first always holds. This module chooses between the other two. Where it knows no reason
+to wait, it recovers as Pacemaker does.
+
+A *mark* is a node's report that an agent does not answer (`hashelld.model.unasked`). It puts a running copy on *hold*:
+plans leave it as it is. A copy is *stuck* if its stop has failed. Both keep what they need in place, and so may keep
+other resources down, or on a bad node (`hashelld.policy.served`).
+
+| The copy is | because             | until                                                                     |
+|-------------|---------------------|---------------------------------------------------------------------------|
+| on hold     | its node has a mark | the agent answers; or it has failed or a recovery waits, and gets a stop  |
+| stuck       | a stop has failed   | a repeat of the stop succeeds, or its node is fenced                      |
+
+The node of a stuck copy is fenced at once if it shuts down, a ticket is lost, or the copy is one too many. Otherwise it
+is fenced unless one of these reasons holds for the stuck resource, and for each that it keeps down or on a bad node:
+
+1. A user has stopped or deleted it.
+2. It is new, and has never worked (`ClusterView.new`).
+3. No other node may run it, or it has itself just failed on all of them (`hashelld.policy.history.recent`).
+
+A copy that only a failed probe suggests has a fourth reason: the resource runs on another node, and may stay there
+(`hashelld.policy.history.suspects`). Fencing loops end after three rounds (`hashelld.core.fencing.failed_stops`).
+
+Only placement knows the third reason. So the first plan fences nothing and ends no hold. It is compared with a *trial*,
+a plan in which the node is off or the hold is over. A resource that serves only in the trial is a *gain*. If a resource
+without a reason is a gain, the plan is made again with that fencing. If none is, the plan names the reasons.
+
+Example: in `group g fs app`, a user stops app, and the stop fails. app has reason 1, and fs serves: the node is spared.
+Then fs dies. It cannot be recovered under app, but starts on another node in the trial. So the node is fenced.
 """
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping
-from typing import Final, NamedTuple, TypeVar
+from functools import cached_property
+from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView, NodeView
-from hashelld.model.action import ActionKind
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy.graph import Transition
+from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.observation import ban
 from hashelld.policy.history.on_fail import can_fence, is_unstoppable
 from hashelld.policy.history.recent import just_failed, last_seen
-from hashelld.policy.history.suspects import is_suspected
+from hashelld.policy.history.suspects import failed_stops_of, is_suspected
 from hashelld.policy.placing.promotion import lacks_only_score
+from hashelld.policy.reasons.spared import spared, why_no_other_node, why_not_wanted
+from hashelld.policy.served import Served, is_kept_on_bad_node, served
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
@@ -43,29 +71,28 @@ class Choices(NamedTuple):
 _Member = TypeVar("_Member")
 Planned = tuple[Situation, Transition]
 Trial = Callable[[ClusterView, Choices], Planned]
-_Served = Counter[tuple[str, bool]]
-"""How many healthy instances a resource has: all, and the promoted ones."""
-_AFTER: Final = {
-    "start": Stage.STARTED,
-    "migrate_from": Stage.STARTED,
-    "demote": Stage.STARTED,
-    "promote": Stage.PROMOTED,
-    "stop": Stage.STOPPED,
-    "migrate_to": Stage.STOPPED,
-}
 
 
-def choose(situation: Situation, transition: Transition, trial: Trial) -> Choices:
-    """What to do differently than in this plan, which has fenced for no failed stop and ended no hold."""
+def choose(situation: Situation, transition: Transition, trial: Trial) -> tuple[Choices, list[Blocked]]:
+    """What to do differently than in this first plan, and why the other nodes with a stuck copy are spared."""
     troubled = [item for item in situation.items if item.spared_on or item.awaits_answer_on]
-    fenced, released = set[NodeId](), set[tuple[str, NodeId]]()
-    served = _served(situation, transition) if troubled else _Served()
+    fenced, released, reasons = set[NodeId](), set[tuple[str, NodeId]](), list[Blocked]()
+    serving = served(situation, transition) if troubled else Served()
     while troubled:
-        case = _Case(situation, served, troubled[0], trial)
-        fenced.update(map(situation.node_id, case.to_fence()))
+        case = _Case(situation, serving, troubled[0], trial)
+        if nodes := case.to_fence():
+            fenced.update(map(situation.node_id, nodes))
+        else:
+            reasons += case.why_spared()
         released.update(case.to_release())
         troubled = [item for item in troubled if item not in case.items]
-    return Choices(frozenset(fenced), frozenset(released), _not_back_yet(situation, trial))
+    for item, node in failed_stops_of(situation):
+        if item.home in (None, *item.active):
+            reasons.append(spared(item, node, [f"{item.called} runs on {situation.node_id(item.active[0])}"]))
+        elif not is_unstoppable(item, node):
+            fenced.add(node.id)
+    choices = Choices(frozenset(fenced), frozenset(released), _not_back_yet(situation, trial))
+    return choices, [one for one in reasons if one.node not in fenced]
 
 
 def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[int]]:
@@ -84,7 +111,7 @@ def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[in
         if nodes.isdisjoint(homes):
             continue
         serving = Stage.PROMOTED if alike[0].is_promotable else Stage.STARTED
-        failed = nodes & just_failed(situation, alike)[name]
+        failed = nodes.intersection(just_failed(situation, alike)[name])
         if failed.isdisjoint(homes) or any(item.stage >= serving and not item.is_failed for item in alike):
             continue
         after, _ = trial(situation.view, Choices(avoided=avoided | {name: failed}))
@@ -103,11 +130,12 @@ def avoid(situation: Situation, avoided: Mapping[str, Collection[int]]) -> None:
 class _Case:
     """The resources that are linked with one that is stuck. Any may wait for a deleted one: its links are gone."""
 
-    def __init__(self, situation: Situation, served: _Served, first: Item, trial: Trial) -> None:
-        self._situation, self._served, self._trial = situation, served, trial
+    def __init__(self, situation: Situation, serving: Served, first: Item, trial: Trial) -> None:
+        self._situation, self._served, self._trial = situation, serving, trial
         names = situation.cib.derived(Links).reached([first.base_id])
-        is_deleted = first.is_removed and not first.is_surplus
-        self.items = [item for item in situation.primitives() if is_deleted or item.base_id in names]
+        self._is_deleted = first.is_removed and not first.is_surplus
+        self.items = [item for item in situation.primitives() if self._is_deleted or item.base_id in names]
+        self._trials: dict[frozenset[int], Planned] = {}
         self._stuck: dict[Item, list[int]] = {}
         for item in self.items:
             for at in item.spared_on:
@@ -119,7 +147,7 @@ class _Case:
         held = [(item.history_id, self._situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
         failed = {item.history_id for item in self.items if item.is_failed or self._is_down(item)}
         for some in _one_then_all([frozenset([one]) for one in held]) if failed else ():
-            gained = _served(*self._trial(self._without(()), Choices(released=some))) - self._served
+            gained = served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
         return frozenset()
@@ -137,14 +165,34 @@ class _Case:
         return item.base_id in self._situation.view.down and all(probed.issuperset(one.old_on) for one in self.items)
 
     def to_fence(self) -> Collection[int]:
-        """The nodes whose fencing has a gain."""
-        if not self._stuck:
-            return ()
+        """The nodes to fence: one if that will do, else those of one resource, else all."""
         if urgent := {at for item in self._stuck for at in self._urgent(item)}:
             return urgent
-        avoided = just_failed(self._situation, self.items)
         useful = [frozenset(nodes) for item, nodes in self._stuck.items() if not self._is_in_vain(item, nodes)]
-        return next((nodes for nodes in _one_then_all(useful) if self._frees_service(nodes, avoided)), ())
+        single = [frozenset([at]) for nodes in useful for at in nodes]
+        return next((nodes for nodes in _one_then_all(single + useful) if self._has_gain(nodes)), ())
+
+    def why_spared(self) -> Iterator[Blocked]:
+        """The reasons of each stuck resource, and of the others that have failed or are kept on a bad node."""
+        situation = self._situation
+        for item, nodes in self._stuck.items():
+            if not item.awaits_gain or self._is_in_vain(item, nodes):
+                continue  # Its stop has yet to fail, or the DC says that it has ended a fencing loop.
+            for at in nodes:
+                others = (one for one in self.items if at in one.active and one.why_held)
+                kept = [item, *(one for one in others if one.is_failed or is_kept_on_bad_node(situation, one))]
+                yield spared(item, situation.nodes[at], (why for one in kept for why in self._reasons(one, at)))
+
+    def _reasons(self, item: Item, at: int) -> list[str]:
+        if reason := why_not_wanted(self._situation, item, may_be_renamed=self._is_deleted):
+            return [reason]
+        if self._waits_there(item, frozenset([at])):
+            return [f"{item.called} waits for another operation"]
+        return why_no_other_node(item, self._just_failed[item.history_id], *self._try(frozenset([at])))
+
+    @cached_property
+    def _just_failed(self) -> dict[str, dict[int, str]]:
+        return just_failed(self._situation, self.items)
 
     def _urgent(self, item: Item) -> Iterator[int]:
         """The nodes on which the item has to end, whatever can start afterwards."""
@@ -171,19 +219,42 @@ class _Case:
         kept = sorted((node in self._stuck.get(one, ()), node) for one, node in seen)[:most]
         return len(kept) == most and (True, at) not in kept
 
-    def _frees_service(self, nodes: Collection[int], avoided: Mapping[str, Collection[int]]) -> bool:
-        """Would more run, or be promoted, if these nodes were off?"""
-        situation = self._situation
-        stuck = [item for item, on in self._stuck.items() if any(at in nodes for at in on)]
-        usable = {node.index for node in situation.nodes if node.is_usable and node.index not in nodes}
-        names = {name for name in self._waiting(stuck) if not usable.issubset(avoided[name])}
+    def _has_gain(self, nodes: frozenset[int]) -> bool:
+        """If these nodes were off, would a resource serve that has no reason to spare them?"""
+        names = {item.history_id for item in self.items if self._may_wait(item, nodes)}
         if not names:
             return False
-        after, transition = self._trial(self._without(nodes), Choices(avoided=avoided))
-        served = _served(after, transition)
-        if any(name in names for name, _ in served - self._served):
+        after, transition = self._try(nodes)
+        if any(name in names for name, _ in served(after, transition) - self._served):
             return True
+        stuck = (item for item, on in self._stuck.items() if not nodes.isdisjoint(on))
         return any(_has_successor(after, item) for item in stuck if item.history_id in names)
+
+    def _may_wait(self, item: Item, nodes: frozenset[int]) -> bool:
+        """May it be without a reason, and kept from serving by a stuck copy on these nodes?"""
+        situation = self._situation
+        if item.is_device or why_not_wanted(situation, item, may_be_renamed=self._is_deleted):
+            return False
+        others = {node.index for node in situation.nodes if node.is_usable} - nodes
+        return not others.issubset(self._just_failed[item.history_id]) and not self._waits_there(item, nodes)
+
+    def _waits_there(self, item: Item, nodes: frozenset[int]) -> bool:
+        """Does it wait for a pause or an operation on these nodes? The trial lacks those, and so would show a gain.
+
+        One that works may be in the middle of a move, and so may wait for an operation on any node.
+        """
+        if any(one.base_id == item.base_id and not nodes.isdisjoint(on) for one, on in self._stuck.items()):
+            return False
+        places = range(len(self._situation.nodes)) if item.active and not item.is_failed else nodes
+        is_busy = any(result.is_under_way for one in self.items for at in places for result in one.results.get(at, ()))
+        return is_busy or any(item.history_id in self._situation.nodes[at].pauses for at in nodes)
+
+    def _try(self, nodes: frozenset[int]) -> Planned:
+        """The trial without these nodes. Only what is stuck avoids the nodes on which it has just failed."""
+        if nodes not in self._trials:
+            avoided = {item.history_id: self._just_failed[item.history_id].keys() for item in self._stuck}
+            self._trials[nodes] = self._trial(self._without(nodes), Choices(avoided=avoided))
+        return self._trials[nodes]
 
     def _without(self, nodes: Collection[int]) -> ClusterView:
         """These nodes are off. So are those that cannot probe a failed resource: they get a stop when it has ended."""
@@ -195,21 +266,6 @@ class _Case:
         joining = {one.node for one in situation.view.nodes if one.pending}
         may_start = situation.view.may_start or bool(joining and joining <= off)
         return replace(situation.view, nodes=views, may_start=may_start)
-
-    def _waiting(self, stuck: list[Item]) -> Iterator[str]:
-        """The resources whose start would be a gain. What is paused or busy may not be waiting for a stuck one.
-
-        Nor is it a gain to start the healthy rest of a group whose stuck member can run nowhere.
-        """
-        paused = {name for node in self._situation.nodes for name in node.pauses}
-        is_busy = any(one.is_under_way for item in self.items for results in item.results.values() for one in results)
-        for item in self.items:
-            if item.is_device or item.is_removed or item.target is Stage.STOPPED:
-                continue
-            is_beside = any(one.top is item.top for one in stuck) and not (item.is_failed or item.tallies)
-            is_itself = any(one.base_id == item.base_id for one in stuck)
-            if is_itself or not (is_busy or is_beside or item.history_id in paused):
-                yield item.history_id
 
 
 def _has_successor(after: Situation, primary: Item) -> bool:
@@ -230,18 +286,3 @@ def _switched_off(view: NodeView) -> NodeView:
 def _one_then_all(sets: list[frozenset[_Member]]) -> Collection[frozenset[_Member]]:
     """Each set alone, because that does the least harm, and then all together."""
     return dict.fromkeys([*sets, sets[0].union(*sets)]) if sets else ()
-
-
-def _served(situation: Situation, transition: Transition) -> _Served:
-    """What works when a plan has been carried out."""
-    stages: dict[tuple[str, NodeId | None], Stage] = {}
-    for item in situation.primitives():
-        for at, stage in () if item.is_failed else item.stages.items():
-            if not situation.nodes[at].is_unclean:
-                stages[item.history_id, situation.node_id(at)] = stage
-    for action in transition.actions:
-        if action.kind is ActionKind.RESOURCE and action.resource and action.operation in _AFTER:
-            stages[action.resource, action.node] = _AFTER[action.operation]
-    served: _Served = Counter((name, False) for (name, _), stage in stages.items() if stage > Stage.STOPPED)
-    served.update((name, True) for (name, _), stage in stages.items() if stage is Stage.PROMOTED)
-    return served

@@ -78,13 +78,13 @@ class Plan:
         self._settle(view, ledger, trial or Choices())
         if trial is not None:
             return
-        chosen = choose(self.situation, self.transition, self._try)
+        chosen, spared = choose(self.situation, self.transition, self._try)
         if chosen != Choices():
             next_chance_ms = self.situation.wake_ms
             self._settle(view, ledger, chosen)
             self.situation.wake_at(next_chance_ms)
-        if self.situation.wake_ms != self.transition.wake_ms:
-            self.transition = replace(self.transition, wake_ms=self.situation.wake_ms)
+        blocked = (*self.transition.blocked, *spared)
+        self.transition = replace(self.transition, blocked=blocked, wake_ms=self.situation.wake_ms)
 
     def _try(self, view: ClusterView, choices: Choices) -> tuple[Situation, Transition]:
         made = Plan(view, None, self._resting, choices)

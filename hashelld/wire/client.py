@@ -424,7 +424,7 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     view: ClusterView | None = None
     """Further input for the policy, if it needs any. Its configuration and nodes are left empty.
 
-    hashelld sends it only if it knows of tickets.
+    hashelld sends it only if it knows of tickets, or has `new`.
     """
 
     @property

@@ -14,6 +14,7 @@ from hashelld.cib.xml.write_status import written_view
 from hashelld.policy.plan import plan
 from tests.build import cluster
 from tests.policy.render import render
+from tests.properties.plans import stopped_in_vain
 
 
 FOLDER = Path(__file__).parent.parent / "cases" / "plan"
@@ -51,6 +52,11 @@ def test_titles_are_unique_and_cases_are_many():
 def test_plan(description: str, expected: str, *, rewrite: bool):
     if not rewrite:
         assert planned(description) == expected
+
+
+def test_no_case_of_hashelld_stops_a_healthy_copy_for_a_start_that_is_blocked():
+    views = {title: cluster(description) for _, title, description, _ in CASES}
+    assert [title for title, view in views.items() if view.is_of_hashelld and stopped_in_vain(view)] == []
 
 
 @pytest.mark.parametrize("description", FAILED_STOPS.values(), ids=FAILED_STOPS)

@@ -12,10 +12,10 @@ from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, service_of
 from hashell.views.times import local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
-from hashelld.cib.properties import properties
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.cib.restarts import restarting
 from hashelld.cib.unsupported import unsupported
+from hashelld.model.action import NOT_FENCED
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId, without_number
@@ -172,10 +172,9 @@ def while_blocked(facts: Facts, name: str) -> str:
     targets = {node for node, operation in map(read_fencing, facts.status.fencing) if operation != "on"}
     if fenced := [node for node in nodes if node in targets]:
         return f"The cluster fences {listed(fenced)} for that"
-    text = "The stop is tried again"
-    if properties(facts.cib).has_fencing:
-        text += "; a node is fenced only if that lets a service start elsewhere"
-    return text
+    notices = map(read_blocked, facts.status.blocked)
+    reasons = [reason for resource, reason in notices if resource == name and NOT_FENCED in reason]
+    return "; ".join(["The stop is tried again", *reasons])
 
 
 def not_running(facts: Facts) -> Iterator[Finding]:

@@ -105,7 +105,7 @@ class AclFilter:
         if view is None or not tickets:
             return None
         hidden = msgspec.structs.replace(view, has_quorum=False, dc=None)
-        return msgspec.structs.replace(view if is_open else hidden, tickets=tickets, has_watchdog=None)
+        return msgspec.structs.replace(view if is_open else hidden, tickets=tickets, has_watchdog=None, new=())
 
     def _history(self, entries: Iterable[HistoryEntry], user: str) -> Iterable[HistoryEntry]:
         for entry in entries:

@@ -107,7 +107,7 @@ class Controller:
         self.orders = cluster_nodes.orders
         self.notifications = Notifications(self.orders, cluster_nodes.is_there, state.off_nodes.is_off)
         self.reports = Reports(state.node, cluster_nodes, lrm, lambda: self._execution is not None)
-        self._restarts, self._down, self._holds = Restarts(), Down(), Holds(state, cluster_nodes, lrm)
+        self._restarts, self.down, self._holds = Restarts(), Down(), Holds(state, cluster_nodes, lrm)
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._planned_ms: Millis | None = None
@@ -177,6 +177,7 @@ class Controller:
             unmanaged=self.nodes.reprobes.told,
             recoveries=self.recoveries,
             to_fence=self.dc_fencing.targets,
+            new=self.down.told_new,
         )
 
     def is_planning_due(self, now: Millis) -> bool:
@@ -413,7 +414,7 @@ class Controller:
         view = msgspec.structs.replace(
             view, nodes=nodes, notifying=notifying, unmanaged=self.nodes.reprobes.shown(), has_retries=True
         )
-        view = self._down.shown(msgspec.structs.replace(view, recovering=self.recoveries.owed))
+        view = self.down.shown(msgspec.structs.replace(view, recovering=self.recoveries.owed))
         made = self.attempts.plan(now, self._restarts.shown(view))
         if made is None:
             return  # The reasons for a plan stay, so the DC is not idle, and comes back here.
@@ -422,7 +423,7 @@ class Controller:
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._pace.on_planned(now, is_starved=self.attempts.is_starved and self.attempts.overtaken_by is None)
         self.nodes.reprobes.on_plan(made.unmanaged, self.orders.newest)
-        self._down.on_plan(made.unmanaged)
+        self.down.on_plan(made.unmanaged)
         self.disk_wait.on_plan(now, made.transition.actions, self.plan_reasons, was_busy=self._is_abandoned)
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
             self.nodes.replan("attributes or results of monitors changed while the plan was made")

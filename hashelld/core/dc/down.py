@@ -1,4 +1,4 @@
-"""Remembers why resources are down: that decides whether a hold ends for them (`hashelld.policy.gains`).
+"""Remembers which resources are down or new: that decides about holds and fencing (`hashelld.policy.gains`).
 
 Histories cannot show that: they end with a fencing, a cleanup or the restart of a daemon.
 """
@@ -21,9 +21,17 @@ class Down:
         self._homes: dict[ResourceId, NodeId | None] | None = None
         """The last node of each resource that is not new; None once it is down."""
         self._lost: set[ResourceId] = set()
+        self._configured: frozenset[ResourceId] | None = None
+        self.told_new: tuple[ResourceId, ...] = ()
+        """The new resources, for shells and the next DC. They matter, and are told, only while a stop has failed."""
+        self._new: frozenset[ResourceId] = frozenset()
+
+    def adopt(self, told_new: tuple[ResourceId, ...]) -> None:
+        """Take over what the previous DC has told."""
+        self.told_new, self._new = told_new, frozenset(told_new)
 
     def shown(self, view: ClusterView) -> ClusterView:
-        """The view with `down` and `lost`. Call it before each plan."""
+        """The view with `down`, `lost` and `new`. Call it before each plan."""
         configured = view.cib.derived(_primitives)
         if self._homes is None:
             self._homes, self._lost = dict.fromkeys(configured), set(configured)
@@ -35,7 +43,20 @@ class Down:
         self._lost = {name for name in down if name in self._lost or homes[name] in away}
         self._lost |= _found_dead(view, {name: home for name in down if (home := homes[name])})
         self._homes = dict.fromkeys(down) | running
-        return replace(view, down=tuple(down), lost=tuple(sorted(self._lost)))
+        self._follow_new(view, configured, {name for name, _ in started})
+        return replace(view, down=tuple(down), lost=tuple(sorted(self._lost)), new=self.told_new)
+
+    def _follow_new(self, view: ClusterView, configured: frozenset[ResourceId], tried: set[ResourceId]) -> None:
+        """A resource is new from its commit until it is seen to work. Not if one was deleted: that may be a rename."""
+        before, self._configured = self._configured, configured
+        if before is not None and before < configured:
+            self._new |= configured - before
+        self._new &= configured
+        results = [one for node in view.nodes for one in node.status.operations] if self._new else []
+        if not self._new.isdisjoint(tried):
+            self._new -= {without_number(one.resource) for one in results if one.shows_running}
+        has_failed_stop = any(one.operation == "stop" and one.is_failed for one in results)
+        self.told_new = tuple(sorted(self._new)) if has_failed_stop else ()
 
     def on_plan(self, unmanaged: Unmanaged) -> None:
         """People may start an unmanaged resource by hand, so its loss no longer shows that it is down."""

@@ -8,6 +8,7 @@ Fencing:
   (hashelld-safety(7), A confirmation holds for one incarnation).
 - A node whose daemon has restarted is not fenced for its old status, before it has reported what it runs now
   (hashelld-safety(7), A confirmation holds for one incarnation).
+- A connected node is not fenced if the newest plan no longer asks for that, unless a device has been called.
 - The planned action is done when the entry about the success is acknowledged, not when the device answers.
 - After a failure, plans go on without the fencing until its pause is over (`Retries`). So they do with an unfencing.
 
@@ -52,6 +53,7 @@ if TYPE_CHECKING:
     from hashelld.core.dc.nodes import ClusterNodes
     from hashelld.core.fencing.fencer import Fencer
     from hashelld.core.state import NodeState
+    from hashelld.wire.fencing import StopFencings
 
 
 _RETRY: Final = "a failed fencing is tried again"
@@ -159,6 +161,8 @@ class DcFencing:
         self._restorations: dict[NodeId, NodeUnfencing] = {}
         self.reasons: dict[NodeId, str] = {}
         """Why nodes were last fenced."""
+        self._uncounted: dict[NodeId, StopFencings | None] = {}
+        """Each node's count of fencings before the newest request."""
         self.targets: tuple[NodeId, ...] = ()
         """The nodes that the newest plan fences."""
         self.survivors = Survivors(state, fencer.history, fencer.distrust)
@@ -176,7 +180,18 @@ class DcFencing:
         """A new plan has these actions, and was made for these reasons."""
         self.retry_ms, self.plan_level = None, Level.DEBUG if reasons == (_RETRY,) else None
         fencings = (one for one in actions if one.kind is ActionKind.FENCE and one.operation != "on")
-        self.targets = tuple(one.node for one in fencings if one.node is not None)
+        before, self.targets = self.targets, tuple(one.node for one in fencings if one.node is not None)
+        for node in before:
+            if node not in self.targets and self._nodes.is_joined(node) and not self._fencer.is_called(node):
+                self._call_off(node)
+
+    def _call_off(self, node: NodeId) -> None:
+        """The reason for a fencing has gone, for example because a repeated stop has worked. It then does not count."""
+        state = self._state
+        if self._fencer.cancel(node, state.incarnation_of(node)):
+            state.note("fence.called-off", target=node)
+            if node in self._uncounted:
+                state.absences.write_stop_fencings(state.epoch.number, node, self._uncounted.pop(node))
 
     def begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         """Carry out a planned action."""
@@ -290,6 +305,8 @@ class DcFencing:
             may_stay_off = (
                 has_switch and all(one.can("off") for one in devices) and all(map(nodes.is_there, nodes.places))
             )
+            if not self._fencer.is_requested(node):
+                self._uncounted[node] = state.absences.stop_fencings(node)
             count_fencing(state, nodes.status_of(node), may_stay_off=may_stay_off)
         return "off" if stays_off(state, node) else ""
 

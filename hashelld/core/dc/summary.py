@@ -70,6 +70,8 @@ class Summary(msgspec.Struct, frozen=True):
     """What the DC has been waiting for too long, each with the way out."""
     unmanaged: Unmanaged = Unmanaged()
     recoveries: Recoveries = Recoveries()
+    new: tuple[ResourceId, ...] = ()
+    """`ClusterView.new`."""
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

@@ -273,6 +273,10 @@ class Fencer:
         """Are devices at work to switch off another node than this one?"""
         return any(request.target != target and request.path is None for request in self._requests.values())
 
+    def is_requested(self, target: NodeId) -> bool:
+        """Is a request for this node under way?"""
+        return bool(_about(self._requests, target))
+
     def is_called(self, target: NodeId) -> bool:
         """Was a device called for this node, and is its result still missing?"""
         is_ending = self._watchdog_fencing is not None and self._watchdog_fencing.is_told(target)

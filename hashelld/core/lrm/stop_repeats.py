@@ -1,4 +1,4 @@
-"""Tries a failed stop again (hashelld-safety(7), A failed stop fences only for a gain).
+"""Tries a failed stop again (hashelld-safety(7), In doubt, a failed stop fences).
 
 The node does that without an order, and reports only a success. So the failure stays in every plan's view, and a
 fencing that has become useful does not wait for a stop that hangs again.

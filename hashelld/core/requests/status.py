@@ -174,7 +174,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         wall_ms=now + state.wall_offset_ms,
         daemon_version=__version__,
         setup=setup_of(machines),
-        view=view_of(machines, now, Cib(), ()) if state.log.tickets else None,
+        view=view_of(machines, now, Cib(), ()) if state.log.tickets or summary.new else None,
     )
 
 
@@ -211,6 +211,7 @@ def view_of(machines: Machines, now: Millis, cib: Cib, nodes: tuple[NodeView, ..
         tickets=state.leases.shown(now, state.wall_offset_ms),
         has_watchdog=counts_on_watchdogs(state.log.cib, state.settings, state.electorate),
         can_unfence=True,
+        new=last_summary(machines.role.summary).new,
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -17,7 +17,7 @@ from hashelld.core.self_check.providers import Providers, Resolved
 from hashelld.core.settings import Settings
 from hashelld.model.constraint import Order
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Primitive, Tag, Template
-from hashelld.model.rule import AttributeTest, Rule
+from hashelld.model.rule import attributes_in
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import read_settings
@@ -111,7 +111,8 @@ class _Reader:
 
     def asked(self) -> frozenset[str]:
         judged = self.attributes.judged
-        return frozenset(_tested((*judged, *self.attributes.rules.values()) if judged else ()))
+        tested = attributes_in((*judged, *self.attributes.rules.values()) if judged else ())
+        return frozenset("site-name" if name == "#site-name" else name for name in tested)
 
     def _values(self, sets: tuple[AttributeSet, ...], agent: Agent) -> dict[str, str]:
         return self.attributes.resolve(sets, Facts(self._view.now_ms, self._of_node, agent=agent)) if sets else {}
@@ -127,11 +128,3 @@ def _primitives(cib: Cib) -> Iterator[tuple[Primitive, Agent]]:
 
 def _leads_elsewhere(one: AttributeSet) -> bool:
     return bool(one.rules or one.id_ref) or any(pair.id_ref for pair in one.pairs)
-
-
-def _tested(conditions: Iterable[object]) -> Iterator[str]:
-    for one in conditions:
-        if isinstance(one, AttributeTest):
-            yield "site-name" if one.attribute == "#site-name" else one.attribute
-        elif isinstance(one, Rule):
-            yield from _tested(one.conditions)

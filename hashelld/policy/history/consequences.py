@@ -58,7 +58,7 @@ def _take_mark(reading: Reading) -> None:
 
 
 def _weigh(reading: Reading) -> None:
-    """Note a failure that fences only for a gain. After a failed stop, the resource is blocked until then."""
+    """Note a failure that fences unless `gains` spares the node. After a failed stop, the resource is then blocked."""
     item, node, stop = reading.item, reading.node, reading.failed_stop
     if reading.stage <= Stage.STOPPED or node.is_unclean or reading.on_fail == "fence":
         return

@@ -73,7 +73,7 @@ def is_slow_to_end(situation: Situation, item: Item, node: Node) -> bool:
 
 
 def is_weighed(situation: Situation, item: Item, result: ActionResult) -> bool:
-    """Is it a failed stop that fences only for a gain? A written on-fail holds, and Pacemaker always fences."""
+    """Is it a failed stop for which the node may be spared? A written on-fail holds, and Pacemaker always fences."""
     if result.operation != "stop" or not situation.view.is_of_hashelld:
         return False
     is_plain = not (item.obstacle or item.container or item.is_remote_connection)

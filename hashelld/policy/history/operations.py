@@ -67,7 +67,7 @@ class Reading:
         """The most severe failure that no later success has cleared."""
         self.last_failed: tuple[str, int] | None = None
         self.failed_stop: Failure | None = None
-        """One that fences only for a gain. It counts until there is proof that this copy has ended."""
+        """One for which the node may be spared. It counts until there is proof that this copy has ended."""
 
     def read(self, results: list[ActionResult]) -> None:
         """Read all results in order."""

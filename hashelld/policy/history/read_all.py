@@ -12,14 +12,14 @@ from hashelld.policy.history.match_items import item_of
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.operations import Reading
 from hashelld.policy.history.remembered import deleted_on, presume_active
-from hashelld.policy.history.suspects import is_suspected, may_be_stopped_alone
+from hashelld.policy.history.suspects import has_failed_stop, is_suspected, may_be_stopped_alone
 from hashelld.policy.state.connections import contain
 from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.remote import heed_state, is_reachable, judge
 from hashelld.policy.state.situation import Situation
-from hashelld.policy.state.stages import Kind, Stage
+from hashelld.policy.state.stages import Kind, Needs, Stage
 
 
 def observe(situation: Situation) -> None:
@@ -138,7 +138,10 @@ def _read_suspected(notes: Observation, item: Item, node: Node, results: list[Ac
         return
     at = node.index
     item.present[at], item.results[at] = None, results
-    item.suspected_on += (at,)
+    if node.is_fencing_useful and has_failed_stop(results):
+        node.condemn(f"stop of {item.called} failed there")
+    if not node.is_unclean or item.needs < Needs.FENCING:  # Otherwise its start waits for the fencing anyway.
+        item.suspected_on += (at,)
     item.bans.setdefault(at, failure_text(results[0], node.id))
     note_known(item, at)
 

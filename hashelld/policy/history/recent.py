@@ -20,16 +20,20 @@ JUST_FAILED_MS: Final = 10 * 60_000
 """After this time, a node gets another chance. That depends on services, not on timers."""
 
 
-def just_failed(situation: Situation, items: Sequence[Item]) -> dict[str, set[int]]:
-    """By the names in histories: those nodes, and the ones on which an operation has yet to show it."""
+def just_failed(situation: Situation, items: Sequence[Item]) -> dict[str, dict[int, str]]:
+    """By the names in histories: those nodes, and the ones on which an operation has yet to show it.
+
+    Each has the words that stand between the resource and the node in a message.
+    """
     instances: dict[str, list[Item]] = {}
     for item in items:
         instances.setdefault(item.history_id, []).append(item)
     found = {}
     for name, alike in instances.items():
-        worked_ms = max((_worked_until_ms(results) for one in alike for results in one.results.values()), default=0)
+        histories = (results for one in alike for results in one.results.values())
+        worked_ms = max((_worked_until_ms(situation, results) for results in histories), default=0)
         nodes = (node for node in situation.nodes if node.is_usable)
-        found[name] = {node.index for node in nodes if _has_just_failed(situation, alike, node, worked_ms)}
+        found[name] = {node.index: why for node in nodes if (why := _why_ruled_out(situation, alike, node, worked_ms))}
     return found
 
 
@@ -47,39 +51,45 @@ def last_seen(item: Item, at: int) -> Stage:
     return stage
 
 
-def _has_just_failed(situation: Situation, alike: list[Item], node: Node, worked_ms: int) -> bool:
+def _why_ruled_out(situation: Situation, alike: list[Item], node: Node, worked_ms: int) -> str:
     at, first = node.index, alike[0]
     results = [result for one in alike for result in one.results.get(at, ())]
+    if any(at in one.spared_on for one in alike):
+        return "cannot stop on"
+    if _is_too_sick(node, first):
+        return "cannot be started on"
     is_unprobed = not any(at in one.known for one in alike) and is_discovered(first.top, first, at) and node.discovers
-    is_stuck = any(at in one.spared_on for one in alike)
-    if is_unprobed or is_stuck or _is_too_sick(node, first):
-        return True
-    if _awaits_reprobe(situation, alike, node) or any(one.is_under_way for one in results):
-        return True
+    if is_unprobed or _awaits_reprobe(situation, alike, node) or any(one.is_under_way for one in results):
+        return "waits for an answer from"
+    return "has just failed on" if _has_just_failed(situation, first, node, results, worked_ms) else ""
+
+
+def _has_just_failed(
+    situation: Situation, first: Item, node: Node, results: list[ActionResult], worked_ms: int
+) -> bool:
     begun = max((one.call for one in results if one.operation in STARTS and not one.is_failed), default=-1)
     failed = [one for one in results if one.is_failed and one.call > begun]
-    is_hopeless = any(one.operation == "monitor" and not one.interval_ms for one in failed)
-    if is_hopeless and not (worked_ms or first.failure_timeout_ms):
-        return True  # It has never worked, and a probe would fail again after each boot.
     counts = () if node.view is None else node.view.status.failures
     is_looping = any(one.in_a_row and one.resource == first.history_id for one in counts)
     moments = [one.ended_ms for one in failed if is_looping or not one.interval_ms]  # After one crash, it may work.
     fenced_ms = 0 if node.view is None else node.view.fenced_for.get(without_number(first.history_id), 0)
     start = next((one for one in results if one.call == begun), None)
-    if fenced_ms and (failed or start is None or not _has_lasted(situation, start)):
+    if fenced_ms and (failed or start is None or not _has_lasted(situation, start.ended_ms)):
         moments.append(fenced_ms)
     failed_ms = max(moments, default=0)
     if not failed_ms or worked_ms >= failed_ms + PROVEN_MS or situation.now_ms > failed_ms + JUST_FAILED_MS:
         return False
     situation.wake_at(failed_ms + JUST_FAILED_MS + PAST_MS)
+    if worked_ms == situation.now_ms:
+        situation.wake_at(failed_ms + PROVEN_MS + PAST_MS)
     return True
 
 
-def _has_lasted(situation: Situation, start: ActionResult) -> bool:
+def _has_lasted(situation: Situation, began_ms: int) -> bool:
     """Was the start long enough ago? Its success alone says little: the first monitor may fail again."""
-    if situation.now_ms >= start.ended_ms + PROVEN_MS:
+    if situation.now_ms >= began_ms + PROVEN_MS:
         return True
-    situation.wake_at(start.ended_ms + PROVEN_MS + PAST_MS)
+    situation.wake_at(began_ms + PROVEN_MS + PAST_MS)
     return False
 
 
@@ -96,16 +106,20 @@ def _awaits_reprobe(situation: Situation, alike: list[Item], node: Node) -> bool
     return is_resumed or node.id in before.probes.get(name, ())
 
 
-def _worked_until_ms(results: list[ActionResult]) -> int:
-    """When the resource last worked on one node, after it had done so for long enough; 0 if it has not."""
-    began_ms, until_ms = None, 0
+def _worked_until_ms(situation: Situation, results: list[ActionResult]) -> int:
+    """When the resource last worked on one node, after it had done so for long enough; 0 if it has not.
+
+    A run that goes on has worked until now. What a monitor finds after a failed stop is no new run.
+    """
+    began_ms, until_ms, is_stuck = None, 0, False
     for one in results:
-        is_up = one.operation in (*STARTS, "monitor") and not one.is_failed and not one.finds_stopped
-        if is_up and one.status is OpStatus.COMPLETE and began_ms is None:
+        if one.operation == "stop" or one.operation in STARTS:
+            is_stuck = one.operation == "stop" and one.is_failed
+        if one.shows_running and not one.is_failed and not is_stuck and began_ms is None:
             began_ms = one.ended_ms
         elif one.is_failed or one.operation == "stop":
             ended_ms = one.good_ms or one.started_ms
             if began_ms is not None and ended_ms >= began_ms + PROVEN_MS:
                 until_ms = ended_ms
             began_ms = None
-    return until_ms
+    return situation.now_ms if began_ms is not None and _has_lasted(situation, began_ms) else until_ms

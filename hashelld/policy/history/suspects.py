@@ -1,14 +1,17 @@
 """A probe fails on a node where the resource was not seen running (hashelld-safety(7), A failed probe is no copy).
 
 Rule: that is no reason to interrupt a healthy copy. Only that node gets a stop. Until it succeeds, the resource starts
-on no other node. Without a healthy copy, the history counts like any other.
+on no other node, so the healthy copy stays where it is. If it may not, the node is fenced first. Without a healthy
+copy, the history counts like any other.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from hashelld.model.history import ActionResult
 from hashelld.policy.history.observation import Observation
-from hashelld.policy.history.on_fail import is_weighed, on_fail_of
+from hashelld.policy.history.on_fail import can_fence, is_weighed, on_fail_of
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node
@@ -48,6 +51,19 @@ def is_stop_due(situation: Situation, item: Item, at: int) -> bool:
         return False
     sought = (one for one in _linked(situation, item) if one.clone is None and is_discovered(one.top, one, at))
     return all(at in one.known or one.obstacle for one in sought)
+
+
+def failed_stops_of(situation: Situation) -> Iterator[tuple[Item, Node]]:
+    """The suspected copies whose stop has failed, on nodes that could be fenced."""
+    for item in situation.primitives():
+        for at in item.suspected_on:
+            if has_failed_stop(item.results[at]) and can_fence(situation, situation.nodes[at]):
+                yield item, situation.nodes[at]
+
+
+def has_failed_stop(results: list[ActionResult]) -> bool:
+    """Has the stop of a suspected copy failed?"""
+    return any(one.operation == "stop" and one.is_failed for one in results)
 
 
 def _linked(situation: Situation, item: Item) -> list[Item]:

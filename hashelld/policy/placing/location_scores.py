@@ -223,7 +223,12 @@ class _Locating:
         if stage is Stage.PROMOTED:
             _promote(item, name, nodes)
         elif stage is Stage.UNKNOWN or stage is item.target:
-            prefer(self._situation, item, f"location {name}", nodes)
+            prefer(self._situation, item, source_of(name), nodes)
+
+
+def source_of(constraint: str) -> str:
+    """What the scores of a location constraint are called in `Item.against`, and in explanations."""
+    return f"location {constraint}"
 
 
 class _Listing(_Locating):
@@ -399,9 +404,12 @@ def _apply_stickiness(situation: Situation, item: Item) -> None:
     if len(nodes) != 1:
         return
     at = nodes[0]
-    if item.stickiness > 0 and (situation.settings.is_symmetric or item.table.allows(at)):
-        item.table.prefer(at, item.stickiness)
-        situation.note(item, "stickiness", at, item.stickiness)
+    source, score = "stickiness", item.stickiness
+    if item.suspected_on:  # It could start nowhere else.
+        source, score = f"it may also run on {situation.node_id(item.suspected_on[0])}", INFINITY
+    if score > 0 and (situation.settings.is_symmetric or item.table.allows(at)):
+        item.table.prefer(at, score)
+        situation.note(item, source, at, score)
 
 
 def is_retried(situation: Situation, item: Item) -> bool:

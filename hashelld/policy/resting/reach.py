@@ -58,6 +58,7 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
         recovering=view.recovering,
         down=view.down,
         lost=view.lost,
+        new=view.new,
         unmanaged=view.unmanaged,
         has_retries=view.has_retries,
     )

@@ -131,7 +131,7 @@ class Item(msgspec.Struct, eq=False):
     awaits_answer_on: tuple[int, ...] = ()
     """The nodes on which it is held for that reason, unless a recovery waits for it."""
     spared_on: tuple[int, ...] = ()
-    """Nodes that are fenced for its failure only if that has a gain (`hashelld.policy.gains`)."""
+    """Nodes that are fenced for its failure, unless there is a reason to spare them (`hashelld.policy.gains`)."""
     awaits_gain: bool = False
     """It is blocked after a failed stop, although the cluster has fencing."""
     released_on: tuple[int, ...] = ()

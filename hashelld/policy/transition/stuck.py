@@ -18,11 +18,12 @@ BINDING: Final = (
     Edge.FIRST_IMPLIES_THEN | Edge.THEN_IMPLIES_FIRST | Edge.INTERMEDIATE_STOP | Edge.PROMOTED_THEN_IMPLIES_FIRST
 )
 """The edges along which a stop or demote that cannot happen holds back the next step."""
+_VERBS: Final = {"demote": "be demoted", "stop": "stop", "start": "start", "promote": "promote"}
 _STOPPED: Final = frozenset({"stop", "stopped"})
 
 
 def held_by_stuck(situation: Situation, graph: Graph) -> dict[str, str]:
-    """What should stop, be demoted or start, and cannot, because something else cannot stop; and why."""
+    """What should change its role, and cannot, because something else cannot stop; and why."""
     items = list(situation.primitives())
     if situation.view.is_of_pacemaker or not any(item.is_stuck for item in items):
         return {}
@@ -30,16 +31,21 @@ def held_by_stuck(situation: Situation, graph: Graph) -> dict[str, str]:
     return {
         item.id: f"cannot {verb}: {obstacles.why_not_now(step)}"
         for item in items
-        for task, verb in (("demote", "be demoted"), ("stop", "stop"), ("start", "start"))
+        for task, verb in _VERBS.items()
         for step in graph.find(item, task)
         if item.is_managed and step.flags & PLAIN == 0 and not step.is_busy
-        if task != "start" or _awaits_stop(item, step)
+        if task in GOING_DOWN or _awaits_stop(item, step)
     }
 
 
-def _awaits_stop(item: Item, start: Step) -> bool:
-    """Does a member of a cloned group wait for a later one to stop? The clone would count as starting."""
-    return item.clone is not None and not item.active and start.cause is not None and start.cause.task == "stop"
+def _awaits_stop(item: Item, step: Step) -> bool:
+    """Does the start or promotion of an instance wait for another one's stop?
+
+    If such a start were planned, the clone would count as starting. With such a promotion, a standby has no monitor.
+    """
+    if item.clone is None or step.cause is None or step.cause.task != "stop":
+        return False
+    return not item.active if step.task == "start" else bool(item.active) and not item.is_failed
 
 
 def hold(item: Item, reason: str) -> None:

@@ -89,7 +89,8 @@ def test_a_node_on_which_a_resource_is_not_installed_is_only_avoided() -> None:
 
 @pytest.mark.parametrize("stonith", [True, False])
 def test_a_stop_that_answers_not_installed_has_failed(stonith: bool) -> None:
-    scene = Scene(stonith=stonith).configure(f"primitive db {DUMMY} meta target-role=Stopped\nlocation l db 100: n1")
+    scene = Scene(stonith=stonith).configure(f"primitive db {DUMMY}\nlocation l db 100: n1")
+    scene.run("resource stop db")
     scene.world.host("n1").agents.missing.add("db")
     scene.run("resource start db", 30_000)
     assert {target for _, target in shots(scene.world)} == ({"n1"} if stonith else set())

@@ -2,65 +2,24 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 import pytest
 
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.errors import Failed
-from hashell.outcomes import CRITICAL, StatusReport
 from hashell.run import run_line
-from hashell.session.session import Session
 from hashelld.core.events import Terminate
 from hashelld.wire.client import SetTicket
 from hashelld.wire.self_check import SECRET
-from tests.sim.checks.witness import SimClient
+from tests.sim.failures.sick import CLONE, FENCED, GROUP, WEB, Sick
 from tests.sim.features.tickets.steps import TICKET, ask, grant
 from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import PROCESSES
-from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
+from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, web
 from tests.sim.scenarios.steps import say, switch_off_all_but
 
 
 pytestmark = pytest.mark.gate
-
-WEB: Final = web(f"params passwd=secret:pw {WATCHED}")
-GROUP: Final = f"{WEB}primitive fs Dummy {WATCHED}\nprimitive ip Dummy {WATCHED}\ngroup g fs web ip\n"
-CLONE: Final = "\nclone dbs db meta promotable=true notify=true\nlocation first dbs role=Promoted 100: n2\n"
-FENCED: Final = ["reboot n2"]
-
-
-class Sick(Trial):
-    def __init__(self, text: str, **more) -> None:
-        super().__init__(**more)
-        for node in self.world.names:
-            self.agents(node).signs.servers |= {"web", "db"}
-        self.configure(text)
-        self.watch()
-
-    def do(self, *lines: str, rest_ms: int = 6_000) -> None:
-        for line in lines or ("",):
-            if line:
-                say(self.world, line)
-            self.world.run(rest_ms)
-
-    def fail(self, resource: str, operations: str, nodes: str = "n2") -> Sick:
-        for node in nodes.split():
-            self.agents(node).broken |= {(resource, one) for one in operations.split()}
-        return self
-
-    def refuse(self, resource: str = "web", rc: int = 2) -> Sick:
-        self.agents("n2").refusing[resource] = rc
-        return self
-
-    def status(self) -> StatusReport:
-        report = say(self.world, "status")
-        assert isinstance(report, StatusReport)
-        return report
-
-    def critical(self) -> str:
-        return " ".join(one.text for one in self.status().findings if one.state is CRITICAL)
 
 
 # A hold.
@@ -87,7 +46,7 @@ def test_a_service_that_dies_while_its_agent_cannot_be_called_fails_over(thing):
     trial.do()
     assert "it is not known whether g runs on n2" in trial.critical()
     assert not say(trial.world, "resource why web").explanation.running_on
-    assert "blocked" in answered(LiveCluster(Session(SimClient(trial.world, trial.world.dc()))), "crm_mon", ("-1",)).out
+    assert "blocked" in answered(LiveCluster(trial.session()), "crm_mon", ("-1",)).out
     assert any("node fence n2" in one.advice for one in trial.status().findings)
     trial.crash("web", "n2", 14_000)
     assert (trial.places("web"), trial.places("ip"), trial.fenced()) == ("n3", "n3", FENCED)
@@ -134,7 +93,7 @@ def test_a_forced_cleanup_does_not_give_up_a_service_whose_process_lives(is_held
 def test_the_force_of_crmsh_gives_nothing_up():
     trial = Sick(GROUP).refuse("ip")
     trial.do()
-    session = Session(SimClient(trial.world, trial.world.dc()))
+    session = trial.session()
     session.options.force = session.options.is_crm = True
     run_line(session, "resource cleanup ip n2")
     trial.do()
@@ -249,24 +208,27 @@ def test_a_failed_start_is_over_when_a_probe_finds_the_service_running(is_runnin
     if is_running:
         trial.start_by_hand("web", "n2")
     trial.do("resource cleanup web")
-    incidents = Session(SimClient(trial.world, trial.world.dc())).status().incidents
+    incidents = trial.session().status().incidents
     assert [one.is_over for one in incidents if one.operation == "start"] == [is_running]
 
 
 def test_a_failed_stop_does_not_expire():
-    trial = Sick("").fail("web", "start stop")
+    trial = Sick(web(f"meta failure-timeout=3s {WATCHED}")).fail("web", "stop")
     trial.do("node standby n1 n3")
-    trial.configure(web("meta failure-timeout=3s"), 10_000)
-    assert (len(trial.called("start")), trial.fenced()) == (1, [])
+    trial.crash("web", "n2", 10_000)
+    assert (trial.called("start"), trial.fenced()) == ([], [])
+    assert "n2 is not fenced, because no other node may run web" in trial.critical()
     trial.do("node online n3 --force")
     assert (trial.places("web"), trial.fenced()) == ("n3", FENCED)
 
 
 def test_a_pair_does_not_take_turns_at_fencing_until_somebody_cleans_up():
-    trial = Sick("", nodes=2).fail("web", "start stop", "n1 n2")
-    trial.world.boots_fenced = True
-    trial.configure("primitive web Dummy\nlocation home web 9: n2", 40_000)
+    trial = Sick("primitive web Dummy\nlocation home web 9: n2", nodes=2)
+    trial.do("resource stop web")
+    trial.fail("web", "start stop", "n1 n2").world.boots_fenced = True
+    trial.do("resource start web", rest_ms=40_000)
     assert trial.fenced() == FENCED
+    assert "n1 is not fenced, because web has just failed on n2" in trial.critical()
     trial.agents("n2").broken.clear()
     trial.do("resource cleanup web n2", rest_ms=15_000)
     assert (trial.places("web"), trial.fenced()) == ("n2", [*FENCED, "reboot n1"])
@@ -395,12 +357,12 @@ def test_a_node_that_can_fork_again_is_a_gain_although_another_agent_is_still_un
     assert (trial.places("web"), trial.fenced()) == ("n1", FENCED)
 
 
-def test_what_a_blocked_member_that_has_run_needs_does_not_start_elsewhere():
+def test_what_a_stuck_member_needs_starts_elsewhere_only_after_the_fencing():
     trial = Sick(f"{GROUP}location only web rule -inf: #uname ne n2").fail("web", "stop")
     trial.do("maintenance on")
     trial.crash("fs", "n2")
     trial.do("maintenance off", "resource ban fs n2")
-    assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("", "n2", [])
+    assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("n3", "", FENCED)
 
 
 # A role that is not known.

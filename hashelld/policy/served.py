@@ -1,0 +1,76 @@
+"""Counts what serves its clients when a plan has been carried out. `gains` compares plans by that."""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import Final
+
+from hashelld.cib.document import Cib
+from hashelld.model.action import ActionKind
+from hashelld.model.constraint import Location
+from hashelld.model.ids import NodeId
+from hashelld.model.rule import attributes_in
+from hashelld.policy.graph import Transition
+from hashelld.policy.placing.colocation_scores import Colocations
+from hashelld.policy.placing.location_scores import source_of
+from hashelld.policy.state.items import UNAME, ColocationPair, Item
+from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Stage
+
+
+Served = Counter[tuple[str, bool]]
+"""How many instances of a resource serve: all, and the promoted ones."""
+_AFTER: Final = {
+    "start": Stage.STARTED,
+    "migrate_from": Stage.STARTED,
+    "demote": Stage.STARTED,
+    "promote": Stage.PROMOTED,
+    "stop": Stage.STOPPED,
+    "migrate_to": Stage.STOPPED,
+}
+
+
+def served(situation: Situation, transition: Transition) -> Served:
+    """The instances that run, have not failed, and are not kept on a bad node."""
+    stages: dict[tuple[str, NodeId | None], Stage] = {}
+    for item in situation.primitives():
+        if item.is_failed or is_kept_on_bad_node(situation, item):
+            continue
+        for at, stage in item.stages.items():
+            if not situation.nodes[at].is_unclean:
+                stages[item.history_id, situation.node_id(at)] = stage
+    for action in transition.actions:
+        if action.kind is ActionKind.RESOURCE and action.resource and action.operation in _AFTER:
+            stages[action.resource, action.node] = _AFTER[action.operation]
+    found: Served = Counter((name, False) for (name, _), stage in stages.items() if stage > Stage.STOPPED)
+    found.update((name, True) for (name, _), stage in stages.items() if stage is Stage.PROMOTED)
+    return found
+
+
+def is_kept_on_bad_node(situation: Situation, item: Item) -> bool:
+    """Does a fault drive it from its node, while a stuck resource keeps it there?
+
+    A user's standby or ban is no fault: the resource serves where it is. A rule about node attributes counts as one,
+    because that is how a lost network shows.
+    """
+    if not item.why_held:
+        return False
+    wishes, ties = situation.cib.derived(_wishes), Colocations(situation).this_with(item)
+    for at in item.active:
+        is_pushed = any(node == at and source not in wishes for source, node in item.against)
+        if is_pushed or situation.nodes[at].is_standby_on_fail or any(_lacks_primary(tie, at) for tie in ties):
+            return True
+    return False
+
+
+def _wishes(cib: Cib) -> frozenset[str]:
+    """The sources of scores that depend only on the names of nodes, and on dates."""
+    locations = (one for one in cib.constraints if isinstance(one, Location))
+    return frozenset(source_of(one.id) for one in locations if set(attributes_in(one.rules)) <= {UNAME})
+
+
+def _lacks_primary(tie: ColocationPair, at: int) -> bool:
+    """Has the resource that it should run with failed on this node? If it must run with it, is it missing there?"""
+    there = [one for one in tie.primary.primitives() if at in one.active]
+    is_missing = tie.is_mandatory and not any(one.stages[at] >= tie.primary_stage for one in there)
+    return tie.score > 0 and (is_missing or any(one.is_failed for one in there))
