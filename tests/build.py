@@ -17,11 +17,12 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 
 import msgspec
+from msgspec.structs import replace
 
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.lower import read_cib
-from hashelld.cib.view import ClusterView, NodeView, Stack, TicketState
+from hashelld.cib.view import ClusterView, NodeView, Stack, TicketState, Unmanaged
 from hashelld.core.fencing.failed_stops import FENCINGS_TOLERATED
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus, OpStatus
@@ -151,6 +152,8 @@ class Builder:
                 node.flags["is_leaving"] = True
             case "fence-requested":
                 node.flags["fence_requested"] = True
+            case "older":
+                node.flags["keeps_holds"] = True
             case "unprobed":
                 node.results = []
             case "standby" | "maintenance":
@@ -320,6 +323,17 @@ class Builder:
         field, *names = words
         for one in ("down", "lost") if field == "lost" else (field,):
             self.fields[one] = tuple(names)
+
+    def _resumed(self, words: list[str], options: dict[str, str]) -> None:
+        """`resumed web on n1`: that probe is due after a maintenance. `resumed web found=n3`: it has found it."""
+        resource, *names = words
+        before = self.fields.get("unmanaged", Unmanaged())
+        if "found" in options:
+            self.fields["unmanaged"] = replace(before, found=(*before.found, (resource, 0, options["found"])))
+        elif names:
+            self.fields["unmanaged"] = replace(before, probes={**before.probes, resource: tuple(names)})
+        else:
+            self.fields["unmanaged"] = replace(before, resources=(*before.resources, resource))
 
     def _fenced(self, words: list[str], options: dict[str, str]) -> None:
         """`fenced web on n1 ago=1min`: the node was fenced for it, and is back. `times=3`: that has cured nothing."""

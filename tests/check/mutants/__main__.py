@@ -35,9 +35,15 @@ SOURCES: Final = (
     "hashelld/core/watchdog_promises.py",
     "hashelld/io/store.py",
     "hashelld/io/stored/*.py",
+    "hashelld/policy/gains.py",
+    "hashelld/policy/history/consequences.py",
+    "hashelld/policy/history/recent.py",
+    "hashelld/policy/history/suspects.py",
+    "hashelld/policy/served.py",
+    "hashelld/policy/unasked.py",
     "hashelld/takeover/votes.py",
 )
-DIRECT_TESTS: Final = ("tests/core", "tests/takeover", "tests/io/test_store*.py")
+DIRECT_TESTS: Final = ("tests/core", "tests/policy", "tests/takeover", "tests/io/test_store*.py")
 
 
 def main(argv: list[str]) -> int:
