@@ -86,6 +86,7 @@ def await_idle(scene: Scene) -> None:
 def boot_when_fenced(scene: Scene) -> None:
     """The sick host is fenced, boots, and joins again."""
     scene.lab.await_fenced(scene.sick.name)
+    scene.lab.await_idle(*scene.others)  # Pacemaker ends on a node that is back before its fencing is known.
     let_pass(OFF_S)
     scene.lab.boot(scene.sick.name)
     await_idle(scene)
