@@ -68,7 +68,7 @@ EXPECTED = {
     "systemd-hangs-unit-dies": FENCED,
     "unit-masked": RECOVERED,
     "executor-hangs": FENCED,
-    "nginx-hangs": FENCED_IF_NEEDED,
+    "nginx-hangs": Expected({0}, copies=2),  # A stop that succeeds is believed. The worker that it leaves is suspended.
     "port-taken": RECOVERED,
     "bad-setting-on-one": RECOVERED,
     "bad-setting-on-all": RECOVERED,
