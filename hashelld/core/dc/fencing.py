@@ -8,7 +8,8 @@ Fencing:
   (hashelld-safety(7), A confirmation holds for one incarnation).
 - A node whose daemon has restarted is not fenced for its old status, before it has reported what it runs now
   (hashelld-safety(7), A confirmation holds for one incarnation).
-- A connected node is not fenced if the newest plan no longer asks for that, unless a device has been called.
+- A connected node is not fenced if the newest plan no longer asks for that, unless a device has been called, or
+  only an agent's word has ended a failed stop.
 - The planned action is done when the entry about the success is acknowledged, not when the device answers.
 - After a failure, plans go on without the fencing until its pause is over (`Retries`). So they do with an unfencing.
 
@@ -163,6 +164,8 @@ class DcFencing:
         """Why nodes were last fenced."""
         self._uncounted: dict[NodeId, StopFencings | None] = {}
         """Each node's count of fencings before the newest request."""
+        self._stuck: dict[NodeId, set[ResourceId]] = {}
+        """For each target, the resources whose stop has failed there."""
         self.targets: tuple[NodeId, ...] = ()
         """The nodes that the newest plan fences."""
         self.survivors = Survivors(state, fencer.history, fencer.distrust)
@@ -180,10 +183,22 @@ class DcFencing:
         """A new plan has these actions, and was made for these reasons."""
         self.retry_ms, self.plan_level = None, Level.DEBUG if reasons == (_RETRY,) else None
         fencings = (one for one in actions if one.kind is ActionKind.FENCE and one.operation != "on")
-        before, self.targets = self.targets, tuple(one.node for one in fencings if one.node is not None)
-        for node in before:
-            if node not in self.targets and self._nodes.is_joined(node) and not self._fencer.is_called(node):
+        self.targets = tuple(one.node for one in fencings if one.node is not None)
+        before = self._stuck
+        self._stuck = {node: before.get(node, set()) | self._failed_stops(node) for node in self.targets}
+        for node, stuck in before.items():
+            if node not in self.targets and self._may_call_off(node, stuck):
                 self._call_off(node)
+
+    def _may_call_off(self, node: NodeId, stuck: set[ResourceId]) -> bool:
+        """Each stop has to be proven, or still count as failed. Otherwise only the fencing may end a second copy."""
+        stops = (one for one in self._nodes.status_of(node).operations if one.operation == "stop")
+        known = {one.resource for one in stops if one.is_failed or one.is_proven}
+        return stuck <= known and self._nodes.is_joined(node) and not self._fencer.is_called(node)
+
+    def _failed_stops(self, node: NodeId) -> set[ResourceId]:
+        results = self._nodes.status_of(node).operations
+        return {one.resource for one in results if one.operation == "stop" and one.is_failed}
 
     def _call_off(self, node: NodeId) -> None:
         """The reason for a fencing has gone, for example because a repeated stop has worked. It then does not count."""

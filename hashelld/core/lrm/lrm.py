@@ -437,10 +437,12 @@ class Lrm(Schedule):
 
     def _on_own_stop(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded, why: NoAnswer | None) -> None:
         """Only a success is news."""
+        resource = resource_of(run.job.action)
         if why is None and not result_of_agent(run.began, wall_ms, event, self._exists).is_failed:
-            self._end_all_recurring(now, wall_ms, resource_of(run.job.action))
-            self._out += self.watches.forget(resource_of(run.job.action))
-            self._on_answer(now, wall_ms, run, event)
+            is_proven = self._proofs.can_prove_stop(resource)
+            self._end_all_recurring(now, wall_ms, resource)
+            self._out += self.watches.forget(resource)
+            self._on_answer(now, wall_ms, run, event, is_proven=is_proven)
 
     def _on_dead(self, now: Millis, wall_ms: int, action: Action, why: NoAnswer) -> None:
         """Report the failure that the monitor would have found. After a maintenance, there is only the probe."""
@@ -456,7 +458,7 @@ class Lrm(Schedule):
     def _fail(self, now: Millis, wall_ms: int, run: Run, reason: str) -> None:
         self._finish(now, run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, OCF_ERR_GENERIC, reason))
 
-    def _on_answer(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded) -> None:
+    def _on_answer(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded, *, is_proven: bool = False) -> None:
         job, action = run.job, run.job.action
         if job.needs_older_word(event.rc):
             job.word = "reload"
@@ -464,6 +466,7 @@ class Lrm(Schedule):
             return
         result = result_of_agent(run.began, wall_ms, event, self._exists)
         if job.recurring is None:
+            result = msgspec.structs.replace(result, is_proven=is_proven)
             if action.operation == "notify" and result.status is OpStatus.TIMED_OUT:
                 self._history.note_timed_out_notify(result)
             self._on_called(now, job.with_old_secrets or action, None)

@@ -22,7 +22,7 @@ from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
-from hashelld.model.ids import Millis
+from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.started import SeenProcess
 
 
@@ -79,6 +79,11 @@ class Proofs:
         if not (result.finds_stopped or (result.operation == "stop" and not result.is_failed)):
             return ""
         return f"the agent calls it stopped, but process {event.survivors[0]} still runs"
+
+    def can_prove_stop(self, resource: ResourceId) -> bool:
+        """Has the node seen a process of it? If not, finding none proves nothing: a container may still run."""
+        record = self._started.record_of(resource)
+        return (record is not None and record.server is not None) or self._watches.was_found(resource)
 
     def on_monitored(self, action: Action) -> None:
         """A recurring monitor has succeeded. After a cleanup, that makes the next stop an ordinary one again."""

@@ -69,6 +69,8 @@ class Watches:
         self._watched: dict[ResourceId, Watched] = {}
         self._named: dict[ResourceId, Watch] = {}
         """The sign that a monitor has named last."""
+        self._found: set[ResourceId] = set()
+        """The resources whose mark a process has had since then."""
         self._gone: dict[ResourceId, tuple[Millis, str]] = {
             name: (0, why) for name, why in started.signs_gone().items()
         }
@@ -132,6 +134,7 @@ class Watches:
         self._set_gone(resource, None)
         if not keeps_name:
             self._named.pop(resource, None)
+            self._found.discard(resource)
         known = self._watched.get(resource)
         if known is None or known.monitor is not None:
             return []
@@ -143,6 +146,11 @@ class Watches:
         known = self._watched.get(event.resource)
         if known is not None and known.sign == event.sign:
             known.is_found, known.found_pid = True, event.pid
+            self._found.add(event.resource)
+
+    def was_found(self, resource: ResourceId) -> bool:
+        """Has the node seen a process with the mark of this resource, even if that has ended since?"""
+        return resource in self._found
 
     def process_of(self, resource: ResourceId) -> int | None:
         """The main process of a resource, if one is watched."""

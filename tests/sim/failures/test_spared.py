@@ -91,6 +91,16 @@ def test_a_fencing_is_called_off_when_its_reason_has_gone(end):
     assert trial.world.daemon(trial.world.dc()).node.state.absences.stop_fencings("n2") is None
 
 
+@pytest.mark.parametrize("end", ["", "resource cleanup box"])
+def test_a_fencing_goes_on_if_only_the_agent_says_that_the_resource_has_stopped(end):
+    trial = Sick(f"primitive box Dummy {WATCHED}\nlocation there box 9: n2").fail("box", "stop")
+    trial.do(f"resource param {device(trial.world.names).id} set pcmk_delay_base 15s --force")
+    trial.do("resource ban box n2", rest_ms=2_000)
+    trial.agents("n2").broken.clear()
+    trial.do(end, rest_ms=25_000)
+    assert trial.fenced() == FENCED
+
+
 def test_new_plans_during_the_delay_neither_call_a_fencing_off_nor_delay_it_again():
     trial = delayed()
     for number in range(5):
