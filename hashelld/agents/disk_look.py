@@ -18,6 +18,8 @@ from hashelld.model.ids import Millis
 
 _TIMEOUT_MS: Final[Millis] = 10_000
 """A disk that hangs gives no evidence, so this only ends the process."""
+_TURN_READ_ONLY: Final = ("btrfs", "exfat", "ext2", "ext3", "ext4", "f2fs", "gfs2", "jfs", "ocfs2", "vfat")
+"""The file systems that do so after an error. A healthy squashfs looks the same, because it is never writable."""
 _PROGRAM: Final = f"""# hashell: looks for errors of the disks that a resource needs
 import errno, itertools, mmap, os, stat, sys
 
@@ -43,7 +45,7 @@ def read(path):
 def has_turned_read_only(device):
     with open("/proc/self/mountinfo", errors="replace") as file:
         mounts = [row for row in map(str.split, file) if row[2] == f"{{os.major(device)}}:{{os.minor(device)}}"]
-    options = set(mounts[0][-1].split(",")) if mounts else set()
+    options = set(mounts[0][-1].split(",")) if mounts and mounts[0][-3] in {_TURN_READ_ONLY} else set()
     return "emergency_ro" in options or ("ro" in options and all(row[5].startswith("rw") for row in mounts))
 
 # It opens no device, which could have an effect, and enters no directory, which could be another mount.

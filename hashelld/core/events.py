@@ -102,6 +102,8 @@ class AgentEnded(msgspec.Struct, frozen=True, kw_only=True):
     """The main process that `RunAgent.pid_files` named before the agent ran."""
     survivors: tuple[int, ...] = ()
     """The processes of `RunAgent.proof` that still live."""
+    has_leftovers: bool = False
+    """After a stop with a proof, a process with the resource's mark lives, whether the proof counts it or not."""
 
 
 class SignGone(msgspec.Struct, frozen=True):

@@ -120,7 +120,7 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     cause: str = ""
     """A mark: one of the causes in `hashelld.model.unasked`, if it is known."""
     is_proven: bool = False
-    """A repeated stop that has succeeded: the node had seen a process of the resource, and sees none now."""
+    """A repeated stop that has succeeded: the node had seen a process of the resource, and sees none at all now."""
 
     @property
     def is_failed(self) -> bool:

@@ -78,3 +78,10 @@ def test_a_full_frozen_forbidden_or_read_only_disk_is_not_dead(tmp_path: Path) -
         assert look(*paths, prefix=(*disk.prefix, *without_rights)) == ""
         disk.make_read_only()
         assert look(*paths, prefix=disk.prefix) == ""
+
+
+@pytest.mark.needs("root")
+def test_a_file_system_that_is_read_only_by_design_is_not_dead(tmp_path: Path) -> None:
+    with small_disk(tmp_path / "data") as disk:
+        disk.run("env", "-C", str(disk.path), "sh", "-c", "mkdir a b c && mount -t overlay -o lowerdir=a:b none c")
+        assert look(disk.path / "c", prefix=disk.prefix) == ""

@@ -74,19 +74,34 @@ def node(tmp_path: Path) -> Iterator[Node]:
         f"setsid env -i sh -c '{SERVER}'",
         f"setsid sh -c '{SERVER}' {MARK_HANDLE}>&-",
         f"(env -i setsid sh -c '{SERVER}' {MARK_HANDLE}>&-; :)",
-        pytest.param(f"setsid sh -c '{DEAF}'", marks=pytest.mark.gate),
         pytest.param(
             "su - nobody -s /bin/sh -c 'setsid sh -c \"echo \\$\\$; exec sleep 1000\" &' 2>&- >pid & :",
             marks=[pytest.mark.gate, pytest.mark.needs("root")],
         ),
     ],
-    ids=["no environment", "no file", "neither, but a parent", "deaf", "su"],
+    ids=["no environment", "no file", "neither, but a parent", "su"],
 )
 def test_a_stop_ends_what_the_failed_start_has_left(node: Node, server: str):
     now = node.clock.now()
     pid = node.start(now, server)
     ended = node.run("stop", f"kill -0 {pid}", proof=Proof(start_ms=now, may_signal=True, is_patient=True))
     assert (ended.rc, ended.survivors, lives(pid)) == (0, (), False)
+
+
+@pytest.mark.gate
+def test_what_a_failed_start_has_left_may_save_its_data_and_is_killed_before_the_timeout(node: Node):
+    now = node.clock.now()
+    deaf = node.start(now, f"setsid sh -c '{DEAF}'")
+    node.start(now, """setsid sh -c 'trap "" TERM; echo $$ >pid; sleep 4; : >saved'""")
+    ended = node.run("stop", proof=Proof(start_ms=now, may_signal=True, is_patient=True), timeout_ms=10_000)
+    assert (ended.survivors, lives(deaf), (node.folder / "saved").exists()) == ((), False, True)
+
+
+def test_a_marked_process_that_does_not_count_is_reported_as_left_over(node: Node):
+    pid = node.start(0)
+    proof = Proof(server=SeenProcess(pid, 0))
+    assert node.run("stop", proof=proof).has_leftovers
+    assert not node.run("stop", resource=DB, proof=proof).has_leftovers
 
 
 def test_other_starts_resources_and_daemons_keep_their_processes(node: Node, tmp_path: Path):

@@ -140,7 +140,7 @@ class OperationHistory:
         known = self.newest((resource, "stop", 0))
         if known is None or not known.is_failed or known.reason.endswith(reason):
             return False
-        told = f"{known.reason.partition(_SINCE)[0]}{_SINCE}{reason}"
+        told = f"{known.reason.partition(_SINCE)[0] or 'it has failed'}{_SINCE}{reason}"
         self._results.rewrite(operation_of(known), msgspec.structs.replace(known, reason=told))
         self._changed(resource)
         return True

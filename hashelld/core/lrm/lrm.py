@@ -439,7 +439,7 @@ class Lrm(Schedule):
         """Only a success is news."""
         resource = resource_of(run.job.action)
         if why is None and not result_of_agent(run.began, wall_ms, event, self._exists).is_failed:
-            is_proven = self._proofs.can_prove_stop(resource)
+            is_proven = self._proofs.is_proven(resource, event)
             self._end_all_recurring(now, wall_ms, resource)
             self._out += self.watches.forget(resource)
             self._on_answer(now, wall_ms, run, event, is_proven=is_proven)

@@ -13,6 +13,7 @@ from hashelld.agents.classes import is_unit, marked_sign
 from hashelld.agents.kinds import Exists
 from hashelld.agents.signs import process_sign
 from hashelld.agents.systemd import STOPPING_PREFIX
+from hashelld.cib.resources import stopped_by
 from hashelld.core.effects import Proof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.history import OperationHistory
@@ -22,7 +23,7 @@ from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
-from hashelld.model.ids import Millis, ResourceId
+from hashelld.model.ids import Millis, ResourceId, without_number
 from hashelld.wire.started import SeenProcess
 
 
@@ -32,6 +33,8 @@ class Proofs:
     def __init__(self, history: OperationHistory, watches: Watches, stops: StopRepeats, exists: Exists) -> None:
         self._stops = stops
         self._history, self._started, self._watches, self._exists = history, history.started, watches, exists
+        self._older: dict[ResourceId, SeenProcess | None] = {}
+        """What its pid files named before the start of a resource. That may be a daemon that others share."""
 
     def added_to(self, now: Millis, effect: RunAgent, run: Run, *, is_managed: bool) -> RunAgent:
         """Complete the effect of an operation that begins."""
@@ -40,7 +43,7 @@ class Proofs:
         effect = replace(effect, resource=resource, operation=action.operation)
         if action.operation in STARTS and marked is not None:
             self._started.amend(resource, unproven_start_ms=now)
-            return replace(effect, start_ms=now)
+            return replace(effect, start_ms=now, pid_files=marked.pid_files)
         record, is_stop = self._started.record_of(resource), action.operation == "stop"
         if record is None or not (is_stop or action.operation == "monitor"):
             return effect
@@ -49,13 +52,15 @@ class Proofs:
                 resource, is_stopping=True, server=record.server or self._watches.named_process(resource)
             )
         server = record.server if record.has_failed_stop else None
+        is_unnamed = server in (None, self._older.get(resource))
         proof = Proof(
             start_ms=record.unproven_start_ms,
             server=server,
-            counts_marked=record.has_failed_stop and server is None and marked is not None,
+            counts_marked=record.has_failed_stop and is_unnamed and marked is not None,
         )
         if proof.counts_marked and run.job.is_own_stop and self._stops.is_out_of_patience(now, resource):
-            proof = replace(proof, kills_marked=True)
+            # While nobody wants it started, a server may take as long as it needs to save its data.
+            proof = replace(proof, kills_marked=stopped_by(self._started.cib, without_number(resource)) is None)
         if proof != Proof():
             is_ordered = is_stop and not run.job.is_own_stop  # A repeat must not keep orders waiting.
             effect = replace(effect, proof=replace(proof, may_signal=is_stop and is_managed, is_patient=is_ordered))
@@ -65,6 +70,8 @@ class Proofs:
         """Hold on to the process that a stop was to end, unless it has succeeded. The next stop may not find it."""
         resource = resource_of(action)
         record = self._started.record_of(resource)
+        if action.operation in STARTS:
+            self._older[resource] = event.server
         if action.operation != "stop" or event.rc == OCF_OK or record is None:
             return
         named = process_sign(event.stdout, STOPPING_PREFIX) if is_unit(action, self._exists) else None
@@ -73,17 +80,21 @@ class Proofs:
 
     def objection(self, run: Run, event: AgentEnded) -> str:
         """Why an agent's "stopped" does not count; empty if it counts, or if the agent says something else."""
-        if not event.survivors or run.job.is_own_trial:
+        older = self._older.get(resource_of(run.job.action))
+        # The agent can still see a process that its pid file names, so it leaves an older one on purpose.
+        survivors = [pid for pid in event.survivors if older is None or older != event.server or pid != older.pid]
+        if not survivors or run.job.is_own_trial:
             return ""
         result = result_of_agent(run.began, run.began.wall_ms, event, self._exists)
         if not (result.finds_stopped or (result.operation == "stop" and not result.is_failed)):
             return ""
-        return f"the agent calls it stopped, but process {event.survivors[0]} still runs"
+        return f"the agent calls it stopped, but process {survivors[0]} still runs"
 
-    def can_prove_stop(self, resource: ResourceId) -> bool:
-        """Has the node seen a process of it? If not, finding none proves nothing: a container may still run."""
+    def is_proven(self, resource: ResourceId, stop: AgentEnded) -> bool:
+        """Has the node seen a process of it, and is none left? If it never saw one, a container may still run."""
         record = self._started.record_of(resource)
-        return (record is not None and record.server is not None) or self._watches.was_found(resource)
+        was_seen = (record is not None and record.server is not None) or self._watches.was_found(resource)
+        return was_seen and not (stop.survivors or stop.has_leftovers)
 
     def on_monitored(self, action: Action) -> None:
         """A recurring monitor has succeeded. After a cleanup, that makes the next stop an ordinary one again."""

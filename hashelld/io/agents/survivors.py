@@ -30,11 +30,13 @@ _PAUSE_MS: Final[Millis] = 20
 """The first pause between two looks. It only sets a pace."""
 _LONGEST_PAUSE_MS: Final[Millis] = 320
 """The pause between two looks doubles up to this. It only sets a pace."""
+_KILL_BEFORE_END_MS: Final[Millis] = 5_000
+"""SIGKILL gets this much of a stop's time, and at most half. It depends on servers, not on timers."""
 _UNREAD: Final = "the processes of this node could not be read"
 
 
 class _Look(NamedTuple):
-    call: Call[tuple[int, ...]]
+    call: Call[AgentEnded]
     ended: AgentEnded
     begun_ms: Millis
     due_ms: Millis
@@ -54,7 +56,7 @@ class Survivors:
         is_stop = effect.operation == "stop"
         wait_ms = max(left_ms if effect.proof.is_patient else 0, KILL_AFTER_MS)
         search = _Search(self._state, effect.resource, effect.proof, is_done=is_stop and ended.rc == 0)
-        call = self._calls.begin(partial(search.run, wait_ms))
+        call = self._calls.begin(partial(search.added_to, ended, wait_ms))
         self._looks.append(_Look(call, ended, now, now + max(left_ms, KILL_AFTER_MS) + KILL_AFTER_MS))
         call.wait(0)  # From now on, its end wakes the loop.
 
@@ -70,7 +72,7 @@ class Survivors:
             result = replace(look.ended, rc=None, stderr=_UNREAD)
             with suppress(OSError):
                 if look.call.has_ended:
-                    result = replace(look.ended, survivors=look.call.result())
+                    result = look.call.result()
             results.append(replace(result, duration_ms=result.duration_ms + now - look.begun_ms))
         return results
 
@@ -86,7 +88,13 @@ class _Search:
         self._asked: set[tuple[int, int]] = set()
         """The same of what has got SIGTERM."""
 
-    def run(self, wait_ms: Millis) -> tuple[int, ...]:
+    def added_to(self, ended: AgentEnded, wait_ms: Millis) -> AgentEnded:
+        """The agent's result with what the search has found."""
+        survivors = self._survivors(wait_ms)
+        has_leftovers = self._is_done and any(read_mark(one.pid) == self._mark for one in processes())
+        return replace(ended, survivors=survivors, has_leftovers=has_leftovers)
+
+    def _survivors(self, wait_ms: Millis) -> tuple[int, ...]:
         """The processes that still live after this time, the oldest first. It returns as soon as there are none."""
         clock, pause_ms, was_empty = Clock(), _PAUSE_MS, False
         begun_ms = clock.now()
@@ -101,7 +109,8 @@ class _Search:
             if not found and was_empty:  # One look misses a process that forks and exits, or is in an `exec`.
                 return ()
             if self._proof.may_signal:
-                self._end(left, marked if self._is_done else [], is_late=spent_ms >= min(KILL_AFTER_MS, wait_ms // 2))
+                is_late = spent_ms >= wait_ms - min(_KILL_BEFORE_END_MS, wait_ms // 2)
+                self._end(left, marked if self._is_done else [], is_late=is_late)
             was_empty = not found
             select.poll().poll(pause_ms if found else _PAUSE_MS)
             pause_ms = min(pause_ms * 2, _LONGEST_PAUSE_MS)

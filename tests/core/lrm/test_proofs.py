@@ -8,6 +8,7 @@ from hashelld.agents.signs import MarkedSign
 from hashelld.core.effects import Proof, RunAgent
 from hashelld.model.resource import Agent
 from hashelld.wire.started import SeenProcess
+from tests.build import configuration
 from tests.core.lrm.lrm_rig import VIP, WALL_MS, Rig, act, probe, watch
 
 
@@ -57,7 +58,7 @@ def test_a_repeated_stop_counts_only_when_the_process_has_ended():
     for _ in range(2):
         assert node.repeat(survivors=(77,)).proof == Proof(counts_marked=True, may_signal=True)
     (stop,) = (one for one in node.lrm.status().operations if one.operation == "stop")
-    assert (stop.is_failed, stop.reason.count(WHY), node.lrm.active()) == (True, 1, {VIP})
+    assert (stop.is_failed, stop.reason, node.lrm.active()) == (True, f"it has failed; now {WHY}", {VIP})
     node.repeat()
     assert (node.lrm.active(), node.records[VIP]) == (set(), None)
 
@@ -66,6 +67,44 @@ def test_a_repeated_stop_counts_only_when_the_process_has_ended():
 def test_only_processes_that_may_be_side_processes_are_killed_and_only_after_ten_minutes(server):
     node = after_failed_stop(server=server)
     assert [node.repeat(survivors=(77,)).proof.kills_marked for _ in range(20)] == [False] * 19 + [server is None]
+
+
+def test_a_server_that_a_user_has_stopped_is_not_killed_until_it_is_wanted_again():
+    node = after_failed_stop()
+    node.take(node.lrm.on_configuration(configuration("primitive vip Dummy meta target-role=Stopped"), WALL_MS))
+    assert not any(node.repeat(survivors=(77,)).proof.kills_marked for _ in range(25))
+    node.take(node.lrm.on_configuration(configuration("primitive vip Dummy"), WALL_MS))
+    assert node.repeat(survivors=(77,)).proof.kills_marked
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "survivors", "is_stopped"),
+    [
+        (SERVER, SERVER, (77,), True),
+        (SERVER, SERVER, (77, 78), False),
+        (SERVER, None, (77,), False),
+        (None, SERVER, (77,), False),
+    ],
+    ids=["shared", "shared, beside a marked one", "its pid file is gone", "started by the resource"],
+)
+def test_a_process_that_a_pid_file_names_before_the_start_and_after_the_stop_may_stay(
+    before, after, survivors, is_stopped
+):
+    node = Node()
+    assert node.do(act(parameters={"pid": "/run/a.pid"}), server=before).pid_files == ("/run/a.pid",)
+    node.do(act("stop"), 1, server=SERVER)
+    assert node.repeat(server=after, survivors=survivors).proof.counts_marked is (before is not None)
+    assert (VIP not in node.lrm.active()) is is_stopped
+
+
+@pytest.mark.parametrize(
+    ("server", "has_leftovers", "is_proven"), [(SERVER, False, True), (SERVER, True, False), (None, False, False)]
+)
+def test_a_repeat_is_proven_if_a_process_was_seen_and_none_is_left(server, has_leftovers, is_proven):
+    node = after_failed_stop(server=server)
+    node.repeat(has_leftovers=has_leftovers)
+    (stop,) = (one for one in node.lrm.status().operations if one.operation == "stop")
+    assert (stop.is_failed, stop.is_proven) == (False, is_proven)
 
 
 def test_the_end_of_the_process_brings_the_repeat_forward():
