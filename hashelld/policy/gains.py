@@ -143,14 +143,19 @@ class _Case:
                     self._stuck.setdefault(item, []).append(at)
 
     def to_release(self) -> frozenset[tuple[str, NodeId]]:
-        """The holds for which a resource waits that has failed or is down."""
+        """The holds for which a resource waits that has failed, is down, or runs and serves nobody."""
         held = [(item.history_id, self._situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
-        failed = {item.history_id for item in self.items if item.is_failed or self._is_down(item)}
+        failed = {one.history_id for one in self.items if one.is_failed or self._is_down(one) or self._is_idle(one)}
         for some in _one_then_all([frozenset([one]) for one in held]) if failed else ():
             gained = served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
         return frozenset()
+
+    def _is_idle(self, item: Item) -> bool:
+        """Does it have to stay where it serves nobody?"""
+        is_there = any(not self._situation.nodes[at].is_unclean for at in item.active)
+        return is_there and bool(item.why_held or item.why_unasked) and not self._served[item.history_id, False]
 
     def _is_down(self, item: Item) -> bool:
         """A clone without a known primary counts. A new resource does not, nor one that may run under an old id."""

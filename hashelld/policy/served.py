@@ -20,6 +20,7 @@ from hashelld.policy.state.stages import Stage
 
 Served = Counter[tuple[str, bool]]
 """How many instances of a resource serve: all, and the promoted ones."""
+_Stages = dict[tuple[str, NodeId | None], Stage]
 _AFTER: Final = {
     "start": Stage.STARTED,
     "migrate_from": Stage.STARTED,
@@ -31,8 +32,8 @@ _AFTER: Final = {
 
 
 def served(situation: Situation, transition: Transition) -> Served:
-    """The instances that run, have not failed, and are not kept on a bad node."""
-    stages: dict[tuple[str, NodeId | None], Stage] = {}
+    """The instances that run, have not failed, and are neither kept on a bad node nor left behind on hold."""
+    stages: _Stages = {}
     for item in situation.primitives():
         if item.is_failed or is_kept_on_bad_node(situation, item):
             continue
@@ -42,6 +43,10 @@ def served(situation: Situation, transition: Transition) -> Served:
     for action in transition.actions:
         if action.kind is ActionKind.RESOURCE and action.resource and action.operation in _AFTER:
             stages[action.resource, action.node] = _AFTER[action.operation]
+    for item in situation.primitives():
+        for node in map(situation.node_id, item.awaits_answer_on):
+            if _is_left_behind(situation, item, node, stages):
+                stages.pop((item.history_id, node), None)
     found: Served = Counter((name, False) for (name, _), stage in stages.items() if stage > Stage.STOPPED)
     found.update((name, True) for (name, _), stage in stages.items() if stage is Stage.PROMOTED)
     return found
@@ -60,6 +65,18 @@ def is_kept_on_bad_node(situation: Situation, item: Item) -> bool:
         is_pushed = any(node == at and source not in wishes for source, node in item.against)
         if is_pushed or situation.nodes[at].is_standby_on_fail or any(_lacks_primary(tie, at) for tie in ties):
             return True
+    return False
+
+
+def _is_left_behind(situation: Situation, held: Item, node: NodeId, stages: _Stages) -> bool:
+    """Does one that it must run with run only on other nodes after the plan? Its restart in place does no harm."""
+    for tie in Colocations(situation).this_with(held):
+        if tie.is_mandatory and tie.score > 0 and tie.attribute == UNAME and tie.dependent_stage <= held.stage:
+            least = Stage.PROMOTED if tie.primary_stage is Stage.PROMOTED else Stage.STARTED
+            names = {one.history_id for one in tie.primary.primitives()}
+            homes = {at for (name, at), stage in stages.items() if name in names and stage >= least}
+            if homes and node not in homes:
+                return True
     return False
 
 
