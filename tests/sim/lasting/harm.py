@@ -54,6 +54,8 @@ class Harm:
         """When there was last a cause to fence a node."""
         self._unquorate_ms = NEVER
         self._fencings: Counter[tuple[NodeId, Millis]] = Counter()
+        self.fenced_ms = NEVER
+        """When a node was last fenced or reset."""
         cluster.world.on_begun.append(self._on_begun)
         cluster.world.on_ended.append(self._on_ended)
         cluster.world.on_power_cut.insert(0, self._on_power_cut)  # Before a reboot cures the fault.
@@ -80,6 +82,7 @@ class Harm:
 
     def _judge_fencing(self, node: NodeId) -> None:
         cluster, now = self._cluster, self._cluster.now
+        self.fenced_ms = now
         self._note_causes()
         self._fencings[node, cluster.disturbed_ms] += 1
         if self._fencings[node, cluster.disturbed_ms] > FENCINGS_MAX:

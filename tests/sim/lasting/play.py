@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from random import Random
 from typing import Final
 
@@ -19,6 +20,7 @@ from tests.sim.lasting.harm import Harm
 from tests.sim.lasting.services import (
     BYSTANDERS,
     FAILING,
+    TIMEOUT_MS,
     Kind,
     Part,
     Service,
@@ -31,9 +33,11 @@ from tests.sim.world import SimWorld
 
 PAUSES_MS: Final = (20, 1_000, 8_000, 15_000)
 ALONE_MS: Final[Millis] = 45_000
-"""The cluster is left alone for at least so long, and then until all runs that could."""
+"""The cluster is left alone for at least so long, also after each fencing, and then until all runs that could."""
 SETTLED_MS: Final[Millis] = 900_000
 SLOW_MS: Final[Millis] = 8_000
+HEALED_MS: Final[Millis] = 40_000
+"""After an earlier fault, all works for so long."""
 _SYMPTOMS: Final = {
     Symptom.REFUSES: 6,
     Symptom.UNCALLABLE: 3,
@@ -61,12 +65,11 @@ def make_world(seed: int, nodes: int, *, verbose: bool = False) -> SimWorld:
 def checked(world: SimWorld, service: Service) -> Iterator[Cluster]:
     """A running cluster with all checkers, which is left alone afterwards. A violation gets the story."""
     cluster = Cluster(world, service)
-    availability = Availability(cluster)
-    Harm(cluster)
+    availability, harm = Availability(cluster), Harm(cluster)
     Bystanders(cluster)
 
     def is_at_rest() -> bool:
-        return not availability.down_ms
+        return not availability.down_ms and cluster.now - harm.fenced_ms > ALONE_MS
 
     try:
         yield cluster
@@ -114,8 +117,10 @@ class Story:
         self._killed: set[str] = set()
 
     def play(self) -> None:
-        """The fault comes first, or right after a death, or in a maintenance."""
+        """The fault comes first, or right after a death, or in a maintenance. Another may have healed before."""
         random = self._random
+        if random.random() < 0.2:
+            random.choice((self._fail_one_probe, self._fail_one_stop))(random.choice(self._cluster.service))
         self._node = self._place_of(self._part) if random.random() < 0.85 else random.choice(self._world.names)
         if random.random() < 0.5:
             self._add_failing()
@@ -156,11 +161,37 @@ class Story:
             self._maintain(self._break, *self._random.choice(((), (), (self._kill,), (self._restart_daemon,))))
 
     def _break_after_move(self) -> None:
+        """Only the old node refuses. A copy that no agent has ever seen is a known way to two: hashell-fencing(7)."""
         if self._fault.is_of_store:
             self._break()
-        else:
-            self._maintain(self._move_by_hand, self._break)
-            self._node = self._place_of(self._part)
+            return
+        on_old_node = partial(self._cluster.give, self._fault, [self._place_of(self._part)])
+        is_refusing = self._fault.symptom in (Symptom.REFUSES, Symptom.DATA_DISK)
+        self._maintain(self._move_by_hand, on_old_node if is_refusing else self._break)
+        self._node = self._place_of(self._part)
+
+    def _fail_one_probe(self, part: Part) -> None:
+        cluster = self._cluster
+        node = self._random.choice(sorted(set(self._world.names) - {self._place_of(part)}))
+        cluster.give(Fault(self._random.choice((Symptom.FAILS, Symptom.HANGS)), part.name, ("probe",)), [node])
+        cluster.clean_up(part.name)
+        self._world.run(3 * TIMEOUT_MS)
+        cluster.repair(node)
+        self._await_healing()
+
+    def _fail_one_stop(self, part: Part) -> None:
+        cluster, node = self._cluster, self._place_of(part)
+        cluster.give(Fault(Symptom.FAILS, part.name, ("stop",), ends_with_reboot=True), [node])
+        cluster.kill(node, part.name)
+        self._world.run(2 * TIMEOUT_MS)
+        cluster.repair(node)
+        self._await_healing()
+
+    def _await_healing(self) -> None:
+        cluster = self._cluster
+        self._world.until(lambda: all(map(cluster.serving, cluster.service)), SETTLED_MS, "the service is back")
+        self._world.run(HEALED_MS)
+        cluster.cured.clear()
 
     def _hang(self) -> None:
         if self._part.has_process:

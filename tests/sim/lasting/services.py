@@ -57,7 +57,10 @@ FAILING: Final = Part("flaky")
 
 
 def draw_service(random: Random) -> Service:
-    """One to three parts, of which the first may be a clone."""
+    """One to three parts, of which the first may be a clone, or the last one a clone that is bound to the others."""
+    if random.random() < 0.15:
+        group = (Part("base", has_process=random.random() < 0.5), Part("app", link=Link.GROUP))
+        return (*group[: random.choice((1, 1, 2))], Part("front", Kind.CLONE, Binding.BOUND))
     kind = random.choice((Kind.SINGLE, *Kind))
     parts = [Part("base", kind, has_process=random.random() < 0.75)]
     for name in ("app", "front")[: random.randint(0, 2)]:
