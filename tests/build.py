@@ -89,6 +89,7 @@ class Builder:
         }
         self.is_of_pacemaker = options.get("pacemaker") == "yes"
         self.calls = 0
+        self.times: dict[str, int] = {}
         self.situation = expand(self.view())
         self.items = {item.history_id: item for item in self.situation.primitives()}
         for node in self.situation.nodes:
@@ -99,10 +100,11 @@ class Builder:
             self.say(f"active fencer on {names[0]}")
 
     def say(self, statement: str) -> None:
-        """Apply one statement."""
+        """Apply one statement. With `ago=10s`, its operations ran then; otherwise they ended a minute ago."""
         verb, *words = statement.split()
         plain = [word for word in words if "=" not in word and word != "on"]
         options = dict(word.split("=", 1) for word in words if "=" in word)
+        self.times = dict.fromkeys(("started_ms", "ended_ms"), self._ago(options)) if "ago" in options else {}
         handler: Callable[[list[str], dict[str, str]], None] = getattr(self, f"_{verb}")
         handler(plain, options)
 
@@ -127,6 +129,7 @@ class Builder:
             "interval_ms": interval_ms,
             "call": self.calls,
             "ended_ms": self.now_ms - 60_000 + self.calls,
+            **self.times,
             **fields,
         }
         self.nodes[node].add(msgspec.convert(result, ActionResult))
@@ -247,7 +250,7 @@ class Builder:
             self._active([member, *words[1:]], options)
 
     def _failed(self, words: list[str], options: dict[str, str]) -> None:
-        """`failed web monitor on n1 rc=7 count=1 ago=10s`; `timeout=yes` for one that gave no answer."""
+        """`failed web monitor on n1 rc=7 count=1 ago=10s`; `timeout=yes`: no answer; `good=1min`: last success."""
         resource, operation, name = words
         item = self.items.get(resource)
         intervals = [] if item is None else [ms for op, ms in item.ops if op == operation and ms]
@@ -257,7 +260,7 @@ class Builder:
         expected = 7 if operation == "monitor" and not interval_ms else 0
         self._note(
             name, resource, operation, interval_ms, rc=int(options.get("rc", "1")), started_ms=self._ago(options),
-            ended_ms=self._ago(options),
+            ended_ms=self._ago(options), good_ms=self._ago(options, "good") if "good" in options else 0,
             expected_rc=int(options.get("expected", expected)),
             status=(OpStatus.TIMED_OUT if options.get("timeout") else OpStatus.COMPLETE).value,
             reason=options.get("reason", "").replace("_", " "), **_ends(operation, name, options),
@@ -282,8 +285,8 @@ class Builder:
             )
         )
 
-    def _ago(self, options: dict[str, str]) -> int:
-        return self.now_ms - (parse_duration(options.get("ago", "1s")) or 0)
+    def _ago(self, options: dict[str, str], name: str = "ago") -> int:
+        return self.now_ms - (parse_duration(options.get(name, "1s")) or 0)
 
     def _did(self, words: list[str], options: dict[str, str]) -> None:
         """`did web stop on n1`: the operation succeeded; a migration says `with=n2`, the other end."""
