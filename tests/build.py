@@ -34,7 +34,7 @@ from hashelld.policy.digests import all_digest, covered, restart_digest
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
-from hashelld.policy.state.parameters import parameters
+from hashelld.policy.state.parameters import own_digest, parameters
 
 
 NOW_MS = 1_000_000_000
@@ -311,11 +311,14 @@ class Builder:
         self.nodes[name].agents[ResourceId(resource)] = Agent(*agent.split(":"))
 
     def _mark(self, words: list[str], options: dict[str, str]) -> None:
-        """`mark web cannot-manage on n1 rc=8 cause=refusal`: the agent does not answer there."""
+        """`mark web cannot-manage on n1 rc=8 cause=refusal`: the agent does not answer; `digest=own`: today's."""
         resource, kind, name = words
         assert kind in MARKS, kind
         if kind == UNPROBED:
             self._unknown([resource, name], {})
+        if options.get("digest") == "own":
+            at = self.situation.node_by_id[NodeId(name)]
+            options["digest"] = own_digest(self.situation, self.items[resource], at)
         self._note(
             name, resource, kind, status=OpStatus.CANCELLED.value, rc=int(options.get("rc", "0")),
             cause=options.get("cause", ""), reason="no answer", digest=options.get("digest", ""),

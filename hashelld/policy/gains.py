@@ -16,7 +16,7 @@ other resources down, or on a bad node (`hashelld.policy.served`).
 The node of a stuck copy is fenced at once if it shuts down, a ticket is lost, or the copy is one too many. Otherwise it
 is fenced unless one of these reasons holds for the stuck resource, and for each that it keeps down or on a bad node:
 
-1. A user has stopped or deleted it.
+1. A user has stopped or deleted it, or it is a fencing device: no client waits for it.
 2. It is new, and has never worked (`ClusterView.new`).
 3. No other node may run it, or it has itself just failed on all of them (`hashelld.policy.history.recent`).
 
@@ -46,7 +46,7 @@ from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.observation import ban
 from hashelld.policy.history.on_fail import can_fence, is_unstoppable
 from hashelld.policy.history.recent import just_failed, last_seen
-from hashelld.policy.history.suspects import failed_stops_of, is_suspected
+from hashelld.policy.history.suspects import failed_stops_of, has_only_failed_probe
 from hashelld.policy.placing.promotion import lacks_only_score
 from hashelld.policy.reasons.spared import spared, why_no_other_node, why_not_wanted
 from hashelld.policy.served import Served, is_kept_on_bad_node, served
@@ -161,7 +161,7 @@ class _Case:
         """A clone without a known primary counts. A new resource does not, nor one that may run under an old id."""
         if item.may_be_promoted and item.is_promotable:
             return not any(one.stage is Stage.PROMOTED for one in self.items if one.base_id == item.base_id)
-        if item.active or item.target is Stage.STOPPED:
+        if item.active:
             return False
         if item.tallies:
             return True
@@ -213,7 +213,7 @@ class _Case:
 
     def _is_second_copy(self, item: Item, at: int) -> bool:
         """Have as many other copies been seen as may run? If all are stuck, the first ones stay."""
-        if is_suspected(self._situation, item, self._situation.nodes[at], item.results.get(at, [])):
+        if has_only_failed_probe(item.results[at]):
             return False
         if item.clone is not None and last_seen(item, at) is Stage.PROMOTED:
             alike = [one for one in self.items if one.base_id == item.base_id]
@@ -233,12 +233,12 @@ class _Case:
         if any(name in names for name, _ in served(after, transition) - self._served):
             return True
         stuck = (item for item, on in self._stuck.items() if not nodes.isdisjoint(on))
-        return any(_has_successor(after, item) for item in stuck if item.history_id in names)
+        return any(_has_successor(after, item) for item in stuck)
 
     def _may_wait(self, item: Item, nodes: frozenset[int]) -> bool:
         """May it be without a reason, and kept from serving by a stuck copy on these nodes?"""
         situation = self._situation
-        if item.is_device or why_not_wanted(situation, item, may_be_renamed=self._is_deleted):
+        if why_not_wanted(situation, item, may_be_renamed=self._is_deleted):
             return False
         others = {node.index for node in situation.nodes if node.is_usable} - nodes
         return not others.issubset(self._just_failed[item.history_id]) and not self._waits_there(item, nodes)
@@ -275,7 +275,7 @@ class _Case:
 
 def _has_successor(after: Situation, primary: Item) -> bool:
     """Could a standby replace it? Some agents set promotion scores only when the old primary is gone."""
-    if not (primary.stage is Stage.PROMOTED or primary.may_be_promoted) or primary.target is Stage.UNPROMOTED:
+    if not (primary.stage is Stage.PROMOTED or primary.may_be_promoted):
         return False
     peers = [one for one in after.primitives() if one.base_id == primary.base_id and one.home in one.active]
     if any(one.stage is Stage.PROMOTED for one in peers):

@@ -140,8 +140,9 @@ def _hold_with_found(situation: Situation, item: Item, text: str) -> None:
 def _keep_count(item: Item, text: str) -> None:
     """A surplus instance that may run counts for clone-max: no other one starts in its place."""
     alike = _alike(item) if item.is_surplus and item.active else []
-    for one in alike if sum(bool(one.active) for one in alike) >= _most(item) else ():
-        if one.is_managed and not one.active:
+    room = max(0, _most(item) - sum(bool(one.active) for one in alike))
+    for one in [one for one in alike if not one.active][room:]:
+        if one.is_managed:
             _hold(one, text)
 
 
@@ -189,7 +190,7 @@ def _is_superseded(item: Item, mark: ActionResult) -> bool:
     if item.clone is None or mark.rc != OCF_RUNNING_PROMOTED:
         return False
     others = [one for one in item.clone.primitives() if one.base_id == item.base_id and one.stage is Stage.PROMOTED]
-    found = sum(one is not item and not (one.is_failed or one.is_shown_blocked) for one in others)
+    found = sum(not (one.is_failed or one.is_shown_blocked) for one in others)
     return found >= item.clone.promoted_max > 0
 
 

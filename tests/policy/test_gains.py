@@ -1,11 +1,11 @@
-"""Single plans after a failed stop. Whole stories are in tests/sim/failures/test_gains.py."""
+"""Single plans after a failed stop, or during a hold. Whole stories are in tests/sim/failures/test_gains.py."""
 
 from __future__ import annotations
 
 import pytest
 
 from hashelld.model.action import ActionKind
-from hashelld.policy.plan import plan
+from hashelld.policy.plan import make_plan, plan
 from tests.build import cluster
 
 
@@ -43,3 +43,29 @@ failed db stop on n2
 def test_an_instance_whose_history_shows_no_role_is_fenced_before_a_promotion(then: str) -> None:
     actions = plan(cluster(ROLES + then)).actions
     assert [one.operation for one in actions if one.operation in ("reboot", "promote")] == ["reboot", "promote"]
+
+
+FOUND = """cluster nodes=n1,n2,n3 fencing=yes
+  primitive web Dummy
+active web on n2
+mark web cannot-manage on n2 {}
+"""
+_COPY = "active web on n3 found=probe\n"
+NOTES = {
+    "a found copy": ("", _COPY, ["n3"]),
+    "a copy that has ended since": ("", "resumed web found=n3", ["n3"]),
+    "not that of an earlier hold": ("ago=5s", "resumed web found=n3", []),
+    "not before the probes after a maintenance": ("", _COPY + "resumed web", []),
+    "not before the probe on its node": ("", _COPY + "resumed web on n3", []),
+    "not when the hold is over": ("", "did web stop on n2\nresumed web found=n3", []),
+    "not for a node that cannot probe": (
+        "",
+        "did web stop on n2\nmark web cannot-probe on n1\nresumed web found=n3",
+        [],
+    ),
+}
+
+
+@pytest.mark.parametrize(("mark", "then", "nodes"), NOTES.values(), ids=NOTES)
+def test_the_next_plan_learns_of_a_copy_beside_a_held_one(mark: str, then: str, nodes: list[str]) -> None:
+    assert [node for _, _, node in make_plan(cluster(FOUND.format(mark) + then)).unmanaged.found] == nodes

@@ -297,6 +297,8 @@ class Reading:
         match result.operation:
             case "stop":
                 self.item.bans.setdefault(self.node.index, failure_text(result, self.node.id))
+                if self._is_own:  # No other instance may start on top of what has not stopped.
+                    ban(self.item, self.node.index, failure_text(result, self.node.id))
             case "migrate_to":
                 self.stage = Stage.STARTED
                 Migrating(self.notes, self.item, self.node, result).fail_to()

@@ -20,18 +20,23 @@ from hashelld.policy.state.situation import Situation
 
 def is_suspected(situation: Situation, item: Item, node: Node, results: list[ActionResult]) -> bool:
     """Has the node only failed to probe the item, and perhaps to stop it? Written reactions keep their meaning."""
-    if not results or not results[0].is_failed or results[0].operation != "monitor":
-        return False
-    if not situation.view.is_of_hashelld:
+    if not has_only_failed_probe(results) or not situation.view.is_of_hashelld:
         return False
     if item.clone is not None or item.is_device or item.is_removed or item.multiple_active != "stop_start":
         return False
     if not node.is_online or node.is_unclean or node.is_leaving or node.is_maintenance:
         return False
-    probe, *later = results
-    if probe.interval_ms or probe.finds_stopped or on_fail_of(situation, item, "monitor", 0) != "restart":
+    if on_fail_of(situation, item, "monitor", 0) != "restart":
         return False
-    return all(_is_unfinished_stop(situation, item, one) for one in later)
+    return all(stop.is_under_way or is_weighed(situation, item, stop) for stop in results[1:])
+
+
+def has_only_failed_probe(results: list[ActionResult]) -> bool:
+    """Does nothing but a failed probe suggest a copy in this history? Only a stop may have followed it."""
+    probe = results[0]
+    if not probe.is_failed or probe.operation != "monitor" or probe.interval_ms or probe.finds_stopped:
+        return False
+    return all(one.operation == "stop" for one in results[1:])
 
 
 def may_be_stopped_alone(notes: Observation, item: Item, node: Node) -> bool:
@@ -69,9 +74,3 @@ def has_failed_stop(results: list[ActionResult]) -> bool:
 def _linked(situation: Situation, item: Item) -> list[Item]:
     names = situation.cib.derived(Links).reached([item.base_id])
     return [one for one in situation.primitives() if one.base_id in names and one is not item]
-
-
-def _is_unfinished_stop(situation: Situation, item: Item, result: ActionResult) -> bool:
-    if result.operation != "stop":
-        return False
-    return result.is_under_way or (result.is_failed and is_weighed(situation, item, result))

@@ -31,7 +31,11 @@ _ROLES: Final = frozenset({"promote", "demote"})
 
 
 def require_under_way(maker: Maker, item: Item, operations: dict[int, str]) -> None:
-    """A stop that is under way continues, whatever is planned now; if the resource is to run, it starts afterwards."""
+    """A stop that is under way continues, whatever is planned now; if the resource is to run, it starts afterwards.
+
+    Nothing stops for the stop of a copy that only a failed probe suggests: the healthy copy serves on.
+    """
+    operations = {node: operation for node, operation in operations.items() if node not in item.suspected_on}
     for node, operation in operations.items():
         if operation in _UNDOING:
             _begin(maker.step(item, operation, node, is_required=True))

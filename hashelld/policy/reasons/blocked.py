@@ -70,6 +70,8 @@ class Obstacles:
                 return self._without_item(cause)
             if self._is_unasked(cause):
                 return self._unknown_at(cause)
+        if not chain and step.task == "start" and step.item is not None and step.item.suspected_on:
+            return f"its probe has failed on {self._situation.node_id(step.item.suspected_on[0])}, so it may run there"
         if not chain:
             return (self._under_way(step.item.top) if step.item is not None else "") or "cannot be done now"
         first, root = chain[0], chain[-1]

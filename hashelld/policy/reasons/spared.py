@@ -26,6 +26,8 @@ def why_not_wanted(situation: Situation, item: Item, *, may_be_renamed: bool) ->
         return f"{item.called} is deleted"
     if item.target is Stage.STOPPED or situation.settings.stops_everything:
         return f"{item.called} is meant to be stopped"
+    if item.is_device:
+        return f"{item.called} is a fencing device"
     if item.base_id in situation.view.new and not may_be_renamed:
         return f"{item.called} is new and has never worked"
     return ""
