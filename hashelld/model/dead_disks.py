@@ -14,6 +14,8 @@ ERRORS: Final = _OF_DEVICES | {errno.EROFS, errno.EUCLEAN, errno.EBADMSG}
 """The last two mean a damaged file system. A file that is missing or forbidden says nothing about its disk."""
 LASTING_MS: Final[Millis] = 2_500
 """A controller that resets, or a path that fails over, is back sooner. That depends on hardware, not on timers."""
+LASTING_FOR_STOP_MS: Final[Millis] = 10_000
+"""A unit that is stopping waits longer for its disk, because data is lost otherwise. That does not depend on timers."""
 LOOK_PAUSE_MS: Final[Millis] = 1_000
 """The time between two looks at a disk. It only sets a pace."""
 
@@ -21,7 +23,8 @@ LOOK_PAUSE_MS: Final[Millis] = 1_000
 class ErrorSeries:
     """The looks at one disk that have failed in a row."""
 
-    def __init__(self) -> None:
+    def __init__(self, lasting_ms: Millis = LASTING_MS) -> None:
+        self._lasting_ms = lasting_ms
         self._since_ms: Millis | None = None
 
     def has_lasted(self, began_ms: Millis, ended_ms: Millis, *, is_error: bool) -> bool:
@@ -30,4 +33,4 @@ class ErrorSeries:
             self._since_ms = None
         elif self._since_ms is None:
             self._since_ms = ended_ms
-        return self._since_ms is not None and began_ms >= self._since_ms + LASTING_MS
+        return self._since_ms is not None and began_ms >= self._since_ms + self._lasting_ms

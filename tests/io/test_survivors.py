@@ -97,6 +97,14 @@ def test_what_a_failed_start_has_left_may_save_its_data_and_is_killed_before_the
     assert (ended.survivors, lives(deaf), (node.folder / "saved").exists()) == ((), False, True)
 
 
+def test_repeated_stops_ask_a_saving_server_only_once(node: Node):
+    """Some servers take a second SIGTERM as the order to quit without saving."""
+    pid = node.start(0, """setsid sh -c 'trap "echo >>asked" TERM; echo $$ >pid; while :; do sleep 0.05; done'""")
+    for _ in range(2):
+        assert pid in node.run("stop", proof=Proof(counts_marked=True, may_signal=True)).survivors
+    assert (node.folder / "asked").read_text() == "\n"
+
+
 def test_a_marked_process_that_does_not_count_is_reported_as_left_over(node: Node):
     pid = node.start(0)
     proof = Proof(server=SeenProcess(pid, 0))

@@ -23,7 +23,7 @@ from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked
 from hashelld.core.lrm.unit_stops import UnitStops
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
-from hashelld.model.dead_disks import LOOK_PAUSE_MS, ErrorSeries
+from hashelld.model.dead_disks import LASTING_FOR_STOP_MS, LOOK_PAUSE_MS, ErrorSeries
 from hashelld.model.ids import Millis, ResourceId, without_number
 from hashelld.model.secrecy.texts import secrets_of_value
 from hashelld.model.units import unit_name
@@ -75,7 +75,8 @@ class DeadDisks:
         """Begin the looks that are due. End those for which nothing waits: they would keep a mount busy."""
         stops = {resource_of(run.job.action): run for run in self._stops.to_cut_short(self._started.cib)}
         for resource, run in stops.items():
-            self._waits.setdefault(resource, _Wait(run.job.action, run.started + USUAL_STOP_MS))
+            series = ErrorSeries(LASTING_FOR_STOP_MS)
+            self._waits.setdefault(resource, _Wait(run.job.action, run.started + USUAL_STOP_MS, series=series))
         out: list[RunAgent | KillAgent] = []
         for resource, wait in list(self._waits.items()):
             if self._is_unmanaged(resource) or not (resource in stops or self._unasked.is_held(resource)):
@@ -115,7 +116,8 @@ class DeadDisks:
         mount_units = (one for one in needed if agent_type(one).endswith(".mount"))
         units = [unit_name(agent_type(one)) for one in (action, *mount_units) if is_unit(one, self._exists)]
         if not (paths or pid or units):
-            wait.due_ms, wait.series, wait.lasting_error = now + MARKED_PAUSE_MS, ErrorSeries(), ""
+            wait.series.has_lasted(now, now, is_error=False)
+            wait.due_ms, wait.lasting_error = now + MARKED_PAUSE_MS, ""
             return []
         wait.run, wait.due_ms = self._next_run(), now
         self._looks[wait.run] = wait

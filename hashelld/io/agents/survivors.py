@@ -48,6 +48,8 @@ class Survivors:
     def __init__(self, calls: Calls, state: str) -> None:
         self._calls, self._state = calls, state
         self._looks: list[_Look] = []
+        self._asked: dict[ResourceId, set[tuple[int, int]]] = {}
+        """Pid and start time of what has got SIGTERM. Some servers take a second one as the order not to save."""
 
     def begin(self, now: Millis, effect: RunAgent, ended: AgentEnded, left_ms: Millis) -> None:
         """An agent has exited, with so much of its timeout left."""
@@ -55,7 +57,8 @@ class Survivors:
         assert effect.resource is not None, effect.label
         is_stop = effect.operation == "stop"
         wait_ms = max(left_ms if effect.proof.is_patient else 0, KILL_AFTER_MS)
-        search = _Search(self._state, effect.resource, effect.proof, is_done=is_stop and ended.rc == 0)
+        mark, asked = mark_of(self._state, effect.resource), self._asked.setdefault(effect.resource, set())
+        search = _Search(mark, effect.proof, asked, is_done=is_stop and ended.rc == 0)
         call = self._calls.begin(partial(search.added_to, ended, wait_ms))
         self._looks.append(_Look(call, ended, now, now + max(left_ms, KILL_AFTER_MS) + KILL_AFTER_MS))
         call.wait(0)  # From now on, its end wakes the loop.
@@ -80,13 +83,10 @@ class Survivors:
 class _Search:
     """One proof. `is_done`: it follows a stop that has succeeded."""
 
-    def __init__(self, state: str, resource: ResourceId, proof: Proof, *, is_done: bool) -> None:
-        self._proof, self._is_done = proof, is_done
-        self._mark = mark_of(state, resource)
+    def __init__(self, mark: str, proof: Proof, asked: set[tuple[int, int]], *, is_done: bool) -> None:
+        self._mark, self._proof, self._asked, self._is_done = mark, proof, asked, is_done
         self._of_start: set[tuple[int, int]] = set()
         """Pid and start time of what the start has left. A child without the mark still counts when its parent ends."""
-        self._asked: set[tuple[int, int]] = set()
-        """The same of what has got SIGTERM."""
 
     def added_to(self, ended: AgentEnded, wait_ms: Millis) -> AgentEnded:
         """The agent's result with what the search has found."""
@@ -101,6 +101,7 @@ class _Search:
         while True:
             spent_ms = clock.now() - begun_ms
             living = sorted(processes(), key=lambda one: one.start)
+            self._asked.intersection_update(map(_key, living))
             left, marked = self._left_by_start(living), self._marked(living)
             found = [*self._server(living), *left, *marked]
             is_awaited = self._is_done or (bool(left) and self._proof.may_signal)

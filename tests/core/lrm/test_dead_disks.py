@@ -151,17 +151,25 @@ def test_the_look_covers_the_process_the_paths_and_the_needed_mounts_but_no_othe
 def test_a_unit_gets_no_time_to_save_on_a_dead_disk(written):
     node = stopping(**{FOLLOWS_UNIT: "true"}, **written)
     assert (node.next_look(), node.now) == (("/proc/77/cwd", "app.service"), 2_000)
-    node.run(3_500, ERROR, rc=None)
+    node.run(11_500, ERROR, rc=None)
     assert node.killed == list(node.running)
     node.end("vip_stop", None)
     assert node.failures == [("stop", f"the unit gets no time to save its data on a dead disk: {ERROR}")]
     assert node.lrm.active() == {VIP}
 
 
+def test_a_unit_whose_disk_is_back_after_some_seconds_keeps_its_time_to_save():
+    node = stopping(**{FOLLOWS_UNIT: "true"})
+    node.run(10_000, ERROR, rc=None)
+    node.run(60_000, rc=None)
+    node.end("vip_stop")
+    assert (node.killed, node.failures) == ([], [])
+
+
 @pytest.mark.parametrize(("end", "is_stopped"), [({"rc": 0}, True), ({"rc": 1, "stdout": WORKING}, False)])
 def test_a_stop_that_is_cut_short_counts_only_if_it_has_just_succeeded(end, is_stopped):
     node = stopping(**{FOLLOWS_UNIT: "true"})
-    node.run(6_000, ERROR, rc=None)
+    node.run(14_000, ERROR, rc=None)
     node.end("vip_stop", **end)
     assert (node.done[2].is_failed, not node.lrm.active()) == (not is_stopped, is_stopped)
 
