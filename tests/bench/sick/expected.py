@@ -61,8 +61,8 @@ EXPECTED = {
     "root-disk-full": RECOVERED,
     "root-disk-read-only": FENCED_IF_NEEDED,  # A restart may work before the node gives up its disk.
     "run-full": RECOVERED,
-    "data-read-only": FENCED_IF_NEEDED,
-    "data-full": RECOVERED,
+    "data-read-only": FENCED_SOON,  # Redis does not end while it cannot save.
+    "data-full": UNDISTURBED,
     "data-hangs": FENCED,
     "systemd-hangs": UNDISTURBED,
     "systemd-hangs-unit-dies": FENCED,
