@@ -135,6 +135,7 @@ class _Case:
         names = situation.cib.derived(Links).reached([first.base_id])
         self._is_deleted = first.is_removed and not first.is_surplus
         self.items = [item for item in situation.primitives() if self._is_deleted or item.base_id in names]
+        self._held = [(item.history_id, situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
         self._trials: dict[frozenset[int], Planned] = {}
         self._stuck: dict[Item, list[int]] = {}
         for item in self.items:
@@ -144,9 +145,8 @@ class _Case:
 
     def to_release(self) -> frozenset[tuple[str, NodeId]]:
         """The holds for which a resource waits that has failed, is down, or runs and serves nobody."""
-        held = [(item.history_id, self._situation.node_id(at)) for item in self.items for at in item.awaits_answer_on]
         failed = {one.history_id for one in self.items if one.is_failed or self._is_down(one) or self._is_idle(one)}
-        for some in _one_then_all([frozenset([one]) for one in held]) if failed else ():
+        for some in _one_then_all([frozenset([one]) for one in self._held]) if failed else ():
             gained = served(*self._trial(self._without(()), Choices(released=some))) - self._served
             if any(name in failed for name, _ in gained):
                 return some
@@ -230,7 +230,8 @@ class _Case:
         if not names:
             return False
         after, transition = self._try(nodes)
-        if any(name in names for name, _ in served(after, transition) - self._served):
+        without_fencing = self._served | served(*self._try(frozenset())) if self._held else self._served
+        if any(name in names for name, _ in served(after, transition) - without_fencing):
             return True
         stuck = (item for item, on in self._stuck.items() if not nodes.isdisjoint(on))
         return any(_has_successor(after, item) for item in stuck)
@@ -255,10 +256,12 @@ class _Case:
         return is_busy or any(item.history_id in self._situation.nodes[at].pauses for at in nodes)
 
     def _try(self, nodes: frozenset[int]) -> Planned:
-        """The trial without these nodes. Only what is stuck avoids the nodes on which it has just failed."""
+        """The trial without these nodes, and without holds. Only what is stuck avoids where it has just failed."""
         if nodes not in self._trials:
             avoided = {item.history_id: self._just_failed[item.history_id].keys() for item in self._stuck}
-            self._trials[nodes] = self._trial(self._without(nodes), Choices(avoided=avoided))
+            self._trials[nodes] = self._trial(
+                self._without(nodes), Choices(released=frozenset(self._held), avoided=avoided)
+            )
         return self._trials[nodes]
 
     def _without(self, nodes: Collection[int]) -> ClusterView:

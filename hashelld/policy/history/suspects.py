@@ -28,15 +28,15 @@ def is_suspected(situation: Situation, item: Item, node: Node, results: list[Act
         return False
     if on_fail_of(situation, item, "monitor", 0) != "restart":
         return False
-    return all(stop.is_under_way or is_weighed(situation, item, stop) for stop in results[1:])
+    return all(stop.is_under_way or is_weighed(situation, item, stop) for stop in results if stop.operation == "stop")
 
 
 def has_only_failed_probe(results: list[ActionResult]) -> bool:
-    """Does nothing but a failed probe suggest a copy in this history? Only a stop may have followed it."""
-    probe = results[0]
-    if not probe.is_failed or probe.operation != "monitor" or probe.interval_ms or probe.finds_stopped:
+    """Does nothing but a failed probe suggest a copy in this history? After a maintenance, it is run again."""
+    others = [one for one in results if one.operation != "stop"]
+    if len(others) != 1 or others[0].operation != "monitor" or others[0].interval_ms or others[0].finds_stopped:
         return False
-    return all(one.operation == "stop" for one in results[1:])
+    return others[0].is_failed or (others[0].is_under_way and has_failed_stop(results))
 
 
 def may_be_stopped_alone(notes: Observation, item: Item, node: Node) -> bool:
