@@ -41,7 +41,7 @@ from hashelld.cib.resources import clone_of, promoted_max_of
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
 from hashelld.core.log import TAKEOVER_DELAY
-from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK, NodeStatus
+from hashelld.model.history import OCF_ERR_ARGS, OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK, NodeStatus
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
 from hashelld.model.resource import Group, Primitive, value_of
 from hashelld.wire.client import CibIs
@@ -287,6 +287,8 @@ class Promises:
             self._failed_stops.add(key)
         elif operation == "stop" or (operation == "monitor" and rc in (OCF_NOT_RUNNING, OCF_ERR_INSTALLED)):
             self._failed_stops.discard(key)
+        elif process.is_probe and rc == OCF_ERR_ARGS and not self._world.hosts[machine].agents.is_active(key[1]):
+            self._failed_stops.discard(key)  # It has ended, and this code of a probe means "stopped", like 5.
         elif operation == "migrate_to" and rc == OCF_OK:
             self._failed_stops.discard(key)  # The copy that could not be stopped has gone to the target.
         if operation == "stop" and rc == OCF_OK:
