@@ -10,6 +10,7 @@ too, because a start elsewhere might be a second one. But it is monitored, and t
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import Final
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_RUNNING_PROMOTED, ActionResult
@@ -24,6 +25,10 @@ from hashelld.policy.state.node import Node
 from hashelld.policy.state.parameters import own_digest, own_operation_digest
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
+
+
+_NEXT_MARK: Final = -1
+"""In `Unmanaged.found`, in place of the time of a mark that its node has yet to report again."""
 
 
 def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Collection[tuple[str, str]]) -> None:
@@ -56,16 +61,34 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
 
 def found_copies(situation: Situation) -> tuple[tuple[ResourceId, int, NodeId], ...]:
     """What the next plan has to know: once a found copy has ended, no history shows that it was the one that served."""
-    before, found = situation.view.unmanaged, set[tuple[ResourceId, int, NodeId]]()
+    before = situation.view.unmanaged
+    found = {(name, _NEXT_MARK, node) for name, _, node in before.found if _awaits_report(situation, name)}
     for item, node, mark in _marked(situation):
         name = mark.resource
         if mark.operation != UNANSWERED or node.index not in (*item.awaits_answer_on, *item.released_on):
             continue
-        found.update(one for one in before.found if one[:2] == (name, mark.started_ms))
+        found.update((name, mark.started_ms, node) for node in _found_before(situation, mark))
         for _, at in () if name in before.resources else _found(situation, item):
             if situation.node_id(at) not in before.probes.get(name, ()):
                 found.add((name, mark.started_ms, situation.node_id(at)))
     return tuple(sorted(found))
+
+
+def _awaits_report(situation: Situation, name: ResourceId) -> bool:
+    """Has a node that remembers the resource yet to say something of it, as after the restart of its daemon?"""
+    views = (view for view in situation.view.nodes if name in view.status.started)
+    return any(
+        not view.online or not any(one.resource == name and not one.is_under_way for one in view.status.operations)
+        for view in views
+    )
+
+
+def _found_before(situation: Situation, mark: ActionResult) -> list[NodeId]:
+    """Where earlier plans have found copies during this hold."""
+    notes = situation.view.unmanaged.found
+    return [
+        node for name, since_ms, node in notes if name == mark.resource and since_ms in (mark.started_ms, _NEXT_MARK)
+    ]
 
 
 def is_too_sick_to_probe(situation: Situation, node: Node, item: Item) -> bool:
@@ -157,9 +180,8 @@ def _found(situation: Situation, item: Item) -> list[tuple[Item, int]]:
 def _must_give_way(situation: Situation, item: Item, mark: ActionResult) -> bool:
     """Has a found copy ended, or were too many found? The recovery then waits for the stop of the held one."""
     alike = _alike(item)
-    for name, since_ms, node in situation.view.unmanaged.found:
-        at = situation.node_by_id.get(node)
-        if (name, since_ms) != (mark.resource, mark.started_ms) or at is None:
+    for at in map(situation.node_by_id.get, _found_before(situation, mark)):
+        if at is None:
             continue
         is_unprobed = situation.nodes[at].is_online and not any(at in one.known for one in alike)
         if not (is_unprobed or any(at in one.active and _is_sound(situation, one, at) for one in alike)):

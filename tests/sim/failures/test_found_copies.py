@@ -192,3 +192,14 @@ def test_two_copies_that_have_both_answered_are_still_a_split():
     trial.agents("n2").refusing.clear()
     trial.do(rest_ms=10_000)
     assert (trial.incidents(DOUBLE), len(trial.places("web").split())) == (["web"], 1)
+
+
+@pytest.mark.parametrize("shape", ["primitive", "group", "clone"])
+@pytest.mark.parametrize("has_died", [True, False])
+def test_a_restart_of_the_refusing_nodes_daemon_hides_no_death_and_invents_none(shape, has_died):
+    trial = Moved(shape).refuse()
+    trial.world.host("n2").crash_daemon(restart_after_ms=1_500)
+    if has_died:
+        trial.agents("n3").let_die(trial.web)
+    trial.do(rest_ms=25_000)
+    assert (len(trial.places(trial.web).split()), trial.fenced()) == (1, ["reboot n2"] if has_died else [])
