@@ -436,12 +436,13 @@ class Lrm(Schedule):
             self._note("agent.disproved", action, {"reason": reason})
 
     def _on_own_stop(self, now: Millis, wall_ms: int, run: Run, event: AgentEnded, why: NoAnswer | None) -> None:
-        """Only a success is news."""
+        """Only a success is news. The failure then bans no longer: a fencing would have cleared its count, too."""
         resource = resource_of(run.job.action)
         if why is None and not result_of_agent(run.began, wall_ms, event, self._exists).is_failed:
             is_proven = self._proofs.is_proven(resource, event)
             self._end_all_recurring(now, wall_ms, resource)
             self._out += self.watches.forget(resource)
+            self._history.set_failures((resource, "stop", 0), 1, wall_ms)
             self._on_answer(now, wall_ms, run, event, is_proven=is_proven)
 
     def _on_dead(self, now: Millis, wall_ms: int, action: Action, why: NoAnswer) -> None:

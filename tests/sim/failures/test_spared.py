@@ -8,7 +8,7 @@ from hashelld.model.action import ActionKind
 from hashelld.policy.plan import plan
 from tests.sim.configuration import device
 from tests.sim.failures.sick import FENCED, GROUP, WEB, Sick
-from tests.sim.options.trial import WATCHED
+from tests.sim.options.trial import WATCHED, web
 
 
 pytestmark = pytest.mark.gate
@@ -123,3 +123,12 @@ def test_a_device_that_has_been_called_is_not_called_off():
     trial.agents("n2").broken.clear()
     trial.do(rest_ms=15_000)
     assert [one.ok for one in trial.session().status().fenced] == [True]
+
+
+def test_a_spared_node_takes_over_again_once_its_repeated_stop_has_worked():
+    """After a fencing, it would have come back without fail counts."""
+    trial = Sick(web(f"meta migration-threshold=3 {WATCHED}")).fail("web", "stop")
+    trial.do("resource stop web", rest_ms=2_000)
+    trial.agents("n2").broken.clear()
+    trial.do("", "node standby n1 n3", "resource start web")
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
