@@ -12,10 +12,9 @@ from msgspec.structs import replace
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties
 from hashelld.cib.properties import CLUSTER_NAME, DC_VERSION, HAVE_WATCHDOG, INFRASTRUCTURE, properties, with_property
-from hashelld.cib.view import Stack
 
 
-STACK: Final = Stack.HASHELLD.value
+STACK: Final = "hashelld"
 _SET: Final = DEFAULT_SETS[PROPERTY]
 OWN_NAMES: Final = (HAVE_WATCHDOG, DC_VERSION, INFRASTRUCTURE, CLUSTER_NAME)
 
