@@ -137,8 +137,9 @@ def test_a_promoted_instance_keeps_its_role_and_its_monitor_meanwhile() -> None:
 def test_a_node_whose_stop_fails_after_each_boot_is_left_off_and_then_not_fenced_again(nodes: int, bad: str) -> None:
     trial = Trial(nodes=nodes)
     world, host, good = trial.world, trial.world.host(bad), "n2" if bad == "n1" else "n1"
+    trial.configure(f"primitive web Dummy\nlocation next web 50: {good}")
     host.agents.broken.update({("web", "start"), ("web", "stop")})
-    trial.configure(f"primitive web Dummy\nlocation home web 100: {bad}\nlocation next web 50: {good}", 0)
+    trial.configure(f"location home web 100: {bad}", 0)
     for _ in range(3):
         world.until(lambda: not host.is_running, 20_000, "it is fenced")
         world.run(5_000)
