@@ -132,6 +132,11 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
         )
 
     @property
+    def is_failed_stop(self) -> bool:
+        """Is it a stop that has failed, so that the resource may still run?"""
+        return self.operation == "stop" and self.is_failed
+
+    @property
     def is_under_way(self) -> bool:
         """Is it a single operation that has not ended?"""
         return self.status is OpStatus.PENDING and not self.interval_ms

@@ -117,9 +117,7 @@ def _stuck(session: Session, resource: ResourceId | None, node: NodeId | None) -
     status = next((view.status for view in session.status().nodes if view.node == node), None)
     if status is None:
         return set()
-    results = (
-        one for one in status.operations if one.operation == UNANSWERED or (one.operation == "stop" and one.is_failed)
-    )
+    results = (one for one in status.operations if one.operation == UNANSWERED or one.is_failed_stop)
     names = {without_number(one.resource) for one in results if one.resource in status.started}
     cib = session.applied().cib
     if resource is None:

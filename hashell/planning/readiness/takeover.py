@@ -278,7 +278,7 @@ class Cluster:
             operation = "stop" if one.node in recovery.failed_stops else "start"
             yield one.node, (f"{one.text}; the {operation} fails there", one.advice)
         for view in (view for view in self.view.nodes if view.online):
-            for stop in (one for one in view.status.operations if one.operation == "stop" and one.is_failed):
+            for stop in (one for one in view.status.operations if one.is_failed_stop):
                 name, node = without_number(stop.resource), view.node
                 advice = f"repair the stop of {name} on {node}, then run resource cleanup {name} {node}"
                 yield node, (f"the stop of {name} has failed on {node}", advice)

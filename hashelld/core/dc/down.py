@@ -55,7 +55,7 @@ class Down:
         results = [one for node in view.nodes for one in node.status.operations] if self._new else []
         if not self._new.isdisjoint(tried):
             self._new -= {without_number(one.resource) for one in results if one.shows_running}
-        has_failed_stop = any(one.operation == "stop" and one.is_failed for one in results)
+        has_failed_stop = any(one.is_failed_stop for one in results)
         self.told_new = tuple(sorted(self._new)) if has_failed_stop else ()
 
     def on_plan(self, unmanaged: Unmanaged) -> None:

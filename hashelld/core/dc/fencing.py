@@ -198,7 +198,7 @@ class DcFencing:
 
     def _failed_stops(self, node: NodeId) -> set[ResourceId]:
         results = self._nodes.status_of(node).operations
-        return {one.resource for one in results if one.operation == "stop" and one.is_failed}
+        return {one.resource for one in results if one.is_failed_stop}
 
     def _call_off(self, node: NodeId) -> None:
         """The reason for a fencing has gone, for example because a repeated stop has worked. It then does not count."""

@@ -462,7 +462,7 @@ class ClusterNodes:
     def _why_stuck(self, node: NodeId) -> str:
         """Why a node cannot leave, if the stop of a resource failed there; otherwise empty."""
         operations = self.status_of(node).operations
-        names = ", ".join(sorted({done.resource for done in operations if done.operation == "stop" and done.is_failed}))
+        names = ", ".join(sorted({done.resource for done in operations if done.is_failed_stop}))
         advice = "correct the cause, and run resource cleanup"
         return f"{CANNOT_LEAVE}: {names} could not be stopped there; {advice}" if names else ""
 

@@ -36,11 +36,7 @@ def count_fencing(state: NodeState, status: NodeStatus, *, may_stay_off: bool) -
     before = {} if known is None else known.times
     times = {name: before.get(name, 0) + 1 for name in sorted(failed)}
     is_last = may_stay_off and max(times.values()) >= FENCINGS_TOLERATED
-    stops = (
-        one
-        for one in status.operations
-        if one.operation in (UNANSWERED, UNPROBED) or (one.operation == "stop" and one.is_failed)
-    )
+    stops = (one for one in status.operations if one.operation in (UNANSWERED, UNPROBED) or one.is_failed_stop)
     last_ms = {without_number(one.resource): one.ended_ms for one in stops}
     earlier_ms = {} if known is None else known.last_ms
     counted = StopFencings(

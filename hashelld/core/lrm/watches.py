@@ -156,7 +156,9 @@ class Watches:
         """The main process of a resource, if one is watched."""
         if (known := self._watched.get(resource)) is None:
             return None
-        return known.sign.pid if isinstance(known.sign, ProcessSign) else known.found_pid if known.is_found else None
+        if isinstance(known.sign, ProcessSign):
+            return known.sign.pid
+        return known.found_pid if known.is_found else None
 
     def is_alive(self, resource: ResourceId) -> bool:
         """Does the node see a process or an address of this resource?"""

@@ -114,7 +114,7 @@ def _worked_until_ms(situation: Situation, results: list[ActionResult]) -> int:
     began_ms, until_ms, is_stuck = None, 0, False
     for one in results:
         if one.operation == "stop" or one.operation in STARTS:
-            is_stuck = one.operation == "stop" and one.is_failed
+            is_stuck = one.is_failed_stop
         if one.shows_running and not one.is_failed and not is_stuck and began_ms is None:
             began_ms = one.ended_ms
         elif one.is_failed or one.operation == "stop":

@@ -68,7 +68,7 @@ def failed_stops_of(situation: Situation) -> Iterator[tuple[Item, Node]]:
 
 def has_failed_stop(results: list[ActionResult]) -> bool:
     """Has the stop of a suspected copy failed?"""
-    return any(one.operation == "stop" and one.is_failed for one in results)
+    return any(one.is_failed_stop for one in results)
 
 
 def _linked(situation: Situation, item: Item) -> list[Item]:
