@@ -7,7 +7,8 @@ from typing import NamedTuple
 
 import msgspec
 
-from hashell.outcomes import StatusReport, TicketLine
+from hashell.outcomes import StatusReport
+from hashell.outcomes.status import TicketLine
 from hashell.views.times import local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties

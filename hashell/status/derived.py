@@ -2,7 +2,8 @@
 
 import msgspec
 
-from hashell.outcomes import Finding, Instance
+from hashell.outcomes import Finding
+from hashell.outcomes.status import Instance
 from hashell.status.blocks import Block
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashell.outcomes import OperationLine
+from hashell.outcomes.status import OperationLine
 from hashell.session.session import Session
 from hashell.status.results import answer_of, answer_told
 from hashell.views.times import local_time

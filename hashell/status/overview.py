@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
+from hashell.outcomes import StatusReport
+from hashell.outcomes.status import UNKNOWN, Instance, Leftover, NodeLine
 from hashell.planning.expiry import has_expired
 from hashell.planning.failback.failovers import Past, past_in, read_past
 from hashell.planning.failure_output import FailureOutput, Output

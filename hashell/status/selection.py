@@ -6,7 +6,8 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from hashell.outcomes import Finding, Instance, StatusReport
+from hashell.outcomes import Finding, StatusReport
+from hashell.outcomes.status import Instance
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import has_effect, with_needed
 from hashelld.cib.resources import containers_of, members_of, outermost_of

@@ -8,7 +8,7 @@ from itertools import product
 from msgspec.structs import replace
 
 from hashell.errors import Failed
-from hashell.outcomes import UNKNOWN, Instance
+from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
 from hashell.planning.joins import unproven_stops
 from hashell.planning.obstacles.find import missed_goals

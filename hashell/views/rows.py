@@ -10,7 +10,8 @@ from itertools import groupby
 
 import msgspec
 
-from hashell.outcomes import CRITICAL, UNKNOWN, Finding, Instance, NodeLine, StatusReport
+from hashell.outcomes import CRITICAL, Finding, StatusReport
+from hashell.outcomes.status import UNKNOWN, Instance, NodeLine
 from hashell.views.faults import faults_in
 from hashell.views.findings import ALIKE_MAX, style_of
 from hashell.views.layout import Cell, columns, table_width

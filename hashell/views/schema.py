@@ -16,11 +16,11 @@ from hashell.outcomes.fencing import LastFenced, PowerAnswer
 from hashell.outcomes.objects import ObjectData
 from hashell.outcomes.obstacles import Obstacle
 from hashell.outcomes.readiness import Loss
+from hashell.outcomes.status import Instance, Leftover, NodeLine, OperationLine, TicketLine
 from hashell.problems import Problem
 from hashell.views.as_json import SCHEMA, SIMULATED
 from hashell.views.codes import CODES
 from hashell.views.events import Event
-from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
 from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Blocked, Transition
@@ -41,14 +41,13 @@ _FIELDS: Final[dict[type, tuple[str, ...]]] = {Incidents: ("incidents", "note"),
 """The outcomes of which programs get only some fields."""
 _OPTIONAL: Final[dict[type, tuple[str, ...]]] = {Listing: ("objects", "data", "exit_code")}
 """Their fields that only some commands print."""
-_NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, Said, StatusIs, Transition)} | {
-    "DeepCheck": DeepCheck,
-    "LastFenced": LastFenced,
-    "NodeId": NodeId,
-    "ObjectData": ObjectData,
-    "Obstacle": Obstacle,
-    "PowerAnswer": PowerAnswer,
-}
+_NAMES: Final = {
+    one.__name__: one
+    for one in (
+        *(Blocked, DeepCheck, Explanation, Incident, Instance, LastFenced, Leftover, Loss, NodeLine, Obstacle),
+        *(OperationLine, PowerAnswer, Said, StatusIs, TicketLine, Transition),
+    )
+} | {"ObjectData": ObjectData}
 """What `hashell.outcomes` names without importing it."""
 _TABLE: Final[Schema] = {
     "type": "object",

@@ -15,7 +15,8 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from hashell.outcomes import CRITICAL, NOTE, Finding, Instance, NodeLine, StatusReport, TicketLine
+from hashell.outcomes import CRITICAL, NOTE, Finding, StatusReport
+from hashell.outcomes.status import Instance, NodeLine, TicketLine
 from hashell.views.faults import Fault, faults_in
 from hashell.views.findings import INDENT, by_label, fault_line, fault_lines, render_findings, short_fault_lines
 from hashell.views.layout import height_of, width_of, wrap

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Final
 
-from hashell.outcomes import CRITICAL, UNKNOWN, Instance, NodeLine, OperationLine, StatusReport, TicketLine
+from hashell.outcomes import CRITICAL, StatusReport
+from hashell.outcomes.status import UNKNOWN, Instance, NodeLine, OperationLine, TicketLine
 from hashell.views.findings import render_findings
 from hashell.views.layout import Cell, blocks, columns, height_of, one_line, paragraph, table_width, width_of
 from hashell.views.theme import Style, Theme

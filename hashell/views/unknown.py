@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.outcomes import UNKNOWN, Instance
+from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.views.times import since
 
 

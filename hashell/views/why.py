@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hashell.outcomes import RuleTested, TicketLine, Why
+from hashell.outcomes import RuleTested, Why
 from hashell.outcomes.obstacles import Obstacle
+from hashell.outcomes.status import TicketLine
 from hashell.views.findings import render_findings
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme

@@ -8,7 +8,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.cluster.fence_check.last import last_fenced
-from hashell.outcomes import CRITICAL, FencingHealth, Instance, Table
+from hashell.outcomes import CRITICAL, FencingHealth, Table
+from hashell.outcomes.status import Instance
 from hashell.views.times import local_time, without_today
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties

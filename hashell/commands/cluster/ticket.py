@@ -8,7 +8,8 @@ from hashell.errors import Incomplete, NoSuch
 from hashell.grammar.kinds import Kind, choice, ticket_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome, Table, TicketLine
+from hashell.outcomes import Message, Outcome, Table
+from hashell.outcomes.status import TicketLine
 from hashell.planning.tickets import ticket_lines
 from hashell.refusals import refuse_missing
 from hashell.session.names import refuse_option

@@ -9,7 +9,8 @@ from hashell.configuration.objects import resource_of
 from hashell.errors import Failed
 from hashell.grammar.kinds import NodeRef, ResourceRef, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Instance, Message, Outcome, Table, Why
+from hashell.outcomes import Message, Outcome, Table, Why
+from hashell.outcomes.status import Instance
 from hashell.planning.tickets import tickets_of
 from hashell.session.session import Session
 from hashell.status.agent_words import agent_words

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from hashell.configuration.objects import resource_of
 from hashell.grammar.kinds import ResourceRef
 from hashell.grammar.registry import command
-from hashell.outcomes import Branch, Dependencies, Instance, Outcome
+from hashell.outcomes import Branch, Dependencies, Outcome
+from hashell.outcomes.status import Instance
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashell.views.graphs.dependencies import forest_of, tree_of

@@ -18,7 +18,7 @@ from hashell.cluster.ssh.script import Script
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live.stacks import Stack, hashelld_stack
-from hashell.outcomes import TicketLine
+from hashell.outcomes.status import TicketLine
 from hashell.planning.tickets import is_booth
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session

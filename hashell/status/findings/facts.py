@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from hashell.outcomes import Finding, Instance, Readiness, StatusReport
+from hashell.outcomes import Finding, Readiness, StatusReport
+from hashell.outcomes.status import Instance
 from hashell.planning.failback.failovers import Past
 from hashell.planning.failure_output import Output
 from hashell.planning.tickets import Unentitled, Waiting, depending, running_without, waiting_for

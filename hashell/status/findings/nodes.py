@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from math import ceil
 from typing import Final
 
-from hashell.outcomes import CRITICAL, WARNING, Finding, NodeLine
+from hashell.outcomes import CRITICAL, WARNING, Finding
+from hashell.outcomes.status import NodeLine
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.fencing import failed_fencings
 from hashell.views.times import TIME_OF_DAY, local_time, since

@@ -7,7 +7,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
+from hashell.outcomes import CRITICAL, WARNING, CheckState, Finding
+from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, service_of
 from hashell.views.times import local_time, since

@@ -9,7 +9,8 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding, TicketLine
+from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding
+from hashell.outcomes.status import TicketLine
 from hashell.planning.tickets import Unentitled, is_booth, needing
 from hashell.status.findings.facts import Facts, some
 from hashelld.model.wording import by_count, listed

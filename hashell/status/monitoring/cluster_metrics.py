@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from hashell.outcomes import Instance, StatusReport
+from hashell.outcomes import StatusReport
+from hashell.outcomes.status import Instance
 from hashell.status.monitoring.exposition import Metric, Sample
 from hashelld.cib.document import Cib
 from hashelld.cib.numbers import node_numbers

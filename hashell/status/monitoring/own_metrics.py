@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
-from hashell.outcomes import UNKNOWN, Finding, StatusReport, TicketLine
+from hashell.outcomes import Finding, StatusReport
+from hashell.outcomes.status import UNKNOWN, TicketLine
 from hashell.status.findings.labels import KINDS, NOT_RUNNING
 from hashell.status.monitoring.exposition import Metric
 from hashelld.model.incident import DONE, FENCING, OUTAGE, Incident

@@ -8,7 +8,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.outcomes import UNKNOWN, Instance, NodeLine, StatusReport
+from hashell.outcomes import StatusReport
+from hashell.outcomes.status import UNKNOWN, Instance, NodeLine
 from hashell.views.status import management_of
 from hashell.views.theme import Style
 from hashell.views.times import since

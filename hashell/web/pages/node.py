@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.errors import NoSuch
-from hashell.outcomes import NodeLine, StatusReport
+from hashell.outcomes import StatusReport
+from hashell.outcomes.status import NodeLine
 from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.web.pages.buttons import buttons

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from hashell.outcomes import UNKNOWN, Instance, Table
+from hashell.outcomes import Table
+from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.views.events import Event
 from hashell.views.theme import Style
 from hashell.views.times import TIME_OF_DAY, TO_THE_SECOND, local_time

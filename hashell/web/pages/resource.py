@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from hashell.commands.resource.show import resource_constraints
 from hashell.configuration.objects import resource_of
-from hashell.outcomes import Instance, OperationLine, StatusReport, Table
+from hashell.outcomes import StatusReport, Table
+from hashell.outcomes.status import Instance, OperationLine
 from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.views.theme import Style

@@ -9,7 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Usage
-from hashell.outcomes import UNKNOWN, StatusReport
+from hashell.outcomes import StatusReport
+from hashell.outcomes.status import UNKNOWN
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.changes import Changes

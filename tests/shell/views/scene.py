@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from hashell.outcomes import WARNING, Finding, Instance, Leftover, NodeLine, StatusReport
+from hashell.outcomes import WARNING, Finding, StatusReport
+from hashell.outcomes.status import Instance, Leftover, NodeLine
 from hashelld.model.ids import Epoch, Version
 from hashelld.wire.client import LinkStatus, QuorumStatus, StatusIs
 

@@ -10,18 +10,8 @@ from contextlib import redirect_stdout
 import pytest
 from msgspec.structs import replace
 
-from hashell.outcomes import (
-    CRITICAL,
-    NOTE,
-    UNKNOWN,
-    WARNING,
-    Finding,
-    Instance,
-    NodeLine,
-    StatusReport,
-    Summary,
-    TicketLine,
-)
+from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding, StatusReport, Summary
+from hashell.outcomes.status import UNKNOWN, Instance, NodeLine, TicketLine
 from hashell.terminal.mon.jobs import Looked
 from hashell.terminal.pager import show_paged
 from hashell.views.findings import render_findings

@@ -9,18 +9,8 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.outcomes import (
-    Instance,
-    Listing,
-    Message,
-    NodeLine,
-    OperationLine,
-    Simulated,
-    Simulation,
-    Table,
-    TicketLine,
-    Why,
-)
+from hashell.outcomes import Listing, Message, Simulated, Simulation, Table, Why
+from hashell.outcomes.status import Instance, NodeLine, OperationLine, TicketLine
 from hashell.planning.changes import planned
 from hashell.views.as_json import SCHEMA, plain, to_json
 from hashell.views.layout import width_of

@@ -6,7 +6,7 @@ same with and without them.
 
 from __future__ import annotations
 
-from hashell.outcomes import Instance
+from hashell.outcomes.status import Instance
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashelld.cib.document import Cib

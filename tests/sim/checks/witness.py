@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
 from hashell.errors import Unreachable
-from hashell.outcomes import UNKNOWN, Instance
+from hashell.outcomes.status import UNKNOWN, Instance
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashelld.model.ids import Millis, NodeId

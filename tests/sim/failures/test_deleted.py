@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.outcomes import Instance
+from hashell.outcomes.status import Instance
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashelld.cib.edit import Delete

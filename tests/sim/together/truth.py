@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from hashell.outcomes import UNKNOWN, Instance
+from hashell.outcomes.status import UNKNOWN, Instance
 from hashelld.core.membership.heartbeats import RECENT
 from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, message_patience_ms
 from hashelld.model.ids import Millis, NodeId, without_number
