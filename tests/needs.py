@@ -22,6 +22,7 @@ PACKAGES = {
     "cgroup2": "",
     "ip": "iproute2",
     "nginx": "nginx-light",
+    "nft": "nftables",
     "ping": "iputils-ping",
     "ps": "procps",
     "mandoc": "mandoc",

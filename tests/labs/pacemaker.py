@@ -48,7 +48,7 @@ logging {{
 """
 IN_TESTS = "    seqno_unchanged_const: 2\n"
 """By default, the token makes 30 idle rounds after each message: half of Corosync's work. Benchmarks keep that."""
-NODE = "    node {{\n        name: {name}\n        nodeid: {number}\n        ring0_addr: {address}\n    }}\n"
+NODE = "    node {{\n        name: {name}\n        nodeid: {number}\n{rings}    }}\n"
 TOKEN_MS = 3000
 """The default of Corosync."""
 PROPERTIES = {"dc-deadtime": "2s", "startup-fencing": "false"}
@@ -209,7 +209,7 @@ class PacemakerCluster:
 def install(network: Network, token_ms: int = TOKEN_MS, properties: Mapping[str, str] = PROPERTIES) -> None:
     """Write the configuration of Corosync and the first CIB on the disk of every host."""
     hosts = network.hosts.values()
-    members = (NODE.format(name=host.name, number=at, address=host.address) for at, host in enumerate(hosts, start=1))
+    members = (NODE.format(name=host.name, number=at, rings=_rings(host)) for at, host in enumerate(hosts, start=1))
     more = IN_TESTS if "PYTEST_CURRENT_TEST" in os.environ else ""
     corosync = COROSYNC.format(nodes="".join(members), two_node=int(len(hosts) == 2), token_ms=token_ms, more=more)
     cib = _first_cib(properties, has_fencing=len(hosts) > 1)
@@ -252,6 +252,10 @@ def is_ready(network: Network, names: tuple[str, ...]) -> bool:
     if online != set(names) or name not in names:
         return False
     return "S_IDLE" in network[name].run("crmadmin", "--timeout", "5000", "--status", name).out
+
+
+def _rings(host: Host) -> str:
+    return "".join(f"        ring{number}_addr: {address}\n" for number, address in enumerate(host.links))
 
 
 def _first_cib(properties: Mapping[str, str], *, has_fencing: bool) -> str:

@@ -7,6 +7,7 @@ floating address .24. The constants below are of that world; `tests/labs/worlds.
 from __future__ import annotations
 
 import itertools
+import json
 import os
 import shutil
 import signal
@@ -64,7 +65,7 @@ def file_of(
     lines = ["[node]", f'name = "{host.name}"', "[cluster]", 'name = "web"', f'key = "{KEY}"']
     lines += [f'{timer} = "{span}"' for timer, span in timers.items()]
     for other in hosts.values():
-        lines += ["[[nodes]]", f'name = "{other.name}"', f'addresses = ["{other.address}"]']
+        lines += ["[[nodes]]", f'name = "{other.name}"', f"addresses = {json.dumps(other.links)}"]
         lines += ["arbiter = true"] * (other.name == arbiter)
     return "\n".join([*lines, "[quorum]", quorum, ""])
 
@@ -84,6 +85,11 @@ class Host:
         self.disk = network.folder / name
         self._mac = f"02:68:73:00:00:{number:02x}"
         self._plug: subprocess.Popen[bytes] | None = None
+
+    @property
+    def links(self) -> tuple[str, ...]:
+        """The host's address in each link of the cluster."""
+        return (self.address,)
 
     def format(self) -> None:
         """Create a new disk with the host's own folders, the init scripts, and the names of all hosts."""

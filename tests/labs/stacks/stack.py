@@ -13,6 +13,7 @@ from typing import ClassVar, Self
 
 import msgspec
 
+from tests.labs.hosts.faulty import FaultyNetwork, Wiring
 from tests.labs.hosts.fenced import THREE
 from tests.labs.hosts.netns import Host
 from tests.labs.hosts.rack import Rack
@@ -38,6 +39,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     names: tuple[str, ...] = THREE
     world: World = USUAL
+    wiring: Wiring | None = None
+    """With it, the hosts are in a `FaultyNetwork`, whose faults replace `cut` and `mend`."""
     deadtime_s: int = 8
     """After this silence a node is lost: `deadtime` of hashelld, `token` of Corosync, `ttl` of a tuned Patroni."""
     timers: str = ""
@@ -194,7 +197,9 @@ class Stack(ABC):
             parts += [f"--- {self.name} on {name}", *[line for line in found if self._is_notable(line)][-lines:]]
         return "\n".join(parts)
 
-    def _make_network(self) -> DividedNetwork:
+    def _make_network(self) -> DividedNetwork | FaultyNetwork:
+        if self.setup.wiring:
+            return FaultyNetwork(self.folder / "net", self.names, self.setup.wiring)
         return DividedNetwork(self.folder / "net", self.names, self.setup.world)
 
     def _show_logs(self, failure: type[BaseException] | None, *_: object) -> None:
