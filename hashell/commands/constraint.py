@@ -56,10 +56,11 @@ def constraint_list(session: Session, *resources: ResourceRef) -> Outcome:
     """List the constraints, each with its meaning.
 
     With resources, it lists those that concern them. `constraint` alone does the same as `constraint list`.
+    One whose time is over, such as a ban for an hour, is marked as expired.
     """
     from hashell.configuration.constraint_words import constraint_table
 
-    return constraint_table(session.cib(), resources)
+    return constraint_table(session.cib(), session.view().now_ms, resources)
 
 
 @command(
@@ -154,4 +155,5 @@ def _shown_or_changed(session: Session, name: str, kind: type, words: tuple[str,
     if words and words[0] not in SHOWING:
         return change(session, (LEVEL, name, *words))
     cib = session.cib()
-    return constraint_table(cib, [resource_of(cib, word).id for word in words[1:] if word != "resources"], kind)
+    resources = [resource_of(cib, word).id for word in words[1:] if word != "resources"]
+    return constraint_table(cib, session.view().now_ms, resources, kind)

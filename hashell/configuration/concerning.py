@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from hashell.planning.expiry import remark
 from hashelld.cib.document import Cib
 from hashelld.cib.moves import node_of
 from hashelld.cib.references import names_in
 from hashelld.cib.relations import Relation, With, relations_in, resources_behind, resources_in
 from hashelld.cib.resources import containers_of
-from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
+from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.regex.matching import search
 from hashelld.model.regex.program import BadPattern
 from hashelld.model.wording import listed
 
 
-def constraint_rows(cib: Cib, resource: str) -> Iterator[tuple[str, str, str, str]]:
+def constraint_rows(cib: Cib, resource: str, now_ms: int) -> Iterator[tuple[str, str, str, str]]:
     """The id, kind, strength and meaning of each constraint of a resource or its containers."""
     own = (resource, *containers_of(cib, resource))
     for one in cib.constraints:
@@ -29,13 +30,20 @@ def constraint_rows(cib: Cib, resource: str) -> Iterator[tuple[str, str, str, st
         match one:
             case Location():
                 where = f"on {node_of(one)}" if node_of(one) else "by its rules"
-                yield one.id, "location", one.score or "", f"{listed(named)} {where}"
+                yield one.id, "location", one.score or "", f"{listed(named)} {where}{timeliness(one, now_ms)}"
             case Colocation():
-                yield one.id, "colocation", one.score or "0", _meaning(cib, one, named)
+                yield one.id, "colocation", one.score or "0", _meaning(cib, one, named) + timeliness(one, now_ms)
             case Order():
-                yield one.id, "order", one.kind or "Mandatory", _meaning(cib, one, named)
+                yield one.id, "order", one.kind or "Mandatory", _meaning(cib, one, named) + timeliness(one, now_ms)
             case TicketConstraint():
                 yield one.id, "rsc_ticket", one.loss_policy or "", f"{listed(named)} needs ticket {one.ticket}"
+
+
+def timeliness(constraint: Constraint, now_ms: int) -> str:
+    """` (expired)` or ` (not yet in effect)`, if dates keep the whole constraint from counting now."""
+    rules = constraint.rules if isinstance(constraint, Location) else ()
+    lifetime = constraint.lifetime if isinstance(constraint, Location | Order) else ()  # Others ignore theirs.
+    return remark(rules, now_ms) or remark(lifetime, now_ms)
 
 
 def _matches(pattern: str, outermost: str) -> bool:

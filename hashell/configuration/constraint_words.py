@@ -8,7 +8,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.concerning import constraint_rows
+from hashell.configuration.concerning import constraint_rows, timeliness
 from hashell.outcomes import Table
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format_sets import Ids, format_rule
@@ -37,11 +37,13 @@ _ACTIONS: Final = {
 _ON_LOSS: Final = {"fence": "its node is fenced", "freeze": "it stays as it is", "demote": "it is demoted"}
 
 
-def constraint_table(cib: Cib, resources: Sequence[str] = (), kind: type | None = None) -> Table:
+def constraint_table(cib: Cib, now_ms: int, resources: Sequence[str] = (), kind: type | None = None) -> Table:
     """All constraints, or those that concern some resources, or those of one kind."""
-    concerned = {row[0] for name in resources for row in constraint_rows(cib, name)}
+    concerned = {row[0] for name in resources for row in constraint_rows(cib, name, now_ms)}
     found = [one for one in cib.constraints if kind in (None, type(one)) and (not resources or one.id in concerned)]
-    rows = tuple((one.id, KINDS[type(one)], _strength(one), meaning_of(cib, one)) for one in found)
+    rows = tuple(
+        (one.id, KINDS[type(one)], _strength(one), meaning_of(cib, one) + timeliness(one, now_ms)) for one in found
+    )
     which = f"{KINDS[kind]} constraints" if kind else "constraints"
     note = f"No {which} concern {listed(resources)}." if resources else f"There are no {which}. See: help constraint"
     return Table(

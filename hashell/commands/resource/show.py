@@ -108,11 +108,11 @@ def resource_constraints(session: Session, resource: ResourceRef | None = None) 
     from hashell.configuration.concerning import constraint_rows
     from hashell.configuration.constraint_words import constraint_table
 
-    cib = session.cib()
+    cib, now_ms = session.cib(), session.view().now_ms
     if resource is None:
-        return constraint_table(cib)
+        return constraint_table(cib, now_ms)
     resource_of(cib, resource)
-    rows = tuple(constraint_rows(cib, resource))
+    rows = tuple(constraint_rows(cib, resource, now_ms))
     note = "" if rows else f"No constraints concern {resource}."
     return Table(columns=("id", "kind", "strength", "what"), rows=rows, note=note)
 

@@ -8,12 +8,12 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.compat.pcs.constraints import rules
-from hashell.compat.pcs.constraints.expiry import remark
 from hashell.compat.pcs.constraints.show_rules import described
 from hashell.compat.pcs.job import Changed, Job, Shown, check_new_id, free_id
 from hashell.compat.pcs.line import joined, pairs, parts
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.values import with_values
+from hashell.planning.expiry import remark
 from hashelld.cib.document import OP_DEFAULTS, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.resource import AttributeSet, NvPair

@@ -75,6 +75,23 @@ def test_a_constraint_is_put_into_words(statement: str):
     assert Shell(f"{MORE}{statement}\n").run("constraint").told[-1] == ("c", MEANINGS[statement])
 
 
+DATED = {
+    "rule -inf: #uname eq node1 and date lt 2001-01-01": " (expired)",
+    "rule -inf: date gt 2999-01-01": " (not yet in effect)",
+    "rule -inf: #uname eq node1 and date lt 2999-01-01": "",
+    "rule -inf: #uname eq node1 or date lt 2001-01-01": "",
+    "rule -inf: date lt 2001-01-01 rule 5: defined rack": "",
+    "rule -inf: date spec hours=3": "",
+}
+
+
+@pytest.mark.parametrize("line", ["constraint", "constraint location", "resource constraints db"])
+@pytest.mark.parametrize("rules", DATED)
+def test_a_constraint_whose_time_is_over_or_has_not_come_is_marked(line: str, rules: str):
+    meaning = Shell(f"{MORE}location c db {rules}\n").run(line).rows[-1][-1]
+    assert "".join(mark for mark in set(DATED.values()) if meaning.endswith(mark)) == DATED[rules]
+
+
 @pytest.mark.parametrize("words", CHANGES)
 def test_a_change_is_that_of_pcs(words: str):
     ours, theirs = Shell(MORE), Shell(MORE)

@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 from hashell.compat.pcs.constraints import locations as added
-from hashell.compat.pcs.constraints.expiry import remark
 from hashell.compat.pcs.constraints.show_rules import described, score_text
 from hashell.compat.pcs.job import Job, Shown
 from hashell.compat.pcs.refusal import PcsUsage
+from hashell.planning.expiry import remark
 from hashelld.cib.references import names_in
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.score import parse_score

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashell.compat.pcs.constraints.expiry import remark
+from hashell.planning.expiry import remark
 from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, OperationTest, ResourceTest, Rule
 from hashelld.model.score import INFINITY, format_score, parse_score
 

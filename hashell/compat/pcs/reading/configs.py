@@ -14,12 +14,12 @@ from hashell.compat.pcs import defaults, levels, nodes
 from hashell.compat.pcs import properties as property_commands
 from hashell.compat.pcs import tags as tag_commands
 from hashell.compat.pcs.constraints import locations, relations, show
-from hashell.compat.pcs.constraints.expiry import have_expired
 from hashell.compat.pcs.job import AnyResource, Function, Job, Reply, Shown
 from hashell.compat.pcs.reading import as_data
 from hashell.compat.pcs.reading.formats import CMD, FORMAT, JSON, TEXT, format_of
 from hashell.compat.pcs.reading.resource_text import lines_of
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.planning.expiry import have_expired
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.resources import effective_agent, is_device, members_of
 from hashelld.cib.xml.tree import Element
