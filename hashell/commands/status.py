@@ -106,4 +106,4 @@ def status(session: Session, *words: ViewOrName, watch: Flag = False) -> Outcome
         return report(session, views)
     from hashell.status.selection import selected
 
-    return selected(report(session, views), session.applied().cib, names)
+    return selected(report(session, views, names=names), session.applied().cib)

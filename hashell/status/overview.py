@@ -56,6 +56,7 @@ def report(
     session: Session,
     words: tuple[str, ...] = (),
     *,
+    names: tuple[str, ...] = (),
     is_thorough: bool = False,
     within_ms: int = PLANNING_MS,
     wants_steps: bool = True,
@@ -63,7 +64,7 @@ def report(
     """Everything that the status shows; with words, what they ask for. `is_thorough`: also the slower findings.
 
     A thorough search begins no plan for a further loss after `within_ms`. Without `wants_steps`, none is made to
-    find the commands that end an outage.
+    find the commands that end an outage. With `names`, the finding about what is over tells only of these.
     """
     end_s = time.monotonic() + within_ms / 1000
     if is_thorough:
@@ -77,6 +78,7 @@ def report(
     shown = report_of(
         status,
         cib,
+        names=names,
         past=past,
         has_cluster=has_cluster,
         secret_flaw=flaw,
@@ -97,6 +99,7 @@ def report_of(
     status: StatusIs,
     cib: Cib,
     *,
+    names: tuple[str, ...] = (),
     past: Past | None = None,
     has_cluster: bool = True,
     secret_flaw: Callable[[str], str] | None = None,
@@ -115,6 +118,7 @@ def report_of(
     found = derived.instances
     shown = StatusReport(
         status=status,
+        names=names,
         nodes=_node_lines(status, cib, found),
         instances=found,
         leftovers=tuple(

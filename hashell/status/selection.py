@@ -14,8 +14,9 @@ from hashelld.cib.resources import containers_of, members_of, outermost_of
 from hashelld.model.ids import without_number
 
 
-def selected(report: StatusReport, cib: Cib, names: tuple[str, ...]) -> StatusReport:
+def selected(report: StatusReport, cib: Cib) -> StatusReport:
     """Keep the named resources with their nodes, the named nodes with their resources, and their findings."""
+    names = report.names
     named_nodes: set[str] = {one.node for one in report.nodes if one.node in names}
     named_resources = {part for name in names for part in (name, *members_of(cib, name))}
     instances = tuple(
@@ -34,7 +35,6 @@ def selected(report: StatusReport, cib: Cib, names: tuple[str, ...]) -> StatusRe
 
     return replace(
         report,
-        names=names,
         nodes=tuple(one for one in report.nodes if one.node in nodes),
         instances=instances,
         findings=tuple(filter(is_kept, report.findings)),

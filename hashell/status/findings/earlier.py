@@ -58,8 +58,8 @@ class _Event(NamedTuple):
 def earlier(facts: Facts) -> Iterator[Finding]:
     """What went wrong in the last day, and was repaired. Double runs and devices that still fail are told apart."""
     over = _over(facts)
-    outages = by_service(one for one in over if one.kind == OUTAGE)
-    events = _events(facts, over)
+    outages = [one for one in by_service(one for one in over if one.kind == OUTAGE) if _is_asked_for(facts, one)]
+    events = [one for one in _events(facts, over) if _is_of_interest(facts, one, outages)]
     events += [_Event(one, (one,), 0) for one in outages if not any(_follows(facts, one, each) for each in events)]
     if not events:
         return
@@ -102,12 +102,23 @@ def _events(facts: Facts, over: Sequence[Incident]) -> list[_Event]:
             found.append(_Event(gone.first, parts, _weight_ms(gone), gone))
     alike: dict[tuple[str, str, str], list[Incident]] = {}
     for one in left.values():
-        if one.kind == FAILURE or one.outcome == FAILED:
+        if (one.kind == FAILURE or one.outcome == FAILED) and _is_asked_for(facts, one):
             alike.setdefault((one.kind, without_number(one.resource) or one.node, one.operation), []).append(one)
     for (kind, _name, operation), ones in alike.items():
         weight_ms = _FENCED_MS if kind == FENCING else 0 if operation == "monitor" else _REFUSED_MS
         found.append(_Event(ones[-1], tuple(ones), weight_ms, often=len(ones)))
     return found
+
+
+def _is_asked_for(facts: Facts, one: Incident) -> bool:
+    """With `status NAME`, only what has happened to that service or on that node counts."""
+    names = facts.report.names
+    return not names or one.node in names or service_of(one, facts.cib) in facts.services_of(names)
+
+
+def _is_of_interest(facts: Facts, event: _Event, outages: Sequence[Incident]) -> bool:
+    """The loss of a node also concerns the services that it has interrupted."""
+    return any(_is_asked_for(facts, one) for one in event.parts) or any(_follows(facts, one, event) for one in outages)
 
 
 def _weight_ms(gone: Departure) -> int:

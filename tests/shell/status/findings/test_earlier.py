@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused
-from hashell.outcomes import Checked, CheckState, Finding, Planned, Readiness
+from hashell.outcomes import Checked, CheckState, Finding, Planned, Readiness, StatusReport
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.overview import report
@@ -138,6 +138,32 @@ def test_the_gravest_incident_is_named_and_the_rest_is_counted(incidents: tuple[
     session = with_incidents(*incidents)
     assert [one.text for one in found(session, "EARLIER")] == [text]
     assert told(session, "EARLIER") == f"EARLIER {text}. See history events --since 24h, then → acknowledge"
+
+
+OF_NAME = {
+    "web": f"node2 was lost {at(300)}, was fenced and came back after 2 min; and 1 more incident",
+    "queue": f"queue crashed on node3 {at(302)} ({MEMORY})",
+    "cache": f"queue crashed on node3 {at(302)} ({MEMORY})",
+    "db": f"db was down for 2.0 s {at(900)} (it needs web)",
+    "idle": "",
+    "node1": f"web crashed on node1 {at(900)} ({MEMORY})",
+    "node2": f"node2 was lost {at(300)}, was fenced and came back after 2 min",
+    "queue db": f"db was down for 2.0 s {at(900)} (it needs web); and 1 more incident",
+}
+
+
+@pytest.mark.parametrize("names", OF_NAME)
+def test_the_status_of_a_name_tells_its_own_incidents(names: str) -> None:
+    session = with_incidents(
+        *LOSS,
+        failure(302, "queue", for_s=5, node=N3),
+        failure(900, node=N1),
+        incident(OUTAGE, 900, 2, N3, resource="db", reason="it needs web"),
+        more="primitive db ocf:test:Dummy\nprimitive idle ocf:test:Dummy\n",
+    )
+    shown = run_line(session, f"status {names}").outcome
+    assert isinstance(shown, StatusReport)
+    assert "".join(one.text for one in shown.findings if one.label == "EARLIER") == OF_NAME[names]
 
 
 def test_a_long_cause_keeps_its_beginning_and_its_end_in_three_lines() -> None:
