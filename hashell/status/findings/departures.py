@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from hashelld.model.device import WATCHDOG
@@ -56,12 +56,14 @@ def departures(incidents: Sequence[Incident], status: StatusIs) -> Iterator[Depa
     deadtime_ms = _DEADTIME_MS if status.setup is None else status.setup.timers.deadtime_ms
     fencings = [one for one in incidents if one.kind == FENCING and one.outcome == DONE]
     failures = [one for one in incidents if one.kind == FAILURE and one.outcome not in (IGNORED, RECOVERED)]
-    pairs: list[tuple[Incident | None, Incident | None]] = []
-    for loss in (one for one in incidents if one.kind == LOST):
-        own = [one for one in fencings if one.node == loss.node and overlap(one, loss)]
-        fencings = [one for one in fencings if one not in own]
-        pairs.append((loss, (_ordered_reset(loss, incidents) or own[0]) if own else None))
-    for lost, fencing in (*pairs, *((None, one) for one in fencings)):
+    losses = [one for one in incidents if one.kind == LOST]
+    alone, first = {one.id: one for one in fencings}, dict[str, Incident]()
+    for loss, one in overlapping(losses, fencings):
+        if one.node == loss.node and one.id in alone:
+            first.setdefault(loss.id, _ordered_reset(loss, incidents) or one)
+            del alone[one.id]
+    pairs = (*((loss, first.get(loss.id)) for loss in losses), *((None, one) for one in alone.values()))
+    for lost, fencing in pairs:
         if fencing is None or fencing.reason == fenced_as_lost(fencing.node):
             yield Departure(lost, fencing, None, was_answering=False)
         else:
@@ -91,3 +93,14 @@ def overlap(one: Incident, other: Incident) -> bool:
     """Did they last at the same time, or nearly?"""
     pairs = ((one, other), (other, one))
     return all(not first.is_over or second.at_ms <= first.ended_ms + SLACK_MS for first, second in pairs)
+
+
+def overlapping(ones: Iterable[Incident], others: Iterable[Incident]) -> Iterator[tuple[Incident, Incident]]:
+    """Each of `ones` with each of `others` that it overlaps. One that has ended is compared with no later one."""
+    lasting: tuple[list[Incident], list[Incident]] = ([], [])
+    both = ((side, one) for side, incidents in enumerate((ones, others)) for one in incidents)
+    for side, one in sorted(both, key=lambda entry: entry[1].at_ms):
+        lasting[side].append(one)
+        across = lasting[1 - side]
+        across[:] = (other for other in across if not other.is_over or one.at_ms <= other.ended_ms + SLACK_MS)
+        yield from ((other, one) if side else (one, other) for other in across)

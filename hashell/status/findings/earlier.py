@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from hashell.outcomes import NOTE, Finding, Summary
-from hashell.status.findings.departures import Departure, departures, overlap
+from hashell.status.findings.departures import Departure, departures, overlap, overlapping
 from hashell.status.findings.facts import Facts, absence_of, is_planned, trouble_of
 from hashell.status.findings.failing import failure_words
 from hashell.status.findings.fencing import failed_fencings
@@ -48,6 +48,8 @@ class _Event(NamedTuple):
     weight_ms: int
     departure: Departure | None = None
     often: int = 1
+    outages: Sequence[Incident] = ()
+    """The outages that follow from it."""
 
     @property
     def is_shown_elsewhere(self) -> bool:
@@ -59,11 +61,13 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     """What went wrong in the last day, and was repaired. Double runs and devices that still fail are told apart."""
     over = _over(facts)
     outages = [one for one in by_service(one for one in over if one.kind == OUTAGE) if _is_asked_for(facts, one)]
-    events = [one for one in _events(facts, over) if _is_of_interest(facts, one, outages)]
-    events += [_Event(one, (one,), 0) for one in outages if not any(_follows(facts, one, each) for each in events)]
+    events = _with_outages(facts, _events(facts, over), outages)
+    events = [one for one in events if one.outages or any(_is_asked_for(facts, part) for part in one.parts)]
+    explained = {outage.id for one in events for outage in one.outages}
+    events += [_Event(one, (one,), 0, outages=(one,)) for one in outages if one.id not in explained]
     if not events:
         return
-    gravest = max(events, key=lambda one: _gravity(facts, one, outages))
+    gravest = max(events, key=_gravity)
     head, words = _told(facts, gravest, outages)
     more = sum(one.often for one in events) - gravest.often
     rest = f"; and {counted(more, 'more incident')}" if more else ""
@@ -116,11 +120,6 @@ def _is_asked_for(facts: Facts, one: Incident) -> bool:
     return not names or one.node in names or service_of(one, facts.cib) in facts.services_of(names)
 
 
-def _is_of_interest(facts: Facts, event: _Event, outages: Sequence[Incident]) -> bool:
-    """The loss of a node also concerns the services that it has interrupted."""
-    return any(_is_asked_for(facts, one) for one in event.parts) or any(_follows(facts, one, event) for one in outages)
-
-
 def _weight_ms(gone: Departure) -> int:
     """A fencing that a user has asked for is no surprise."""
     if gone.failure is not None:
@@ -128,24 +127,21 @@ def _weight_ms(gone: Departure) -> int:
     return _FENCED_MS if gone.is_fenced and not gone.was_answering else _LOST_MS
 
 
-def _gravity(facts: Facts, event: _Event, outages: Sequence[Incident]) -> tuple[bool, int, int]:
+def _gravity(event: _Event) -> tuple[bool, int, int]:
     """Of two that are equally grave, the newer one is told."""
-    down_ms = max((_span_ms(one) for one in outages if _follows(facts, one, event)), default=0)
+    down_ms = max(map(_span_ms, event.outages), default=0)
     return not event.is_shown_elsewhere, max(event.weight_ms, down_ms), event.lead.at_ms
 
 
-def _follows(facts: Facts, outage: Incident, event: _Event) -> bool:
-    """Is it the outage of a service that has failed, or did it begin while the cluster dealt with the event?"""
-    for one in event.parts:
-        if one == outage:
-            return True
-        if one.kind == OUTAGE or not overlap(one, outage):
-            continue
-        if _began_in(outage, one):
-            return True
-        if one.kind == FAILURE and service_of(one, facts.cib) == service_of(outage, facts.cib):
-            return True
-    return False
+def _with_outages(facts: Facts, events: Sequence[_Event], outages: Sequence[Incident]) -> list[_Event]:
+    """An outage follows an event if its service has failed, or if it began while the cluster dealt with the event."""
+    following: dict[str, list[Incident]] = {}
+    for one, outage in overlapping([part for event in events for part in event.parts], outages):
+        if _began_in(outage, one) or (
+            one.kind == FAILURE and service_of(one, facts.cib) == service_of(outage, facts.cib)
+        ):
+            following.setdefault(one.id, []).append(outage)
+    return [one._replace(outages=[each for part in one.parts for each in following.get(part.id, ())]) for one in events]
 
 
 def _began_in(outage: Incident, cause: Incident) -> bool:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import cProfile
 import re
+from itertools import chain
 
 import pytest
 from msgspec.structs import replace
@@ -138,6 +140,21 @@ def test_the_gravest_incident_is_named_and_the_rest_is_counted(incidents: tuple[
     session = with_incidents(*incidents)
     assert [one.text for one in found(session, "EARLIER")] == [text]
     assert told(session, "EARLIER") == f"EARLIER {text}. See history events --since 24h, then → acknowledge"
+
+
+def calls_for(count: int) -> int:
+    """The calls of Python functions that a status takes after so many crashes and losses, during one long outage."""
+    each = [(failure(ago_s), incident(OUTAGE, ago_s, resource="web")) for ago_s in range(100, 100 * count + 1, 100)]
+    each += [(incident(LOST, ago_s, 5), fencing(ago_s)) for ago_s in range(50, 100 * count, 100)]
+    session = with_incidents(incident(OUTAGE, 80_000, 79_990, resource="queue"), *chain(*each))
+    assert found(session, "EARLIER")
+    with cProfile.Profile(builtins=False) as profile:
+        report(session)
+    return sum(one.callcount for one in profile.getstats())
+
+
+def test_three_times_as_many_incidents_take_at_most_three_times_the_work() -> None:
+    assert calls_for(300) < 3 * calls_for(100)
 
 
 OF_NAME = {
