@@ -24,6 +24,8 @@ the number of runs.
   Needs root.
 - `python -m tests.bench.sick`: Copies, fencings and outage when a node is sick but alive, beside Pacemaker.
   `--against COMMIT` adds another commit. Needs root.
+- `python -m tests.bench.networks`: Outage, copies and fencings when a network fails in part, beside keepalived and
+  Pacemaker. `--against COMMIT` adds the daemons of another commit. Needs root.
 - `python -m tests.bench.losing`: Whether a network that loses packets makes nodes look dead. Needs root.
 - `python -m tests.bench.queries`: The processor time of an agent's `crm_mon` and other queries, beside a real
   Pacemaker. Needs root.

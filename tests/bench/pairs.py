@@ -165,21 +165,11 @@ class PacemakerPair(Pair, Pacemaker):
         self._serve()
 
 
-class KeepalivedPair(Pair):
-    """It hands the address over when it is stopped."""
+class Keepalived(Stack):
+    """Hosts that run keepalived. A subclass writes /srv/keepalived.conf."""
 
     name = "keepalived"
     needs = ("root", "ip", "nginx", "fence_dummy", "keepalived")
-
-    @property
-    def watches_nginx(self) -> bool:
-        return True
-
-    def set_standby(self, *, is_standby: bool) -> None:
-        (self.stop if is_standby else self.start)("node1")
-
-    def repair(self) -> None:
-        self.run("node1", "sh", "-c", HTTPD).ok()
 
     def is_running(self, name: str) -> bool:
         return bool(self[name].pid and self[name].pids_of("keepalived"))
@@ -194,11 +184,6 @@ class KeepalivedPair(Pair):
 
     def log(self, name: str) -> Path:
         return self[name].path(KEEPALIVED_LOG)
-
-    def _install(self) -> None:
-        for host, priority in zip(self.network.hosts.values(), (150, 100), strict=True):
-            values = msgspec.structs.asdict(self.settings)
-            host.write("/srv/keepalived.conf", KEEPALIVED.format(priority=priority, address=FLOATING, **values))
 
     def _found(self) -> None:
         """keepalived needs only its file."""
@@ -219,6 +204,25 @@ class KeepalivedPair(Pair):
 
     def _is_notable(self, line: str) -> bool:
         return bool(line)
+
+
+class KeepalivedPair(Pair, Keepalived):
+    """It hands the address over when it is stopped."""
+
+    @property
+    def watches_nginx(self) -> bool:
+        return True
+
+    def set_standby(self, *, is_standby: bool) -> None:
+        (self.stop if is_standby else self.start)("node1")
+
+    def repair(self) -> None:
+        self.run("node1", "sh", "-c", HTTPD).ok()
+
+    def _install(self) -> None:
+        for host, priority in zip(self.network.hosts.values(), (150, 100), strict=True):
+            values = msgspec.structs.asdict(self.settings)
+            host.write("/srv/keepalived.conf", KEEPALIVED.format(priority=priority, address=FLOATING, **values))
 
 
 class HeartbeatPair(Pair):
