@@ -9,7 +9,7 @@ from hashelld.model.score import INFINITY, Score, format_score
 from hashelld.policy.ordering.steps import Graph, Step
 from hashelld.policy.reasons.blocked import Obstacles
 from hashelld.policy.reasons.cannot_run import Objections
-from hashelld.policy.reasons.causes import cause_text, causes_of, movement
+from hashelld.policy.reasons.causes import cause_text, causes_of, is_only_missed, movement
 from hashelld.policy.reasons.promotion import promotion_text, why_unpromoted
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -143,9 +143,10 @@ class Reasons:
         reason = next((start.reason for start in starts if start.reason), "")
         if reason:
             return reason
-        for cause in causes_of(step):
+        cause, cannot_start = next(causes_of(step), None), bool(starts) and not starts[0].is_runnable
+        if cause is not None and not (cannot_start and is_only_missed(self._graph, cause)):
             return cause_text(self._situation, self._graph, cause)
-        return self.obstacles.why_not_now(starts[0]) if starts and not starts[0].is_runnable else ""
+        return self.obstacles.why_not_now(starts[0]) if cannot_start else ""
 
     # -- Start, promote and migrate
 

@@ -55,6 +55,15 @@ def cause_text(situation: Situation, graph: Graph, step: Step) -> str:
     return f"{node} must be unfenced first" if step.task == "on" else f"{node} is fenced"
 
 
+def is_only_missed(graph: Graph, cause: Step) -> bool:
+    """Is the cause a promotion that cannot be made, or a step of a blocked or unmanaged resource? Neither happens."""
+    if cause.item is None or cause.is_runnable:
+        return False
+    parts = list(cause.item.primitives())
+    stops = any(_is_done(step) for part in parts for step in graph.find(part, "stop"))
+    return cause.task in {"promote", "promoted"} or not (stops or all(part.is_managed for part in parts))
+
+
 def shortage(step: Step) -> str:
     """Says that too few of the required instances can start (`clone-min`, `require-all`); empty for other steps."""
     if not step.flags & NEEDS_ANY:
