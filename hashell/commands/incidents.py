@@ -55,9 +55,10 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
     started again. Resources that you stopped yourself are not listed. For a clone, an outage begins when no instance
     works; for a promotable clone, when none is promoted.
 
-    A group is one row, however often the cluster tries to start it meanwhile. Planned interruptions, such as by
-    standby, a move, a restart or a node that leaves, are listed apart. With --json, each member of a group is listed,
-    with its service and is_planned.
+    A group is one row, however often the cluster tries to start it meanwhile, and so is a crash loop in which the
+    resource never works for more than a second. Planned interruptions, such as by standby, a move, a restart or a node
+    that leaves, are listed apart. With --json, each member of a group and each crash is listed, with its service and
+    is_planned.
     """
     found = _selected(session, names, since, (OUTAGE,))
     outages, cut = newest([one for one in found if not merged(one).is_planned], limit, "history outages")

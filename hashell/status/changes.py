@@ -86,7 +86,8 @@ def _busy_groups(report: StatusReport) -> set[str]:
 
 def _state_of(one: Incident) -> tuple[object, ...]:
     """An incident is told again when this changes. The end of a failure is that of its outage."""
-    return one.id, one.times, one.is_over and one.kind not in (FAILURE, FENCING)
+    end = one.ended_ms if one.kind == OUTAGE else one.is_over and one.kind not in (FAILURE, FENCING)
+    return one.id, one.times, end
 
 
 def _with_last_places(before: StatusReport, after: StatusReport) -> StatusReport:

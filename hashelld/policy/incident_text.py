@@ -31,6 +31,8 @@ from hashelld.policy.state.failures import failure_text
 
 
 _SECOND_MS: Final = 1000
+_WORKED_MS: Final = 1_000
+"""A service that is known to have worked for no longer than this was not back: only its first monitor has succeeded."""
 _MINUTE_MS: Final = 60_000
 _KINDS: Final = {
     "founding": "founded",
@@ -79,12 +81,15 @@ def span_text(span_ms: int) -> str:
 
 
 def by_service(incidents: Iterable[Incident]) -> list[Incident]:
-    """The incidents as people count them: outages of a group's members that overlap are one outage of the group."""
+    """The incidents as people count them: outages of a group's members that overlap are one outage of the group.
+
+    The outages of a crash loop are one, too, unless the service was seen to work between them.
+    """
     return [merged(together) for together in grouped(incidents)]
 
 
 def _group_of(one: Incident) -> str:
-    return one.service if one.kind == OUTAGE else ""
+    return one.service or one.resource if one.kind == OUTAGE else ""
 
 
 def grouped(incidents: Iterable[Incident], whole_of: Callable[[Incident], str] = _group_of) -> list[list[Incident]]:
@@ -97,7 +102,7 @@ def grouped(incidents: Iterable[Incident], whole_of: Callable[[Incident], str] =
     for one in incidents:
         whole = whole_of(one)
         before = newest.get(whole, [])
-        if any(not other.is_over or one.at_ms <= other.ended_ms for other in before):
+        if any(_continues(one, other) for other in reversed(before)):
             before.append(one)
             continue
         found.append([one])
@@ -106,14 +111,19 @@ def grouped(incidents: Iterable[Incident], whole_of: Callable[[Incident], str] =
     return found
 
 
+def _continues(one: Incident, earlier: Incident) -> bool:
+    is_loop = one.kind == OUTAGE and one.resource == earlier.resource and not (one.is_planned or earlier.is_planned)
+    return not earlier.is_over or one.at_ms <= earlier.ended_ms + (_WORKED_MS if is_loop else 0)
+
+
 def merged(together: list[Incident]) -> Incident:
-    """One incident for those that count as one; its resource is their group.
+    """One incident for those that count as one; its resource is their group, if they have one.
 
     The cause is that of the first failure. In a planned move it is that of the member that stopped last: the others
     only follow that one.
     """
     first = together[0]
-    if first.kind != OUTAGE or not first.service:
+    if first.kind != OUTAGE:
         return first
     cause = next((one for one in together if not one.is_planned), together[-1])
     last = max(together, key=lambda one: (not one.is_over, one.ended_ms))
@@ -122,7 +132,7 @@ def merged(together: list[Incident]) -> Incident:
         last,
         id=first.id,
         at_ms=first.at_ms,
-        resource=first.service,
+        resource=first.service or first.resource,
         node=cause.node,
         reason=cause.reason,
         is_planned=cause.is_planned,

@@ -31,7 +31,7 @@ In the daemon and the library that both programs share:
 - Say which errors show a dead disk, and when they have lasted: `hashelld/model/dead_disks.py`
 - Keep a private JSON file for the next daemon: `hashelld/io/agents/state_folder.py`
 - Make a number of digits: `hashelld/model/number.py`
-- Count the outages of a group as one: `hashelld/policy/incident_text.py`
+- Count the outages of a group or a crash loop as one: `hashelld/policy/incident_text.py`
 
 In the shell:
 

@@ -23,6 +23,7 @@ from hashelld.cib.edit import Put
 from hashelld.cib.moves import BAN, FAILBACK, PREFER, is_ban, is_move
 from hashelld.cib.resources import outermost_of
 from hashelld.cib.restarts import is_restart_stop
+from hashelld.core.dc.services import company_of
 from hashelld.model.action import Action
 from hashelld.model.constraint import Location
 from hashelld.model.history import ActionResult, NodeStatus
@@ -43,7 +44,7 @@ class Cause(msgspec.Struct, frozen=True):
     reason: str
     is_planned: bool = False
     is_for_own_failure: bool = False
-    """Something in its own group or clone has failed, and neither a user nor its node gave a reason to stop it."""
+    """Something in its own company has failed, and neither a user nor its node gave a reason to stop it."""
 
 
 WITHOUT_DC: Final = Cause("it was stopped while there was no DC")
@@ -93,7 +94,7 @@ class Causes(msgspec.Struct, omit_defaults=True):
         is_planned = outermost_of(cib, name) not in self.failed and (is_vacated or is_asked or not is_troubled)
         command = commands.get(outermost_of(cib, name)) if is_planned and not is_vacated else None
         has_other_reason = is_vacated or is_asked or action.node in self.changed
-        is_for_own_failure = outermost_of(cib, name) in self.failed and not has_other_reason
+        is_for_own_failure = not has_other_reason and not self.failed.isdisjoint(company_of(cib, name))
         self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(
             command or action.reason, is_planned, is_for_own_failure
         )

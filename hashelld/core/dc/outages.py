@@ -4,8 +4,9 @@
 - After a failure it counts from when the service last worked; after the loss of a node, from when that was last heard.
 - A planned stop is recorded only when the service is back, or fails to come back. It is not recorded if the service is
   not wanted any more by then. It stops being planned if a failure or the loss of a node prolongs it.
-- While a member of a group does not start, the attempts take the other members from node to node. All that is one
-  outage of that member, even if it has not worked before; of the others, only the first such move is recorded.
+- While a service does not start, the attempts take its company from node to node: its group, and what is colocated
+  with it. All that is one outage of that service, even if it has not worked before; of the others, only the first such
+  interruption is recorded.
   An interruption that may have another cause is always recorded.
 - A DC whose daemon ends records such stops at once, because there may be no other DC to take over its memory.
 - A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
@@ -24,10 +25,10 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
 from hashelld.cib.relations import with_needed
-from hashelld.cib.resources import members_of, outermost_of, with_members
+from hashelld.cib.resources import with_members
 from hashelld.core.dc.causes import Cause
 from hashelld.core.dc.incident_log import IncidentLog
-from hashelld.core.dc.services import Gap, Nature, Service, Services, nature_of
+from hashelld.core.dc.services import Gap, Nature, Service, Services, company_of, nature_of
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
@@ -41,7 +42,6 @@ from hashelld.model.incident import (
     STOPPED,
     Incident,
 )
-from hashelld.model.resource import Group
 
 
 _About = Callable[[NodeId, str], bool]
@@ -62,7 +62,7 @@ class Outages:
         self._unstarted: dict[str, Gap] = {}
         """The first failure of each wanted service that has not come up, and so has no outage."""
         self._dragged: set[str] = set()
-        """Services that were stopped for a failure in their own group, and are not back yet."""
+        """Services that were stopped for a failure in their own company, and are not back yet."""
 
     def is_up(self, name: str, node: NodeId) -> bool:
         """Is the service known to work on this node?"""
@@ -242,10 +242,9 @@ class Outages:
     def _end(self, name: str, service: Service, node: NodeId, at_ms: int, *, is_found: bool) -> None:
         gap, service.gap = service.gap, None
         if gap is not None and not gap.is_planned:
-            for member in self._missed_beside(name):
-                if member in self._unstarted:
-                    self._begin(member, self._unstarted.pop(member))
-            if name in self._dragged and node != gap.node and self._is_recorded_for_group(name, gap):
+            for other in sorted(self._unstarted.keys() & self._company(name)) if self._unstarted else ():
+                self._begin(other, self._unstarted.pop(other))
+            if name in self._dragged and self._is_recorded_for_company(name, gap, node):
                 gap = None
         self._dragged.discard(name)
         for incident in self._lasting(OUTAGE, name) or ([_outage(name, gap)] if gap is not None else []):
@@ -253,27 +252,30 @@ class Outages:
             outcome = back if incident.node == node else MOVED
             self._incident_log.write(replace(incident, ended_ms=max(at_ms, incident.at_ms), outcome=outcome, to=node))
 
-    def _missed_beside(self, name: str) -> list[str]:
-        """The other members of a service's group that are wanted, and work nowhere."""
+    def _company(self, name: str) -> set[str]:
+        """The others in a service's company."""
         cib = self._incident_log.cib
-        group = cib.parent_of(name)
-        others = (one for one in group.members if one != name) if isinstance(group, Group) else ()
-        return [one for one in others if _is_missed(self.services[one], nature_of(cib, one))]
+        return set(with_members(cib, company_of(cib, name))) - {name}
 
-    def _is_recorded_for_group(self, name: str, gap: Gap) -> bool:
-        """Is this one more interruption during an outage of its group that still lasts, and without another cause?"""
-        lasting = [one for member in self._missed_beside(name) for one in self._lasting(OUTAGE, member)]
-        last = self._incident_log.newest(OUTAGE, name) if lasting else None
-        if last is None or all(last.ended_ms < one.at_ms for one in lasting):
+    def _is_recorded_for_company(self, name: str, gap: Gap, node: NodeId) -> bool:
+        """Is this one more interruption during an outage in its company that still lasts, and without another cause?
+
+        An attempt moves a service, or stops one that needs what is missed.
+        """
+        log = self._incident_log
+        missed = [one for one in self._company(name) if self._lasting(OUTAGE, one) and not self.services[one].up]
+        last = log.newest(OUTAGE, name) if missed else None
+        if last is None or all(last.ended_ms < one.at_ms for other in missed for one in self._lasting(OUTAGE, other)):
             return False
-        is_after_loss = any(one.at_ms >= last.ended_ms for one in self._incident_log.about(LOST))
-        return not is_after_loss and not self._has_waited(name, gap)
+        needed = set(with_members(log.cib, with_needed(log.cib, [name]))) - {name}
+        if node == gap.node and needed.isdisjoint(missed):
+            return False
+        is_after_loss = any(one.at_ms >= last.ended_ms for one in log.about(LOST))
+        return not is_after_loss and not self._has_waited(name, gap, needed.difference(missed))
 
-    def _has_waited(self, name: str, gap: Gap) -> bool:
-        """Has something that the service needs failed during this interruption, or been down outside its group?"""
-        cib = self._incident_log.cib
-        needed = set(with_members(cib, with_needed(cib, [name]))) - {name, *self._missed_beside(name)}
-        outside = needed - set(members_of(cib, outermost_of(cib, name)))
+    def _has_waited(self, name: str, gap: Gap, needed: AbstractSet[str]) -> bool:
+        """Has something that the service needs failed during this interruption, or been down outside its company?"""
+        outside = needed - self._company(name)
         return any(
             without_number(one.resource) in names and (not one.is_over or one.ended_ms >= gap.at_ms)
             for kind, names in ((FAILURE, needed), (OUTAGE, outside))

@@ -8,14 +8,15 @@ from __future__ import annotations
 
 from collections import UserDict
 from collections.abc import Iterable, Sequence
+from collections.abc import Set as AbstractSet
 from enum import Enum
 from typing import Final
 
 import msgspec
 
 from hashelld.cib.document import Cib
-from hashelld.cib.relations import With, relations_of
-from hashelld.cib.resources import effective_agent, is_device, is_promotable, parents_of, promoted_max_of
+from hashelld.cib.relations import With, is_required, relations_of
+from hashelld.cib.resources import effective_agent, is_device, is_promotable, outermost_of, parents_of, promoted_max_of
 from hashelld.cib.restarts import is_restart_stop
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
@@ -128,6 +129,24 @@ def nature_of(cib: Cib, name: str) -> Nature:
         is_wanted=roles.isdisjoint(_UNPROMOTED_ROLES if has_roles else _OFF_ROLES),
         is_device=is_device(cib, primitive),
     )
+
+
+def company_of(cib: Cib, name: str) -> AbstractSet[str]:
+    """The outermost resources that change their node together with a resource: its own, and those colocated with it."""
+    outermost = outermost_of(cib, name)
+    return cib.derived(_companies).get(outermost, {outermost})
+
+
+def _companies(cib: Cib) -> dict[str, set[str]]:
+    """A clone ties nothing together, because each resource may run with another instance."""
+    found: dict[str, set[str]] = {}
+    for one in relations_of(cib):
+        tied = {outermost_of(cib, name) for name in (*one.resources, *one.needed)}
+        has_clone = any(isinstance(cib.find(name), Clone | Bundle) for name in tied)
+        if isinstance(one, With) and is_required(one) and not has_clone:
+            company: set[str] = set().union(*(found.get(name, {name}) for name in tied))
+            found |= dict.fromkeys(company, company)
+    return found
 
 
 class Ignoring:

@@ -170,6 +170,13 @@ def test_a_new_outage_is_told_once_when_its_group_has_started():
     assert changes.since_last(with_incidents(*OLD, new)) == []
 
 
+def test_each_return_in_a_crash_loop_is_told():
+    crashes = [replace(outage("web", NOON_MS - ago_ms), service="") for ago_ms in (2_000, 1_050)]
+    changes = Changes(with_incidents(crashes[0]), has_record=True)
+    assert ["1.9 s" in one.told for one in changes.since_last(with_incidents(*crashes))] == [True]
+    assert changes.since_last(with_incidents(*crashes)) == []
+
+
 @pytest.mark.parametrize("left", [(), OLD[1:]])
 def test_incidents_that_leave_the_status_and_return_are_no_news(left):
     """The status has only a hundred, and only those of the last day."""

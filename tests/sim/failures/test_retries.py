@@ -161,3 +161,53 @@ def test_other_interruptions_are_recorded_while_a_member_of_the_group_does_not_s
         trial.crash("disk", trial.places("disk"), 0)
         trial.world.run(REST_MS)
         assert count() > before
+
+
+ADDRESS: Final = "primitive ip IPaddr2 params ip=192.0.2.7\nprimitive disk Dummy\n"
+
+
+def outages_of(trial: Trial, name: str) -> list[Incident]:
+    return [one for one in status_of(trial.world, "n1").incidents if one.kind == OUTAGE and one.resource == name]
+
+
+@pytest.mark.parametrize(
+    "ties",
+    [
+        "group site disk web\ncolocation c inf: site ip",
+        "group site disk web\ncolocation c inf: ip site",
+        "colocation c inf: ip web",
+        "colocation c inf: ip disk\ncolocation d inf: web disk",
+    ],
+)
+def test_an_address_that_a_colocation_takes_along_has_one_outage_for_all_attempts(ties: str) -> None:
+    trial = unstartable(web(WATCHED) + ADDRESS + ties)
+    assert trial.changes("ip").count("start") > 1
+    assert sum(one.is_over for one in outages_of(trial, "ip")) == 1
+
+
+def test_a_colocated_resource_keeps_its_own_outages_during_the_attempts() -> None:
+    trial = unstartable(f"{web(WATCHED)}primitive disk Dummy {WATCHED}\ncolocation c inf: web disk")
+    for _ in range(3):
+        before = len(outages_of(trial, "disk"))
+        trial.crash("disk", trial.places("disk"), REST_MS)
+        assert len(outages_of(trial, "disk")) > before
+
+
+@pytest.mark.parametrize("group", ["", "group site ip web"])
+@pytest.mark.parametrize(("lives_ms", "is_one"), [(300, True), (5_000, False)])
+def test_a_crash_loop_counts_as_one_outage_unless_the_service_works_in_between(
+    group: str, lives_ms: int, *, is_one: bool
+) -> None:
+    trial = Trial(web(WATCHED) + ADDRESS + group)
+
+    def doom(node: NodeId, process: Process, _rc: int | None) -> None:
+        if (process.instance, process.operation) == ("web", "start"):
+            trial.world.timeline.after(lives_ms, lambda: trial.agents(node).let_die("web"))
+
+    trial.world.on_ended.append(doom)
+    trial.crash("web", trial.places("web"), 2 * OUTAGE_MS)
+    recorded = outages_of(trial, "web")
+    counted = by_service(recorded)
+    assert len(recorded) > 3
+    assert len(counted) == (1 if is_one else len(recorded))
+    assert (counted[0].at_ms, counted[-1].ended_ms) == (recorded[0].at_ms, recorded[-1].ended_ms)
