@@ -7,7 +7,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.commands.history import Moment, answer_with_incidents, concerning, window_of, with_output
+from hashell.commands.history import Moment, concerning, window_of, with_output
 from hashell.errors import Refused
 from hashell.grammar.kinds import Kind, Limit, node_candidates, object_candidates
 from hashell.grammar.registry import command
@@ -19,6 +19,7 @@ from hashell.status.window import is_shown, newest
 from hashell.views.times import local_time
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, RESTARTED, WRONG_KEY, Incident
 from hashelld.policy.incident_text import cause_of, grouped, lasted, merged, outcome_of, told
+from hashelld.wire.client import GetHistory, HistoryIs
 
 
 LEVEL = "history"
@@ -113,7 +114,7 @@ def _selected(
     session: Session, names: tuple[str, ...], since: str | None, kinds: tuple[str, ...]
 ) -> list[list[Incident]]:
     """The incidents that are asked for; those of a group that count as one are in one list."""
-    known = answer_with_incidents(session).incidents
+    known = session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents
     if known is None:
         keepers = {"hashelld": "This hashelld is too old: it keeps", "": "A file has"}
         who = keepers.get(session.client.software, f"{session.client.software} keeps")

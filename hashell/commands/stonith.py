@@ -23,7 +23,6 @@ from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashelld.model.administration import Topology
 from hashelld.model.ids import ResourceId
-from hashelld.model.incident import Incident
 from hashelld.wire.client import GetHistory, HistoryIs
 
 
@@ -67,15 +66,11 @@ def stonith_status(session: Session, *names: NodeOrDevice) -> Outcome:
     """
     from hashell.cluster.fence_check.summary import fencing_table
 
-    return fencing_table(session.applied().cib, session.status(), _incidents(session), instances(session), names)
-
-
-def _incidents(session: Session) -> tuple[Incident, ...] | None:
-    """None if there is no record of incidents, as on Pacemaker, or if the user may not read it."""
     try:
-        return session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents
-    except Refused:
-        return None
+        incidents = session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents
+    except Refused:  # The user may not read them.
+        incidents = None
+    return fencing_table(session.applied().cib, session.status(), incidents, instances(session), names)
 
 
 @command(LEVEL, "config", aliases=("show",), examples=("stonith config", "stonith config fence-node1"))
@@ -233,4 +228,7 @@ def stonith_history(session: Session, *nodes: NodeRef) -> Outcome:
 
     It is the same as `history fencings`; on Pacemaker, as `node fence-history`.
     """
-    return node_fence_history(session, *nodes) if _incidents(session) is None else history_fencings(session, *nodes)
+    try:
+        return history_fencings(session, *nodes)
+    except Refused:  # There is no record of incidents, or the user may not read it.
+        return node_fence_history(session, *nodes)
