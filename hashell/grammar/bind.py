@@ -10,7 +10,7 @@ from hashell.grammar.elsewhere import hint as elsewhere_hint
 from hashell.grammar.elsewhere import is_foreign, topic_hint
 from hashell.grammar.index import SHORT_FORMS
 from hashell.grammar.kinds import BadWord
-from hashell.grammar.mistake import SHOWN_MAX, BadLine, Mistake, did_you_mean, only_nearest
+from hashell.grammar.mistake import SHOWN_MAX, BadLine, Mistake, suggestion
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, exact_command, short_command
 from hashell.grammar.scope import Scope
 from hashell.grammar.spellings import SPELLINGS
@@ -216,8 +216,8 @@ def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) ->
     where = f" in {level}" if level else ""
     known = names if level else (*names, *SHORT_FORMS)
     hint = elsewhere_hint(word.text, level)
-    similar = "" if hint else only_nearest(word.text, known)
-    hint = hint or did_you_mean(word.text, known) or topic_hint(word.text)
+    hint, similar = (hint, "") if hint else suggestion(word.text, known)
+    hint = hint or topic_hint(word.text)
     text = f"no command '{word.text}'{where}"
     raise BadLine(line, [Mistake(text=text, start=word.start, end=word.end, hint=hint, meant=similar)])
 
@@ -390,7 +390,7 @@ class _Binder:
         try:
             value = kind.parse(text)
         except BadWord as bad:
-            similar = only_nearest(text, (one.text for one in kind.words)) if word.text == text else ""
+            similar = suggestion(text, (one.text for one in kind.words))[1] if word.text == text else ""
             self._wrong(word, f"{parameter.name}: {bad}", meant=similar)
             return text
         if not kind.is_known_only or self.scope is None:
@@ -401,8 +401,9 @@ class _Binder:
             if text not in known:
                 again = " again" if text in self.texts else ""
                 is_pattern = kind.matches(text, scope, ()) is not None
-                hint = f"{self.command.path} takes one name, not a pattern" if is_pattern else did_you_mean(text, known)
-                similar = "" if again or is_pattern or word.text != text else only_nearest(text, known)
+                one_only = f"{self.command.path} takes one name, not a pattern"
+                hint, similar = (one_only, "") if is_pattern else suggestion(text, known)
+                similar = "" if again or word.text != text else similar
                 self._wrong(word, f"no {kind.name} '{text}'{again}", hint, missing="" if again else text, meant=similar)
         return value
 
@@ -422,9 +423,8 @@ class _Binder:
             self.at += 1
             return True
         if parameter is None:
-            known = [*COMMON, *(f"--{one.name}" for one in self.command.options)]
-            similar = f"{found}{equals}{given}" if (found := only_nearest(name, known)) else ""
-            self._wrong(word, f"{self.command.path} has no option {name}", did_you_mean(name, known), meant=similar)
+            hint, found = suggestion(name, [*COMMON, *(f"--{one.name}" for one in self.command.options)])
+            self._wrong(word, f"{self.command.path} has no option {name}", hint, meant=found and found + equals + given)
             self.at += 1
             return True
         self.at += 1

@@ -56,30 +56,23 @@ def _one(line: str, mistake: Mistake) -> str:
     return f"{mistake.text}\n  {line}\n  {indent}{carets}{hint}"
 
 
-def nearest(word: str, known: Iterable[str]) -> str | None:
-    """The known word that is most similar, if at most a third of its letters differ."""
-    best: tuple[int, str] | None = None
-    for one in known:
-        distance = _distance(word.lower(), one.lower())
-        if distance <= max(1, max(len(word), len(one)) // 3) and (best is None or distance < best[0]):
-            best = (distance, one)
-    return None if best is None else best[1]
+def nearest(word: str, known: Iterable[str]) -> list[str]:
+    """The known words that are most similar, if at most a third of their letters differ."""
+    distances = {one: _distance(word.lower(), one.lower()) for one in known}
+    near = {one: far for one, far in distances.items() if far <= max(1, max(len(word), len(one)) // 3)}
+    least = min(near.values(), default=0)
+    return [one for one, far in near.items() if far == least]
 
 
-def only_nearest(word: str, known: Iterable[str]) -> str:
-    """The same, or an empty text if there is none or another is as similar: node4 may be any of node1 to node3."""
-    words = set(known)
-    first = nearest(word, words)
-    second = None if first is None else nearest(word, words - {first})
-    if first and second and _distance(word.lower(), second.lower()) == _distance(word.lower(), first.lower()):
-        return ""
-    return first or ""
+def suggestion(word: str, known: Iterable[str]) -> tuple[str, str]:
+    """A hint, and the word that was meant. That is empty if another is as similar: node4 may be node1 or node2."""
+    found = nearest(word, known)
+    return f"did you mean '{found[0]}'?" if found else "", found[0] if len(found) == 1 else ""
 
 
 def did_you_mean(word: str, known: Iterable[str]) -> str:
-    """A suggestion, or an empty text."""
-    found = nearest(word, known)
-    return f"did you mean '{found}'?" if found else ""
+    """The hint alone, or an empty text."""
+    return suggestion(word, known)[0]
 
 
 def _distance(left: str, right: str) -> int:

@@ -12,7 +12,7 @@ from hashell.grammar.mistake import Mistake, did_you_mean, nearest, render
     [("wbe", "web"), ("weeb", "web"), ("Web", "web"), ("vipp", "vip"), ("completely-else", None), ("", None)],
 )
 def test_the_nearest_word_is_found(word, meant):
-    assert nearest(word, ["vip", "web", "db1"]) == meant
+    assert nearest(word, ["vip", "web", "db1"]) == ([meant] if meant else [])
 
 
 def test_no_suggestion_without_a_similar_word():
