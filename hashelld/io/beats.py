@@ -5,10 +5,11 @@ from __future__ import annotations
 import errno
 import os
 import select
+import socket
 import threading
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -25,7 +26,18 @@ from hashelld.core.membership.heartbeats import Heartbeats
 from hashelld.core.membership.large_packets import LargePackets
 from hashelld.io.agents.pacing import Pacing
 from hashelld.io.clock import Clock
-from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, largest, receiver, send, sender, try_connect
+from hashelld.io.datagrams import (
+    FORMAT,
+    arrived,
+    dropped,
+    hear_marks,
+    largest,
+    receiver,
+    reserve,
+    send,
+    sender,
+    try_connect,
+)
 from hashelld.io.keys import ClusterKey
 from hashelld.io.own_addresses import OwnAddresses, Sources
 from hashelld.io.privileges import raise_priority, share_interpreter_finely
@@ -84,18 +96,22 @@ def unpack(datagram: bytes, receiver: NodeId, keys: tuple[ClusterKey, ...]) -> t
 
 
 class _Sender:
-    """Sends to one address of a peer."""
+    """Sends to one address of a peer: from the node's own port, unless the source is not the one that it began with."""
 
-    __slots__ = ("_address", "_port", "_source", "socket")
+    __slots__ = ("_address", "_port", "_shared", "_source", "is_refused", "socket")
 
-    def __init__(self, source: str, address: str, port: int) -> None:
+    def __init__(self, source: str, address: str, port: int, shared: socket.socket | None) -> None:
         self._source = source
         self._address = address
         self._port = port
-        self.socket = sender(source, address, port)
+        self._shared = shared
+        self.socket = shared or sender(source, address, port)
+        self.is_refused = False
+        """The peer's host has refused a datagram since this was last set to False."""
+        try_connect(self.socket, address, port)
 
-    def send(self, source: str, datagram: bytes) -> bool:
-        """Send from this address. Returns True if the peer's host has refused the previous datagram."""
+    def send(self, source: str, datagram: bytes) -> None:
+        """Send from this address."""
         if source != self._source:
             self._reopen(source)
         error = send(self.socket, datagram)
@@ -107,13 +123,22 @@ class _Sender:
                 self._reopen(source)
         if error in (errno.ECONNREFUSED, errno.EDESTADDRREQ, errno.EMSGSIZE):
             send(self.socket, datagram)  # The error tells of the past, and the kernel has not sent this datagram.
-        return error == errno.ECONNREFUSED
+        self.is_refused = self.is_refused or error == errno.ECONNREFUSED
 
     def _reopen(self, source: str) -> None:
         with suppress(OSError):  # No handle is free: the next beat tries again.
             old, self.socket = self.socket, sender(source, self._address, self._port)
             self._source = source
-            old.close()
+            if old is not self._shared:
+                old.close()
+
+
+class _Receiver(NamedTuple):
+    """A socket on the node's port."""
+
+    link: int
+    socket: socket.socket
+    sender: _Sender | None = None
 
 
 class _Peer:
@@ -132,13 +157,10 @@ class _Peer:
         "unreported",
     )
 
-    def __init__(self, entry: NodeEntry, sources: Sources, own_links: int) -> None:
+    def __init__(self, entry: NodeEntry, senders: list[_Sender], own_links: int) -> None:
         self.entry = entry
         self.large = LargePackets(own_links)
-        self.senders = [
-            _Sender(sources.of_links[entry.name, link], address, entry.port)
-            for link, address in enumerate(entry.addresses)
-        ]
+        self.senders = senders
         self.heard_ms: Millis | None = None
         self.link_heard_ms: list[Millis] = [-1] * len(entry.addresses)
         self.is_heard = False
@@ -179,12 +201,27 @@ class BeatThread:
         self._forged = 0
         self._is_stopping = False
         self._is_busy = False
-        marks = tuple(key.mark for key in keys)
-        self._receivers = [receiver(address, config.own.port, marks) for address in config.own.addresses]
         self._sources = sources or OwnAddresses(config).sources
-        self._peers = {entry.name: _Peer(entry, self._sources, len(self._receivers)) for entry in config.peers}
+        self._receivers = [_Receiver(link, self._open(address)) for link, address in enumerate(config.own.addresses)]
+        self._peers: dict[NodeId, _Peer] = {}
+        for entry in config.peers:
+            senders = [self._new_sender(entry, link) for link in range(len(entry.addresses))]
+            self._peers[entry.name] = _Peer(entry, senders, len(config.own.addresses))
+        for one in self._receivers:
+            reserve(one.socket)
         self._wake = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
         self._thread = threading.Thread(target=self._run, name="beats", daemon=True)
+
+    def _open(self, address: str) -> socket.socket:
+        return receiver(address, self._config.own.port, tuple(key.mark for key in self._keys))
+
+    def _new_sender(self, peer: NodeEntry, link: int) -> _Sender:
+        source = self._sources.of_links[peer.name, link]
+        shared = self._open(source) if source else None
+        made = _Sender(source, peer.addresses[link], peer.port, shared)
+        if shared is not None:
+            self._receivers.append(_Receiver(self._config.own.addresses.index(source), shared, made))
+        return made
 
     def start(self) -> None:
         """Start receiving. Nothing is sent before `set_beat`."""
@@ -209,8 +246,8 @@ class BeatThread:
 
     def use(self, keys: tuple[ClusterKey, ...]) -> None:
         """Accept these keys from now on. The first one is used for sending."""
-        for opened in self._receivers:
-            hear_marks(opened, tuple(key.mark for key in keys))
+        for one in self._receivers:
+            hear_marks(one.socket, tuple(key.mark for key in keys))
         with self._lock:
             for peer in self._peers.values():
                 known = self._keys[peer.key]
@@ -291,7 +328,7 @@ class BeatThread:
     @property
     def unheard(self) -> int:
         """The number of datagrams that the kernel dropped: not beats of this cluster, or the buffer was full."""
-        return sum(dropped(opened) for opened in self._receivers)
+        return sum(dropped(one.socket) for one in self._receivers)
 
     def close(self) -> None:
         """Stop the thread and close its sockets."""
@@ -300,7 +337,7 @@ class BeatThread:
         if self._thread.ident is not None:
             self._thread.join()
         senders = [one.socket for peer in self._peers.values() for one in peer.senders]
-        for opened in (*self._receivers, *senders):
+        for opened in (*senders, *(one.socket for one in self._receivers)):
             opened.close()
         os.close(self._wake)
 
@@ -313,8 +350,8 @@ class BeatThread:
         rest_most_ms = min(self._config.keepalive_ms, REST_MOST_MS)
         for poll in (resting, hearing):
             poll.register(self._wake, select.POLLIN)
-        for opened in self._receivers:
-            hearing.register(opened, select.POLLIN)
+        for one in self._receivers:
+            hearing.register(one.socket, select.POLLIN)
         while not self._is_stopping:
             now = self._clock.now()
             rest_ms = min(self._send_ms, self._received_ms + (BUSY_REST_MS if self._is_busy else rest_most_ms)) - now
@@ -355,8 +392,9 @@ class BeatThread:
             # IPv6 would send from a missing address. The peer would then choose this link for its messages.
             if source not in sources.missing:
                 if beat.has_copy:
-                    is_refused |= one.send(source, pack_copy(beat, peer.entry.name, self._keys[0], largest(one.socket)))
-                is_refused |= one.send(source, datagram)
+                    one.send(source, pack_copy(beat, peer.entry.name, self._keys[0], largest(one.socket)))
+                one.send(source, datagram)
+            is_refused, one.is_refused = is_refused or one.is_refused, False
         if is_refused:
             self._report(PortRefused(peer.entry.name, now))
 
@@ -364,8 +402,10 @@ class BeatThread:
         """Read all datagrams that have arrived. Reading them in batches saves wake-ups on an idle machine."""
         self._received_ms = now
         self._is_busy = False
-        for link, opened in enumerate(self._receivers):
-            datagrams = arrived(opened, DATAGRAMS_PER_TURN_MAX)
+        for link, opened, its_sender in self._receivers:
+            datagrams, is_refused = arrived(opened, DATAGRAMS_PER_TURN_MAX)
+            if is_refused and its_sender is not None:
+                its_sender.is_refused = True
             self._is_busy = self._is_busy or len(datagrams) > BEATS_AT_ONCE_MAX * len(self._peers)
             read_ms = self._clock.now()
             for datagram in datagrams:

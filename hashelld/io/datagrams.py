@@ -2,6 +2,10 @@
 
 Otherwise a flood of junk could fill the socket's buffer and push out the beats of living nodes.
 
+Beats leave from the port at which they arrive, so that a stateful firewall takes those of a peer for answers. Each
+address of a peer has a connected socket on that port, which also receives its beats. One socket for all peers would
+not do: the beats for a dead peer wait for ARP, and would fill its buffer.
+
 Datagrams are sent and received without giving up the interpreter's lock, which is safe because the sockets never block.
 The methods of `socket` give it up. While the loop computes, a thread waits 5 ms to get it back: with one call for each
 peer and direction, the beats of a large cluster would come later than `deadtime`.
@@ -59,25 +63,34 @@ def largest(opened: socket.socket) -> int:
         return 0
 
 
-def arrived(opened: socket.socket, most: int) -> list[bytes]:
-    """Take up to so many datagrams from a socket. One that is too long for a beat is cut, and still too long."""
+def arrived(opened: socket.socket, most: int) -> tuple[list[bytes], bool]:
+    """Take up to so many datagrams from a socket, and tell whether the host at its other end has refused one.
+
+    A datagram that is too long for a beat is cut, and still too long.
+    """
     handle, room = opened.fileno(), _Room()
-    view, taken = memoryview(room), []
+    view, taken, is_refused = memoryview(room), [], False
     for _ in range(most):
         size = _RECEIVE(handle, room, _ROOM_BYTES, 0)
         if size >= 0:
             taken.append(view[:size].tobytes())
-        elif ctypes.get_errno() == errno.EAGAIN:
+        elif (error := ctypes.get_errno()) == errno.EAGAIN:
             break
-    return taken
+        else:
+            is_refused = is_refused or error == errno.ECONNREFUSED
+    return taken, is_refused
 
 
 def receiver(address: str, port: int, marks: Collection[bytes]) -> socket.socket:
-    """A socket that receives beats with one of these marks. `OSError` if the address cannot be used."""
+    """A socket that receives beats with one of these marks. `OSError` if the address cannot be used.
+
+    Further sockets can have the same port until `reserve` is called.
+    """
     opened = _new(address)
     try:
         _widen(opened)
         hear_marks(opened, marks)
+        opened.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         opened.bind((address, port))
     except OSError:
         opened.close()
@@ -85,8 +98,13 @@ def receiver(address: str, port: int, marks: Collection[bytes]) -> socket.socket
     return opened
 
 
+def reserve(opened: socket.socket) -> None:
+    """Let no further socket have the port of this one. Any user could otherwise take the beats away."""
+    opened.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 0)
+
+
 def sender(source: str, address: str, port: int) -> socket.socket:
-    """A socket for beats to one address. It is connected, because only then the kernel reports a refused port.
+    """A socket that only sends beats to one address, from any port.
 
     Without a `source`, the kernel chooses one, and the socket keeps it even if the machine loses that address.
     """
@@ -102,7 +120,7 @@ def sender(source: str, address: str, port: int) -> socket.socket:
 
 
 def try_connect(opened: socket.socket, address: str, port: int) -> None:
-    """Connect the socket. Without a route or its source, that fails, and so does sending."""
+    """Connect the socket: only then the kernel reports a refused port. Without a route or its source, that fails."""
     with suppress(OSError):
         opened.connect((address, port))
 

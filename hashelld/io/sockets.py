@@ -117,6 +117,8 @@ def _source_of(handle: int) -> str:
 _LINK_EVENTS: Final = (
     zmq.EVENT_CONNECTED | zmq.EVENT_DISCONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
 )
+_PROBED_AFTER_S, _PROBES_UNANSWERED = 1, 127
+"""TCP's keepalive: as often and as patient as Linux allows."""
 _REJECTIONS: Final = 3
 """One can happen to a peer that is just ending."""
 
@@ -272,6 +274,12 @@ class PeerSockets:
         _harden(router, self._config)
         router.set(zmq.RCVHWM, PEER_RECEIVE_QUEUE_MAX)
         router.set(zmq.SNDHWM, 1)
+        # Only the peer sends on these connections. A stateful firewall that is switched on here knows nothing of them,
+        # and rejects the peer's packets until it has seen one leave. The kernel's probes are such packets.
+        router.set(zmq.TCP_KEEPALIVE, 1)
+        router.set(zmq.TCP_KEEPALIVE_IDLE, _PROBED_AFTER_S)
+        router.set(zmq.TCP_KEEPALIVE_INTVL, _PROBED_AFTER_S)
+        router.set(zmq.TCP_KEEPALIVE_CNT, _PROBES_UNANSWERED)
         # A returning peer replaces its old connection, which may still look alive for a while.
         router.set(zmq.ROUTER_HANDOVER, 1)
         router.set(zmq.ZAP_DOMAIN, ZAP_DOMAIN)

@@ -7,6 +7,7 @@ import socket
 import sys
 import threading
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -80,6 +81,25 @@ def test_two_nodes_hear_each_other(pair: tuple[Node, Node]) -> None:
     assert one.thread.dropped == (0, 0)
 
 
+def test_beats_leave_from_the_port_at_which_they_arrive(tmp_path: Path) -> None:
+    """A stateful firewall then takes those of the peer for answers."""
+    one_config, two_config = configs(tmp_path, ("a", "b"))
+    with socket.socket(type=socket.SOCK_DGRAM) as peer, closing(Node(one_config).thread) as thread:
+        peer.bind((two_config.own.addresses[0], two_config.own.port))
+        peer.settimeout(30)
+        thread.set_beat(content())
+        assert peer.recvfrom(9_000)[1] == (one_config.own.addresses[0], one_config.own.port)
+
+
+@pytest.mark.parametrize("option", [socket.SO_REUSEADDR, socket.SO_REUSEPORT])
+def test_no_other_program_can_have_the_port_of_the_beats(pair: tuple[Node, Node], option: int) -> None:
+    own = pair[0].config.own
+    with socket.socket(type=socket.SOCK_DGRAM) as other:
+        other.setsockopt(socket.SOL_SOCKET, option, 1)
+        with pytest.raises(OSError, match="in use"):
+            other.bind((own.addresses[0], own.port))
+
+
 def test_nothing_is_sent_before_set_beat(pair: tuple[Node, Node]) -> None:
     one, two = pair
     two.thread.set_beat(content())
@@ -129,7 +149,7 @@ def test_datagrams_and_reports_do_not_let_another_thread_take_the_interpreter() 
         go.set()
         for _ in range(5_000):
             assert send(one, b"beat") == 0
-            assert arrived(two, 2) == [b"beat"]
+            assert arrived(two, 2) == ([b"beat"], False)
             inbox.wake()
         assert not ran
     finally:

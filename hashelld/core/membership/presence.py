@@ -65,6 +65,7 @@ class _Peer:
         "is_still",
         "lossy_ms",
         "message_ms",
+        "misses_beats",
         "presence",
         "refused_ms",
         "since_ms",
@@ -83,6 +84,8 @@ class _Peer:
         self.echoed_ms: Millis | None = None
         """When this node sent the newest beat that the peer has echoed."""
         self.refused_ms: Millis | None = None
+        self.misses_beats = False
+        """Its beats arrive, but it has lost this node, because that one's beats do not."""
         self.message_ms: Millis = now
         self.is_still = False
         """Its beats arrive, but its messages do not: it counts as not heard until one arrives."""
@@ -279,7 +282,7 @@ class Membership:
             return []
         is_new = beat.incarnation != peer.incarnation
         if is_new:
-            peer.incarnation, peer.message_ms = beat.incarnation, now
+            peer.incarnation, peer.message_ms, peer.misses_beats = beat.incarnation, now, False
             peer.is_still = self.needs_large_pulse(beat.sender)
             peer.expected_ms = now if peer.expected_ms is not None else None
             peer.refused_ms = now  # Its daemon is back: restart_grace applies now, not the silence.
@@ -294,24 +297,35 @@ class Membership:
         is_echo_fresh = beat.echoed_ms is not None and now - beat.echoed_ms < self._settings.deadtime_ms
         if not (is_fresh and is_echo_fresh):
             if not is_new:
-                return []
+                return self._on_old_echo(now, peer, beat) if is_fresh else []
             peer.heard_ms = now  # It lives, whatever happened to its earlier incarnation.
             return self._moved(now, beat.sender, peer, Presence.SILENT, is_new=True)
         if has_turned_deaf:
             peer.deaf_ms = now  # It echoes the beats of this node, so it can only miss its messages.
         self.silences.on_heard(beat, peer.late_since_ms)
-        peer.heard_ms, peer.echoed_ms, peer.refused_ms = beat.at_ms, beat.echoed_ms, None
+        peer.heard_ms, peer.echoed_ms, peer.refused_ms, peer.misses_beats = beat.at_ms, beat.echoed_ms, None, False
         peer.read_clock(beat.wall_ms - beat.at_ms)
         if beat.content.is_quorate_dc:
             self._quorate_dc_ms = beat.at_ms
         peer.read_listing(beat, self._settings.node)
         return self._judge(now, beat.sender, peer, is_new=is_new)
 
+    def _on_old_echo(self, now: Millis, peer: _Peer, beat: HeardBeat) -> list[PresenceChanged]:
+        """A peer that has not heard this node for deadtime, and says that it has lost it, is lost at once.
+
+        Its beats have counted until now. If the silence only began here, the node that hears nothing would be a whole
+        deadtime ahead, and would fence the other one in spite of any delay. Its daemon runs, so it gets no grace.
+        """
+        if peer.presence not in _HEARD or beat.echoed_ms is None or self._settings.node in beat.content.hears:
+            return []
+        peer.misses_beats = True
+        return self._moved(now, beat.sender, peer, Presence.LOST)
+
     def _on_foreign_beat(self, now: Millis, name: NodeId, peer: _Peer, *, is_new: bool) -> list[PresenceChanged]:
         """It only proves that the node is alive (hashelld-safety(7), A node of another cluster gives no quorum)."""
         is_known = name in self.foreign and not is_new
         self.foreign |= {name}
-        peer.heard_ms, peer.refused_ms = now, None
+        peer.heard_ms, peer.refused_ms, peer.misses_beats = now, None, False
         return [] if is_known else self._moved(now, name, peer, Presence.SILENT, is_new=is_new)
 
     def _take_content(self, peer: _Peer, beat: HeardBeat, *, is_new: bool) -> bool:
@@ -433,7 +447,7 @@ class Membership:
         return max(peer.heard_ms + settings.deadtime_ms, answering)
 
     def _judge(self, now: Millis, name: NodeId, peer: _Peer, *, is_new: bool = False) -> list[PresenceChanged]:
-        if peer.heard_ms is None:
+        if peer.heard_ms is None or peer.misses_beats:
             return []
         silence_ms = now - peer.heard_ms
         if silence_ms >= self._settings.deadtime_ms:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hashelld.core.events import HeardBeat
 from hashelld.core.membership.presence import REFUSALS_APART_MS, Membership, Presence
@@ -30,6 +31,24 @@ def presences(refused_ms: list[int], until_ms: int) -> dict[Presence, int]:
         membership.on_time(now)
         found.setdefault(membership.presence(PEER), now)
     return found
+
+
+@pytest.mark.parametrize(("hears", "after"), [((), Presence.LOST), ((NODE,), Presence.ALIVE)])
+def test_a_peer_that_says_that_it_has_lost_this_node_is_lost_although_its_firewall_refuses(hears, after):
+    membership = Membership(SETTINGS, (PEER,), 0)
+    for number, now in enumerate(range(0, 601, 100), 1):
+        said = replace(CONTENT, hears=hears if now == 600 else (NODE,))
+        membership.on_refused(now, PEER)
+        membership.on_beat(now, HeardBeat(PEER, Incarnation(1, "a"), number, 0, now, said, 0))
+    assert membership.presence(PEER) is after
+
+
+def test_a_node_that_was_paused_does_not_lose_its_peer_by_the_beats_that_have_waited():
+    membership = Membership(SETTINGS, (PEER,), 0)
+    membership.on_beat(0, HeardBeat(PEER, Incarnation(1, "a"), 1, 0, 0, replace(CONTENT, hears=(NODE,)), 0))
+    membership.on_gap(5_000)
+    membership.on_beat(5_001, HeardBeat(PEER, Incarnation(1, "a"), 50, 0, 5_001, CONTENT, 0))
+    assert membership.presence(PEER) is Presence.SILENT
 
 
 def test_the_wall_clock_of_a_peer_is_known_while_it_is_heard():

@@ -1,0 +1,46 @@
+"""Both sides of a one-way link lose each other at the same time, so a fencing delay decides who wins."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashelld.config.timers import OFFERED_TIMERS, TIMER_KEYS
+from hashelld.model.duration import parse_duration
+from hashelld.model.ids import Millis
+from tests.sim.scenarios.steps import finish, say, settled, shots
+from tests.sim.world import SimWorld
+
+
+pytestmark = pytest.mark.gate
+
+
+def pair_with(timers: str) -> SimWorld:
+    spans = {f"{key}_ms": parse_duration(getattr(OFFERED_TIMERS[timers], key)) or 0 for key in TIMER_KEYS}
+    return settled(2, timers=spans | {"restart_grace_ms": max(3_000, spans["deadtime_ms"])})
+
+
+@pytest.mark.parametrize("timers", ["lan", "standard", "vm", "cloud"])
+@pytest.mark.parametrize("protected", ["n1", "n2"])
+@pytest.mark.parametrize("is_deaf", [True, False])
+def test_the_delay_decides_whichever_node_hears_nothing(timers: str, protected: str, *, is_deaf: bool) -> None:
+    world, other = pair_with(timers), "n2" if protected == "n1" else "n1"
+    world.boots_fenced = False
+    say(world, f"resource param fencing set pcmk_delay_base {protected}:1500ms --force")
+    world.run(2_000)
+    world.cut_way(*((other, protected) if is_deaf else (protected, other)))
+    world.run(3 * world.deadtime_ms + 2_000)
+    assert shots(world) == [(protected, other)]
+    finish(world, within_ms=300_000)
+
+
+@pytest.mark.parametrize("timers", ["lan", "standard", "cloud"])
+@pytest.mark.parametrize("phase_ms", [0, 37, 71, 143])
+def test_a_short_one_way_loss_costs_nothing(timers: str, phase_ms: Millis) -> None:
+    world = pair_with(timers)
+    lost = world.timeline.watch("note peer.lost")
+    world.run(phase_ms)
+    world.cut_way("n1", "n2")
+    world.run(OFFERED_TIMERS[timers].pause_ms - 50)
+    world.heal()
+    world.run(3 * world.deadtime_ms)
+    assert not lost
