@@ -12,7 +12,9 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import told_to_device
 from hashelld.model.floating import (
     ADDRESS,
+    CHECK_LINK_STATUS,
     IPADDR2,
+    WATCH_LINK,
     BadParameter,
     Identity,
     address_parameter,
@@ -20,6 +22,7 @@ from hashelld.model.floating import (
     identity_of,
 )
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
 from hashelld.model.secret import referred
 from hashelld.model.units import unit_name
@@ -89,6 +92,15 @@ def interface_need(agent: Agent, parameters: Mapping[str, str]) -> Need | None:
     if attachment is None:
         return None
     return Need(kind=INTERFACE, name=attachment.identity.nic or str(attachment.identity.ip), attachment=attachment)
+
+
+def floating_address(agent: Agent, parameters: Mapping[str, str]) -> tuple[Identity, bool] | None:
+    """The address that the agent sets, and whether the parameters let its link count; None for other agents."""
+    need = interface_need(agent, parameters)
+    if need is None or need.attachment is None:
+        return None
+    given = (parse_boolean(parameters.get(name, "")) for name in (WATCH_LINK, CHECK_LINK_STATUS))
+    return need.attachment.identity, False not in given
 
 
 def _attachment(agent: Agent, parameters: Mapping[str, str]) -> Attachment | None:

@@ -12,6 +12,7 @@ from typing import Final
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX, children_of
+from hashelld.model.cut_off import PING_NODES
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, Group, Primitive, Resource, Template, value_of
 
@@ -180,6 +181,12 @@ def inherited_meta(cib: Cib, resource: Resource) -> dict[str, str]:
     for source in (*reversed(parents_of(cib, resource.id)), *((template,) if template else ())):
         found |= _own_meta(sets, source)
     return found
+
+
+def ping_nodes_of(cib: Cib, primitive: Primitive) -> list[str]:
+    """The words of its meta attribute `ping-nodes`."""
+    meta = inherited_meta(cib, primitive) | _own_meta(AttributeSets(cib), primitive)
+    return meta.get(PING_NODES, "").replace(",", " ").split()
 
 
 def is_to_stop(resource: object) -> bool:

@@ -10,6 +10,8 @@ import msgspec
 from hashelld.agents.kinds import Invocation
 from hashelld.agents.needs import Need
 from hashelld.agents.signs import Sign
+from hashelld.model.cut_off import CutOffFrom
+from hashelld.model.floating import Identity
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.model.secret import Parameters
@@ -19,6 +21,7 @@ from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import BeatContent, Envelope, Lease, WatchdogPromise
 from hashelld.wire.sector import Sector
+from hashelld.wire.self_check import Network
 from hashelld.wire.started import SeenProcess, StartRecord
 
 
@@ -289,6 +292,24 @@ class CheckMachine(msgspec.Struct, frozen=True):
     disks: tuple[str, ...]
 
 
+class WatchNetworks(msgspec.Struct, frozen=True, kw_only=True):
+    """From now on, watch the networks of these addresses. `NetworksSeen` follows, and after each change."""
+
+    addresses: dict[str, Identity] = {}
+    """By resource, like `ping_nodes`."""
+    ping_nodes: dict[str, tuple[str, ...]] = {}
+    peers: tuple[NodeId, ...] = ()
+    """Those that are heard."""
+    late: tuple[NodeId, ...] = ()
+    """Those of them whose heartbeats are late."""
+    reports: tuple[Network, ...] = ()
+    """What the peers see now."""
+    is_told_by_all: bool = True
+    """False: a newer report of a peer is on its way."""
+    inherited: tuple[CutOffFrom, ...] = ()
+    """The verdicts of the daemon before this one."""
+
+
 class PeersAccept(msgspec.Struct, frozen=True):
     """The connected members, with the fingerprints of their keys if they have told them. A reload must keep them."""
 
@@ -389,6 +410,7 @@ Effect = (
     | Announce
     | LookAtSbd
     | CheckMachine
+    | WatchNetworks
     | PeersAccept
     | CutOff
     | Reply

@@ -6,13 +6,14 @@ import msgspec
 
 from hashelld.agents.needs import Need
 from hashelld.agents.signs import Sign
+from hashelld.model.cut_off import CutOffFrom
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.wire.client import Request
 from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
 from hashelld.wire.peer import BeatContent, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
-from hashelld.wire.self_check import SbdDisk
+from hashelld.wire.self_check import Network, SbdDisk
 from hashelld.wire.setup import Link
 from hashelld.wire.started import SeenProcess
 
@@ -172,6 +173,15 @@ class MachineChecked(msgspec.Struct, frozen=True):
     """The units that run."""
 
 
+class NetworksSeen(msgspec.Struct, frozen=True, kw_only=True):
+    """What was found for `WatchNetworks`."""
+
+    networks: tuple[Network, ...] = ()
+    cut_off: tuple[CutOffFrom, ...] = ()
+    is_isolated: bool = False
+    """The ping nodes and gateways have stopped answering in all of these networks, and nothing else answers."""
+
+
 class KeysLoaded(msgspec.Struct, frozen=True):
     """The cluster keys in use, the active one first; sent at the start, and after a reload."""
 
@@ -248,6 +258,7 @@ Event = (
     | PingAnswered
     | SbdSeen
     | MachineChecked
+    | NetworksSeen
     | KeysLoaded
     | ClientAsked
     | ClientGone

@@ -35,6 +35,11 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "peer.foreign": (Level.ERROR, "a peer has the store of another cluster: it cannot join"),
     "peer.foreign-key": (Level.ERROR, "a peer uses another cluster key: it cannot join"),
     "peer.differs": (Level.ERROR, "a peer's hashelld.toml has other timings: it cannot join"),
+    "network.cut-off": (
+        Level.ERROR,
+        "a network works for a peer, but not for this node: its addresses move if they can",
+    ),
+    "network.back": (Level.INFO, "this node is no longer cut off from a network"),
     "election.standing": (Level.INFO, "this node asks for votes to become DC"),
     "election.voted": (Level.INFO, "this node voted for a DC"),
     "election.late": (
@@ -73,6 +78,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "claim.begun": (Level.WARNING, "the peer is lost: this node tries to continue alone"),
     "claim.confirmed": (Level.WARNING, "the peer is off: this node continues alone"),
     "claim.failed": (Level.ERROR, "the peer could not be fenced: resources are frozen"),
+    "claim.isolated": (Level.WARNING, "the gateway is lost, too: this node gives its peer the time to fence first"),
     "claim.unqualified": (Level.ERROR, "the peer is lost and ping nodes do not answer: this node does not take over"),
     "force.begun": (
         Level.WARNING,

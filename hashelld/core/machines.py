@@ -27,6 +27,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
 from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.message_checks import MessageChecks
+from hashelld.core.networks.watch import NetworkWatch
 from hashelld.core.numbering import Numbering
 from hashelld.core.planning import Planning
 from hashelld.core.self_check.own import OwnCheck
@@ -76,7 +77,9 @@ class Machines:
         )
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
-        self.checks = SelfChecks(state, OwnCheck(state, self.lrm, disk, self.pills, self.alerts))
+        self.own_check = OwnCheck(state, self.lrm, disk, self.pills, self.alerts)
+        self.checks = SelfChecks(state, self.own_check)
+        self.networks = NetworkWatch(state, self.lrm, self.attributes.own, self.own_check, self.checks.of_peer)
         self.moves = Moves(state, self._last_node)
 
     def _is_unmanaged(self, resource: ResourceId) -> bool:

@@ -33,6 +33,7 @@ from hashelld.core.events import (
     LinksHeard,
     MachineChecked,
     MessageHeard,
+    NetworksSeen,
     Persisted,
     PingAnswered,
     PortRefused,
@@ -128,6 +129,7 @@ class Node:
         if self.machines.member.goodbye is Goodbye.GRANTED:
             return []
         if self.machines.checks.takes(now, event):
+            self.machines.networks.ask()
             return self.state.take()
         if now - self._turn_ms > self.state.settings.deadtime_ms:
             self._on_gap(now)
@@ -284,6 +286,8 @@ class Node:
                     state.note("peer.foreign-key", peer=peer, address=address)
             case LinksHeard(links=links):
                 state.membership.on_links(links)
+            case NetworksSeen():
+                machines.networks.on_seen(event)
             case ClockSet(offset_ms=offset_ms):
                 state.wall_offset_ms = offset_ms
             case Terminate():
@@ -442,6 +446,7 @@ class Node:
         if machines.election.is_elected:
             self._take_office(now)
         machines.attributes.on_time(now)
+        machines.networks.publish(now)
         self.role.work(now)
         machines.member.on_time(now)
         self.requests.pass_on()
@@ -456,6 +461,7 @@ class Node:
         machines.attributes.keep(is_serving=machines.stop_all.is_serving)
         machines.slowness.on_time(now)
         machines.checks.on_time(now)
+        machines.networks.ask()
         self._alert(now)
         self._say(now)
 
@@ -571,6 +577,7 @@ class Node:
             disk_trial=self.machines.disk.trial,
             slow_write_ms=self.machines.slowness.write_ms,
             narrow=tuple(sorted(map(mark_of, state.membership.narrow))),
+            networks_serial=self.machines.own_check.networks_serial,
         )
         if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content

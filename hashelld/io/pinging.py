@@ -49,6 +49,17 @@ def number_of(answer: bytes, reply: int, token: bytes) -> int | None:
     return int.from_bytes(answer[6:8])
 
 
+def take_only(raw: socket.socket, *types: int) -> None:
+    """Have the kernel filter a raw socket, which would otherwise receive all ICMP messages to this host."""
+    words = [0xFFFF_FFFF] * 8
+    for one in types:
+        words[one // 32] &= ~(1 << one % 32)
+    if raw.family == socket.AF_INET6:
+        raw.setsockopt(socket.IPPROTO_ICMPV6, _ICMPV6_FILTER, struct.pack("=8I", *words))
+    else:
+        raw.setsockopt(_SOL_RAW, _ICMP_FILTER, struct.pack("=I", words[0]))
+
+
 class Echo(Protocol):
     """A way to ping one address."""
 
@@ -77,19 +88,10 @@ class SocketEcho:
         self._has_header = kind is socket.SOCK_RAW and not self._is_ipv6
         self._socket = socket.socket(family, kind | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC, protocol)
         if kind is socket.SOCK_RAW:
-            self._take_replies_only()
+            take_only(self._socket, _REPLY[self._is_ipv6])
         self._token = os.urandom(_TOKEN_BYTES)
         self._number = 0
         self._sent: dict[int, Millis] = {}
-
-    def _take_replies_only(self) -> None:
-        """Have the kernel filter a raw socket, which would otherwise receive all ICMP messages to this host."""
-        if self._is_ipv6:
-            words = [0xFFFF_FFFF] * 8
-            words[_REPLY[1] // 32] &= ~(1 << _REPLY[1] % 32)
-            self._socket.setsockopt(socket.IPPROTO_ICMPV6, _ICMPV6_FILTER, struct.pack("=8I", *words))
-        else:
-            self._socket.setsockopt(_SOL_RAW, _ICMP_FILTER, struct.pack("=I", 0xFFFF_FFFF & ~(1 << _REPLY[0])))
 
     def fileno(self) -> int:
         """The socket."""

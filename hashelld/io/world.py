@@ -47,6 +47,7 @@ from hashelld.core.effects import (
     Stored,
     TellLog,
     Watch,
+    WatchNetworks,
 )
 from hashelld.core.events import Event
 from hashelld.io import keys
@@ -77,6 +78,7 @@ from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
 from hashelld.io.key_changes import KeyChanges, Keys
 from hashelld.io.logs import MESSAGES, Log
+from hashelld.io.networks.watcher import Watcher
 from hashelld.io.own_addresses import OwnAddresses
 from hashelld.io.own_files import OwnFiles
 from hashelld.io.pinging import Pinger
@@ -178,6 +180,7 @@ class World:
             self.clock, Files(config.secrets), self.inbox.wake, has_stand_in=bool(config.stand_in), state=config.state
         )
         self.checker = opened.enter_context(closing(checker))
+        self._networks = opened.enter_context(closing(Watcher(config, self.clock, self.inbox.put)))
 
     def _prepare_for_agents(self) -> None:
         settings = to_settings(self.config)
@@ -366,6 +369,8 @@ class World:
                 self._failed_at_once.append(self._sbd.look(disks))
             case CheckMachine():
                 self.checker.begin(effect)
+            case WatchNetworks():
+                self._networks.watch(effect)
             case PeersAccept():
                 self.key_changes.accepted = effect.keys
             case Reply():

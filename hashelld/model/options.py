@@ -9,6 +9,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashelld.model.cut_off import AUTO, PING_NODES
 from hashelld.model.option import Ignored, Needs, Option, OptionKind
 from hashelld.model.resource import RETRIES_META
 
@@ -297,6 +298,17 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
             "`migration-threshold` or `start-failure-is-fatal=true` is set.",
         ),
         "failures on all nodes can keep a resource stopped until they expire or are cleaned up",
+    ),
+    _needs(
+        PING_NODES,
+        _text(
+            PING_NODES,
+            AUTO,
+            "For a floating address: the IP addresses of hosts in its network. It leaves a node that reaches none of "
+            "them, if another node does. With `auto`, the gateway and other hosts are asked. `none` switches this off, "
+            "and is the default with `watch_link=false`. Not with Pacemaker.",
+        ),
+        "the address stays on a node that is cut off from its network",
     ),
     _boolean("allow-migrate", "false", "Use live migration to move the resource, if its agent supports it."),
     _boolean("allow-unhealthy-nodes", "false", "Allow the resource to run on unhealthy nodes."),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from contextlib import suppress
+from functools import partial
 
 import msgspec
 from msgspec.structs import replace
@@ -16,6 +17,7 @@ from hashelld.policy.actions.notifications import add_notifications, complete_no
 from hashelld.policy.actions.start_stop import add_actions, stop_suspected
 from hashelld.policy.active import observed
 from hashelld.policy.crash_loops import keep_seats
+from hashelld.policy.cut_off import Bans, apply_bans, harmless_bans, wanted_bans
 from hashelld.policy.gains import Choices, avoid, choose
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.read_all import observe
@@ -49,6 +51,7 @@ class Plan:
     """A transition, with the data that explains it."""
 
     __slots__ = (
+        "_bans",
         "_choices",
         "_drawn",
         "_resting",
@@ -97,6 +100,9 @@ class Plan:
         broken: frozenset[str] = frozenset()
         self._drawn: frozenset[str] = frozenset()
         self._waiting: dict[str, str] = {}
+        self._bans = wanted_bans(view)
+        if self._bans:
+            self._bans = harmless_bans(self._bans, partial(self._try_bans, view))
         kept = self._make(view, ledger, broken, held)
         self._drawn = drawn_clones(self.situation, self.graph)
         if self._drawn:
@@ -108,6 +114,10 @@ class Plan:
             if held:
                 names = {self.situation.by_id[name].history_id for name in held}
                 self.transition = replace(self.transition, blocked=_explained(notices, self.transition.blocked, names))
+
+    def _try_bans(self, view: ClusterView, bans: Bans) -> Situation:
+        self._bans = bans
+        return self._place(view, None, frozenset(), {}, {})[0]
 
     def rest(self) -> Rest | None:
         """What the next plan may leave out. None if resources depend on each other in ways that are not followed."""
@@ -163,6 +173,7 @@ class Plan:
         if has_marks:
             heed_marks(situation, self._waiting, self._choices.released)
         avoid(situation, self._choices.avoided)
+        apply_bans(situation, self._bans)
         resume_restarts(situation)
         keep_seats(situation)
         for item in situation.primitives() if retries else ():

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from hashelld.model.cut_off import PING_NODES
 from hashelld.model.resource import RETRIES_META
 from hashelld.model.wording import listed
 
@@ -48,6 +49,8 @@ WATCHDOG_LEVEL: Final = "watchdog-level"
 """As DC, it counts on the watchdog of a node whose devices have failed."""
 FAILURE_RECORDS: Final = "failure-records"
 """It knows the records `OUTPUT` and `CLEANUP` of `model.incident`. An older daemon would show them as incidents."""
+WATCHES_NETWORKS: Final = PING_NODES
+"""It notices that it is cut off from the network of an address, and as DC it moves the address."""
 
 # These have no name of their own in heartbeats. Each came in the same release as the feature that stands for it.
 ACKNOWLEDGEMENTS: Final = ADDRESS_AND_PROCESS
@@ -84,6 +87,7 @@ FEATURES: Final = frozenset(
         SELF_CHECK,
         WATCHDOG_LEVEL,
         WATCHDOG_PROMISE,
+        WATCHES_NETWORKS,
         *OF_ALL_NODES,
     }
 )

@@ -56,6 +56,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """How long its writes take, if that is too long for the timers."""
     narrow: tuple[int, ...] = ()
     """The peers to which all its links lose large packets, written as in `unread`."""
+    networks_serial: Number = 0
+    """That of its newest `SelfCheck`."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""

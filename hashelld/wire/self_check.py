@@ -1,5 +1,6 @@
 """What a node has found out about itself and tells all others, so that every node foresees a takeover alike."""
 
+from enum import IntEnum
 from typing import Final
 
 import msgspec
@@ -57,6 +58,30 @@ class FailedAlert(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """As for an operation, it has the last line that the program wrote."""
 
 
+class Reached(IntEnum):
+    """How a host answers. A ping says more: a firewall may stop everything but ARP."""
+
+    NOT = 0
+    BY_ARP = 1
+    BY_PING = 2
+
+
+class Network(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """What a node sees of a network with floating addresses (`core.networks.judge`)."""
+
+    interface: str
+    resources: tuple[str, ...] = ()
+    """The first of these addresses. They tell which networks of two nodes are the same."""
+    reached: dict[str, Reached] = {}
+    """The witnesses that answer."""
+    neighbours: tuple[str, ...] = ()
+    """The hosts that it asks because no other witness answers. The peers ask them, too."""
+    is_steady: bool = True
+    """Its link has not dropped lately."""
+    is_watched: bool = True
+    """False: nothing would tell for certain that this node is cut off."""
+
+
 class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The last result of one node."""
 
@@ -92,3 +117,6 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Its daemon has the feature UNIT_TIMEOUTS. Only the shell of 0.3.0 reads this."""
     daemon_version: str = UNREPORTED_VERSION
     failed_alerts: tuple[FailedAlert, ...] = ()
+    networks: tuple[Network, ...] = ()
+    networks_serial: int = 0
+    """Rises whenever `networks` changes. Heartbeats have it, too."""

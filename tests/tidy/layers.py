@@ -47,6 +47,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("messages",),
         ("requests", "shutdown"),
         ("machines",),
+        ("networks",),
         ("self_check",),
         ("alerts", "attributes"),
         ("dc",),

@@ -14,6 +14,7 @@ from hashell.planning.failed_starts import FailedStart, failed_starts
 from hashell.planning.holds import holds_in, new_holds
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.lost_devices import lost_with_nodes
+from hashell.planning.readiness.networks import with_networks
 from hashell.planning.readiness.services import running_in
 from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import blocked_writes, unchecked
@@ -91,7 +92,7 @@ def examine(
     )
     if found.is_ready and (hung := [one for one in cluster.stale if one.may_hang]):
         found = replace(found, is_ready=False, has_fault=True, summary=hung[0].text)
-    found = _with_unclear_devices(found, cluster)
+    found = with_networks(_with_unclear_devices(found, cluster), view, status)
     found = _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
     found = _with_failed_starts(found, failed_starts(view, incidents or status.incidents))
     return replace(found, notes=tuple(note for note in found.notes if note != found.summary))

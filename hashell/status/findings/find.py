@@ -102,6 +102,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     self_checks.lacks,
     self_checks.units,
     self_checks.arbiters,
+    self_checks.cut_off,
     self_checks.links,
     self_checks.narrow_links,
     self_checks.sbd_disks,

@@ -6,7 +6,9 @@ from collections.abc import Iterable, Iterator
 
 from hashell.outcomes import CRITICAL, WARNING, Finding, Summary
 from hashell.status.findings.facts import Facts, lack_of
-from hashelld.model.ids import NodeId
+from hashell.views.readiness import some
+from hashelld.model.cut_off import cut_off_from
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.wire.self_check import SECRET, SelfCheck
 
@@ -79,6 +81,20 @@ def links(facts: Facts) -> Iterator[Finding]:
                 text = stated(silent, f"is not heard by {node} over the network of link {link.address}")
                 advice = "check cables, switches and firewalls of that network"
                 yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
+
+
+def cut_off(facts: Facts) -> Iterator[Finding]:
+    """Nodes that are cut off from the network of an address. It is critical if the address is still there."""
+    for node in facts.view.nodes:
+        for one in cut_off_from(node.status.attributes) if node.online else ():
+            parts = (part for name in one.resources for part in facts.primitives.get(name, ()))
+            here = tuple(dict.fromkeys(without_number(part.resource) for part in parts if node.node in part.nodes))
+            names = here or one.resources
+            text = f"{node.node} is cut off from the network of {some(names)}: {one.why}"
+            text += f"; clients may not reach {by_count(len(here), 'it', 'them')} there" if here else ""
+            advice = f"check the cable, switch port, VLAN and firewall of {one.interface} on {node.node}"
+            state, command = (CRITICAL, f"why {here[0]}") if here else (WARNING, "")
+            yield Finding(state, "link", "LINK", text, names[0], node.node, names, command, advice)
 
 
 def narrow_links(facts: Facts) -> Iterator[Finding]:

@@ -6,16 +6,24 @@ from collections.abc import Iterator
 
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.references import PARAMS_SUFFIX
-from hashelld.cib.resources import clone_of, effective_agent, parameter_sets, parents_of
+from hashelld.cib.resources import clone_of, effective_agent, parameter_sets, parents_of, ping_nodes_of
 from hashelld.cib.verify.verifier import Verifier
-from hashelld.model.floating import ADDRESS, IPADDR2, BadParameter, floating_of
+from hashelld.model.cut_off import AUTO, NONE, PING_NODES, is_host
+from hashelld.model.floating import ADDRESS, IPADDR2, BadParameter, address_parameter, floating_of
 from hashelld.model.resource import Primitive, Template
 from hashelld.model.secret import referred
 
 
 def check_address(verifier: Verifier, primitive: Primitive | Template) -> None:
-    """Check a primitive, if it has this agent."""
-    if isinstance(primitive, Template) or effective_agent(verifier.cib, primitive) != ADDRESS:
+    """Check a primitive, if it is a floating address."""
+    agent = None if isinstance(primitive, Template) else effective_agent(verifier.cib, primitive)
+    if isinstance(primitive, Template) or address_parameter(agent) is None:
+        return
+    for word in ping_nodes_of(verifier.cib, primitive):
+        if word not in (AUTO, NONE) and not is_host(word):
+            message = f"{primitive.id}: {PING_NODES} has '{word}', but it expects IP addresses of hosts, auto or none"
+            verifier.error(primitive, "bad-address", message, PING_NODES)
+    if agent != ADDRESS:
         return
     variants = list(_variants(verifier, primitive))
     problems: dict[str, str] = {}

@@ -107,6 +107,11 @@ class OwnAttributes:
         self._report(now, lrm.set_attribute(now, change.name, change.value, change.delay_ms, is_private=is_private))
         return ""
 
+    def set_own(self, now: Millis, name: str, value: str | None) -> None:
+        """Set or delete an attribute that the daemon itself keeps. The limits for users and agents do not apply."""
+        self._inherited.discard(name)
+        self._report(now, self._lrm.set_attribute(now, name, value))
+
     def _excess(self, change: SetAttribute) -> str:
         """Which limit the change would cross. There is always room to delete an attribute, or to shorten it."""
         known, node = self._lrm.attributes(), self._state.node

@@ -11,6 +11,7 @@ The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer
   it has to join, or be fenced, before anything is taken over from it.
 - A confirmation holds for one incarnation of the peer. A later one may be running resources again.
 - With ping nodes, a node acts against a silent peer only while they answer: it may be the one that is cut off.
+- A node that has lost its gateway, too, waits before it fences, so that a peer that clients can reach wins.
 - Resources keep running during a claim, unless the ping nodes are lost, too. Every failover would otherwise begin with
   an outage on the survivor.
 
@@ -36,11 +37,13 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.devices import leaves_running
+from hashelld.takeover.devices import leaves_running, levels_for
 from hashelld.wire import work
 
 
 _SILENT: Final = "claim-ping"
+ISOLATED_WAIT_MS: Final[Millis] = 20_000
+"""An isolated node waits for the longest fencing delay, and then gives its peer's device so long to cut the power."""
 
 
 class Confirmed(msgspec.Struct, frozen=True):
@@ -69,6 +72,8 @@ class TwoNodeClaim:
         """When the ping nodes were last known not to answer since the peer was lost. Waiting times count from here:
         until then, this node may have been the one that was cut off.
         """
+        self._is_isolated = False
+        self._yields_until_ms: Millis = 0
 
     @property
     def peer(self) -> NodeId | None:
@@ -176,8 +181,31 @@ class TwoNodeClaim:
         elif not properties(state.log.cib).has_fencing:
             if now >= self._takeover_ms(peer):
                 self._confirm(peer, incarnation, TAKEOVER_DELAY)
-        elif not properties(state.log.cib).is_in_maintenance:
+        elif not properties(state.log.cib).is_in_maintenance and not self._yields(now, peer):
             self._fence(now, peer, incarnation)
+
+    def _yields(self, now: Millis, peer: NodeId) -> bool:
+        """Does this node let its peer fence first? If both are isolated, they wait alike, and the delays decide.
+
+        When the network comes back, the gateway may answer before the peer is heard. So the wait goes on for a moment.
+        """
+        state, was_isolated = self._state, self._is_isolated
+        self._is_isolated = state.membership.is_isolated and not self._is_fencing
+        lost_ms = state.membership.since_ms(peer)
+        if self._is_isolated and not was_isolated:
+            self._yields_until_ms = lost_ms + self._longest_delay_ms(peer) + ISOLATED_WAIT_MS
+            if now < self._yields_until_ms:
+                state.note("claim.isolated", peer=peer)
+        elif was_isolated and not self._is_isolated:
+            self._yields_until_ms = min(self._yields_until_ms, now + min(now - lost_ms, state.settings.deadtime_ms))
+        return now < self._yields_until_ms
+
+    def _longest_delay_ms(self, peer: NodeId) -> Millis:
+        """Before the fencing of either node. Both nodes get the same result."""
+        cib, caller = self._state.log.cib, self._fencer.agents.caller
+        levels = (level for node in (self._state.node, peer) for level in levels_for(cib, node, caller))
+        of_devices = max((device.delay_max_ms for level in levels for device in level), default=0)
+        return of_devices + properties(cib).priority_fencing_delay_ms
 
     def _is_qualified(self, now: Millis, peer: NodeId) -> bool:
         """Do enough ping nodes answer? A node that has lost them, too, may be the one that is cut off."""
@@ -201,7 +229,8 @@ class TwoNodeClaim:
         if peer is None or not self._is_begun or self.confirmed is not None:
             return None
         is_fencing = properties(self._state.log.cib).has_fencing
-        moments = (self._retries.due_ms(peer), self._heard_by_ms) if is_fencing else (self._takeover_ms(peer),)
+        before_fencing = (self._retries.due_ms(peer), self._heard_by_ms, self._yields_until_ms)
+        moments = before_fencing if is_fencing else (self._takeover_ms(peer),)
         return min((moment for moment in moments if moment > now), default=None)
 
     def waiting(self, peer: NodeId) -> tuple[str, Millis | None]:
@@ -211,7 +240,8 @@ class TwoNodeClaim:
         if _SILENT in self._state.notices:
             return work.CONFIRMATION, None
         if properties(self._state.log.cib).has_fencing:
-            return self._fencer.waiting(peer)
+            is_yielding = self._is_isolated and not self._is_fencing and not self._retries.due_ms(peer)
+            return (work.FENCING_DELAY, self._yields_until_ms) if is_yielding else self._fencer.waiting(peer)
         return work.TAKEOVER_DELAY, self._takeover_ms(peer)
 
     def on_confirmed_by_hand(self, peer: NodeId, user: str) -> bool:
@@ -299,7 +329,7 @@ class TwoNodeClaim:
             self._fencer.cancel(self.peer, self._state.incarnation_of(self.peer))
         self.confirmed, self._is_begun, self._is_fencing = None, False, False
         self._retries.clear()
-        self._unqualified_ms = None
+        self._unqualified_ms, self._is_isolated, self._yields_until_ms = None, False, 0
         self._drop_notices()
 
     def _drop_notices(self) -> None:

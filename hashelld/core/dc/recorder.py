@@ -34,6 +34,7 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
 from hashelld.core.tickets.changes import told_lapse
+from hashelld.model.cut_off import cut_off_from
 from hashelld.model.history import STARTS, ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import (
@@ -337,9 +338,7 @@ class Recorder:
             self._outages.on_up(name, nature, node, at_ms, is_migrated=is_migrated, is_found=is_found)
         elif change is Change.DOWN:
             is_found = result.operation == "monitor"
-            began_ms = (
-                self._missed_ms(name, node, at_ms) if is_found else self._state.own_wall_ms(node, result.started_ms)
-            )
+            began_ms = self._missed_ms(name, node, at_ms) if is_found else self._served_ms(name, node, result)
             cause = WITHOUT_DC if is_found else self._causes.take(node, result)
             if is_found:  # If its node was assumed to be off, nothing tells that the assumption was wrong.
                 self._outages.services[name].assumed_off.pop(node, None)
@@ -371,6 +370,13 @@ class Recorder:
     def _is_unanswered(self, node: NodeId, name: str) -> bool:
         table = self._results.statuses.get(node)
         return table is not None and any(one.operation == UNANSWERED for one in table.of(ResourceId(name)))
+
+    def _served_ms(self, name: str, node: NodeId, stop: ActionResult) -> int:
+        """When a service ended that was stopped. An address has served nobody since its node was cut off."""
+        table = self._results.statuses.get(node)
+        cuts = cut_off_from({} if table is None else table.attributes.items)
+        moments = (one.since_ms for one in cuts if one.since_ms and name in one.resources)
+        return self._state.own_wall_ms(node, min([stop.started_ms, *moments]))
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
         """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""

@@ -146,6 +146,8 @@ class Membership:
         """Only for the status: presence does not depend on the link over which a peer is heard."""
         self.narrow: frozenset[NodeId] = frozenset()
         """The peers to which all links lose large packets."""
+        self.is_isolated = False
+        """See `NetworksSeen`."""
         self.silences = Silences(settings)
         self._quorate_dc_ms: Millis | None = None
         self._is_dc = False

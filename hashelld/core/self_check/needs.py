@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hashelld.agents.needs import Need, interface_need, program_need, secret_needs
+from hashelld.agents.needs import Need, floating_address, interface_need, program_need, secret_needs
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
@@ -16,6 +16,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.core.self_check.providers import Providers, Resolved
 from hashelld.core.settings import Settings
 from hashelld.model.constraint import Order
+from hashelld.model.floating import Identity
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Primitive, Tag, Template
 from hashelld.model.rule import attributes_in
 from hashelld.policy.attributes import Attributes
@@ -42,6 +43,8 @@ class Needs(NamedTuple):
     """The node attributes that rules have asked for."""
     until_ms: int | None = None
     """When a date in a rule may change a parameter, by the wall clock."""
+    addresses: Mapping[str, tuple[Identity, bool]] = {}
+    """`floating_address` by resource."""
 
 
 def basis_of(cib: Cib) -> str:
@@ -86,7 +89,8 @@ def needs_of(question: Question) -> Needs:
         if interface and interface.attachment and not providers.attaches(name, interface.attachment):
             users.setdefault(interface, []).append(name)
     named = {need: tuple(names) for need, names in users.items()}
-    return Needs(named, reader.asked(), reader.attributes.wake_ms)
+    addresses = {name: found for name, one in resolved.items() if (found := floating_address(one[0], one[1]))}
+    return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses)
 
 
 class _Reader:

@@ -18,10 +18,11 @@ from hashelld.core.planning import Job
 from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of
 from hashelld.core.self_check.strays import Suspects, suspects
 from hashelld.core.state import NodeState
+from hashelld.model.floating import Identity
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
-from hashelld.wire.self_check import Lack, SelfCheck
+from hashelld.wire.self_check import Lack, Network, SelfCheck
 
 
 RESOURCES_TOLD_MAX: Final = 2_000
@@ -38,6 +39,10 @@ class OwnCheck:
     def __init__(self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills, alerts: Alerts) -> None:
         self._state, self._lrm, self._disk, self._pills, self._alerts = state, lrm, disk, pills, alerts
         self.keys = KeysLoaded(())
+        self.networks: tuple[Network, ...] = ()
+        self.networks_serial = 0
+        self.addresses: Mapping[str, tuple[Identity, bool]] | None = None
+        """`Needs.addresses`; None until they are known."""
         self._basis = ""
         self._attributes: dict[str, str] = {}
         """The transient attributes with which the newest needs were worked out."""
@@ -94,6 +99,7 @@ class OwnCheck:
         self._job = None
         try:
             self._needs, self._has_failed = job.result(), False
+            self.addresses = self._needs.addresses
         except Unplannable as failure:
             if not self._has_failed:
                 self._state.note("node.unchecked", reason=str(failure))
@@ -131,6 +137,8 @@ class OwnCheck:
             has_unit_timeouts=True,
             daemon_version=__version__,
             failed_alerts=self._alerts.failed(now),
+            networks=self.networks,
+            networks_serial=self.networks_serial,
         )
 
 

@@ -1,6 +1,6 @@
 """The self-checks of all nodes. Each node sends its own to every peer when it changes, until the peer confirms it.
 
-Nothing that the cluster decides may depend on them. So their messages need no DC, epoch or disk, are no sign of life,
+The cluster's safety must not depend on them. So their messages need no DC, epoch or disk, are no sign of life,
 and make the node draw no conclusions. An incarnation and a serial say which report is the newest.
 """
 
@@ -52,6 +52,10 @@ class SelfChecks:
         return {
             node: replace(told.check, is_current=told.basis == basis) for node, told in sorted(reports.items()) if told
         }
+
+    def of_peer(self, peer: NodeId) -> SelfCheck | None:
+        """The newest report of the peer's present daemon."""
+        return told.check if (told := self._report_of(peer)) else None
 
     def daemon_version(self, peer: NodeId) -> str:
         """`LinkStatus.daemon_version`. A peer that is not heard has none: it may have been upgraded since."""

@@ -13,6 +13,7 @@ import struct
 from collections.abc import Iterator
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
+from itertools import islice
 from typing import Final
 
 import msgspec
@@ -40,7 +41,10 @@ _INET6_SETTINGS, _DISABLE_IPV6, _IPV6_SMALLEST_MTU = 2, 26, 1280
 _SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, _EXTENDED_ACKNOWLEDGEMENT = 270, 10, 11
 _IS_SHORT, _IS_EXTENDED, _EXPLANATION = 0x100, 0x200, 1
 _KIND_MASK: Final = 0x3FFF
-_RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY = 1, 4, 5, 6
+_RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY, _RTA_MULTIPATH = 1, 4, 5, 6, 9
+_GET_NEIGHBOUR, _NDA_ADDRESS, _NDA_AGES = 30, 1, 3
+_LEARNED: Final = 0x1E
+"""The states REACHABLE, STALE, DELAY and PROBE of a neighbour."""
 _MAIN_TABLE, _UNICAST, _LOCAL, _SCOPE_LINK, _SCOPE_HOST = 254, 1, 2, 253, 254
 _LINKS_AND_ADDRESSES: Final = 0x01 | 0x10 | 0x100
 _ROUTES: Final = 0x40 | 0x400
@@ -49,6 +53,9 @@ _ADDRESS: Final = struct.Struct("=BBBBI")
 _LABEL: Final = struct.Struct("=BxBxII")
 _LINK: Final = struct.Struct("=BxHiII")
 _ROUTE: Final = struct.Struct("=BBBBBBBBI")
+_HOP: Final = struct.Struct("=Hxxi")
+_NEIGHBOUR: Final = struct.Struct("=BxxxiHBB")
+_ROUTES_READ: Final = 10_000
 _BUFFER_BYTES: Final = 1 << 16
 _DUMP_TRIES_MAX: Final = 20
 _READS_PER_TURN_MAX: Final = 256
@@ -124,6 +131,14 @@ class Route(msgspec.Struct, frozen=True):
     metric: int
 
 
+class Gateway(msgspec.Struct, frozen=True):
+    """The next hop of a route, and the length of that route's prefix."""
+
+    ip: Ip
+    index: int
+    prefix: int
+
+
 class Changes(msgspec.Struct):
     """What the kernel has reported."""
 
@@ -191,6 +206,29 @@ def direct_networks(version: int) -> list[tuple[Ip, Route]]:
             route = Route(prefix, _number(parts[_RTA_INTERFACE]), protocol, metric)
             found.append((ip_address(parts[_RTA_DESTINATION]), route))
     return found
+
+
+def gateways(version: int) -> list[Gateway]:
+    """The next hops in all routing tables. Of a router's full table, only the beginning is read."""
+    found = []
+    routes = _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(version), 0, 0, 0, 0, 0, 0, 0, 0))
+    for _, body in islice(routes, _ROUTES_READ):
+        family, prefix, *_ = _ROUTE.unpack_from(body)
+        for index, parts in _hops(_attributes(body, _ROUTE.size)) if family == _family(version) else ():
+            if _RTA_GATEWAY in parts:
+                found.append(Gateway(ip_address(parts[_RTA_GATEWAY]), index, prefix))
+    return list(dict.fromkeys(found))
+
+
+def neighbours(index: int) -> list[Ip]:
+    """The hosts on an interface whose hardware addresses the kernel has learned, the one that answered last first."""
+    found = []
+    for _, body in _ask(_GET_NEIGHBOUR, _DUMP, _NEIGHBOUR.pack(0, 0, 0, 0, 0)):
+        family, at, state, _, _ = _NEIGHBOUR.unpack_from(body)
+        if at == index and state & _LEARNED and family in (socket.AF_INET, socket.AF_INET6):
+            parts = _attributes(body, _NEIGHBOUR.size)
+            found.append((_number(parts[_NDA_AGES][:4]), parts[_NDA_ADDRESS]))
+    return [ip_address(packed) for _, packed in sorted(found)]
 
 
 def is_local(ip: Ip) -> bool:
@@ -333,6 +371,17 @@ def _attributes(body: bytes, at: int) -> dict[int, bytes]:
         found[kind & _KIND_MASK] = body[at + 4 : at + length]
         at += max(4, (length + 3) & ~3)
     return found
+
+
+def _hops(parts: dict[int, bytes]) -> Iterator[tuple[int, dict[int, bytes]]]:
+    """The interface and the attributes of each next hop of a route."""
+    if _RTA_INTERFACE in parts:
+        yield _number(parts[_RTA_INTERFACE]), parts
+    several = parts.get(_RTA_MULTIPATH, b"")
+    while len(several) >= _HOP.size:
+        length, index = _HOP.unpack_from(several)
+        yield index, _attributes(several[:length], _HOP.size)
+        several = several[max(_HOP.size, (length + 3) & ~3) :]
 
 
 def _attribute(kind: int, value: bytes) -> bytes:

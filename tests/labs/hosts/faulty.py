@@ -124,10 +124,12 @@ class FaultyNetwork(Network):
         """The host loses its carrier."""
         return self._unplug(self._ports(name, everywhere))
 
-    def loosen_cable(self, name: str, *, keeps_carrier: bool = False, everywhere: bool = False) -> Repair:
-        """From now on, nothing passes the host's port for 2 s in every 5 s."""
+    def loosen_cable(
+        self, name: str, loose_s: float = LOOSE_S, *, keeps_carrier: bool = False, everywhere: bool = False
+    ) -> Repair:
+        """From now on, nothing passes the host's port for so long, and then all does for 3 s."""
         fault, repairs = self.put_in_wrong_vlan if keeps_carrier else self.pull_cable, list[Repair]()
-        loose: Step = (lambda: repairs.append(fault(name, everywhere=everywhere)), LOOSE_S)
+        loose: Step = (lambda: repairs.append(fault(name, everywhere=everywhere)), loose_s)
         firm: Step = (lambda: repairs.pop()(), FIRM_S)
         return self._play(itertools.cycle((loose, firm)), repairs)
 

@@ -34,6 +34,7 @@ from hashelld.core.effects import (
     Send,
     SetBeat,
     Watch,
+    WatchNetworks,
 )
 from hashelld.core.events import (
     AgentEnded,
@@ -120,6 +121,7 @@ class Daemon:
         self._wake_ms: Millis | None = None
         self._woken_ms: Millis = 0
         self._spins = 0
+        self.watched_networks = WatchNetworks()
         self.has_store_failed = self.is_silent = False
         self.node = Node(
             host.local_now, settings, stored, self._timeline.between, planning=Worker(world, host, self.take)
@@ -297,6 +299,8 @@ class Daemon:
                 host.equipment.check(effect, self.take)
             case Watch(resource=resource):
                 host.agents.signs.watch(effect, self.take, is_running=host.agents.is_running(resource))
+            case WatchNetworks():
+                self.watched_networks = effect
             case PeersAccept():
                 pass
             case Arm():

@@ -1,0 +1,1 @@
+"""Finds out whether this node is cut off from the network of a floating address."""

@@ -1,0 +1,244 @@
+"""Judges the network on one interface (hashelld-safety(7), An address needs its network).
+
+A node cannot tell its own fault from that of a host that it asks. So it only counts as cut off while a peer reaches a
+witness that this node does not. If the gateway dies, no peer does, and nothing follows.
+
+The witnesses have ranks: ping nodes, gateways, the peers' addresses, and recent neighbours such as clients. The first
+rank that answers this node or a peer decides, and the ranks below it are not asked. At rest that is one ping a second.
+All nodes ask at the same moments of the wall clock, so that those behind one dead switch give their verdicts together.
+
+A link has also failed if it keeps dropping, and that of a peer does not.
+
+Silence is counted in rounds of requests, not in time: a pause of this machine is none.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple
+
+from hashelld.core.networks.witness import MISSES, Way, Witness
+from hashelld.model.cut_off import CutOffFrom
+from hashelld.model.ids import Millis
+from hashelld.model.wording import listed
+from hashelld.wire.self_check import Network, Reached
+
+
+ROUND_MS: Final[Millis] = 200
+"""A witness has so long for its answer. While something is in doubt, this is the pace of the requests."""
+ARPS_PER_ROUND: Final = 2
+"""Switches that inspect ARP shut a port at about 15 packets a second."""
+DROPS: Final = 3
+DROPS_WITHIN_MS: Final[Millis] = 60_000
+"""A link that drops so often in this time has failed, until it has been steady for as long."""
+_ONE_DROP_MS: Final[Millis] = 2_000
+"""A plug that bounces, or a driver that resets its device, loses the carrier several times in a row."""
+_DROP_ROUNDS: Final = 5
+"""A silence of the first witnesses for so long is a drop, too."""
+_CONFIRMING_ROUNDS: Final = 3
+"""So many requests are sent after a peer has said that it is answered: the witness may just have returned."""
+_HEAD_START_ROUNDS: Final = 6
+"""So much of a silence counts before a peer says that. It needs the time to ask the lower ranks."""
+_NEIGHBOURS: Final = 3
+_RESOURCES_TOLD: Final = 100
+
+
+class Segment(NamedTuple):
+    """An interface, as the machine's addresses and routes show it."""
+
+    interface: str
+    resources: tuple[str, ...]
+    """The addresses that belong there."""
+    ping_nodes: tuple[Way, ...] = ()
+    gateways: tuple[Way, ...] = ()
+    peers: tuple[Way, ...] = ()
+    has_all_links: bool = False
+    """Without this network the node is lost, which needs no witness."""
+
+
+class Requests(NamedTuple):
+    """The addresses to ask now."""
+
+    pings: tuple[str, ...] = ()
+    arps: tuple[str, ...] = ()
+
+
+class Judge:
+    """When `due_ms` has come, tell it the answers with `on_round`, and send what `take_requests` returns."""
+
+    def __init__(self, segment: Segment, deadtime_ms: Millis, now: Millis, inherited: CutOffFrom | None = None) -> None:
+        self.segment = segment
+        self._fault, self._since_ms = (inherited.why, inherited.since_ms) if inherited else ("", 0)
+        self.due_ms = self._ask_ms = self._bad_ms = self._now = now
+        self._silent_wall_ms = self._wall_offset_ms = 0
+        self._calm_ms = 1_000 if deadtime_ms >= 2_000 else 2 * ROUND_MS
+        self._patience = max(deadtime_ms - ROUND_MS, self._calm_ms + 4 * ROUND_MS) // ROUND_MS
+        """In rounds. A peer has noticed a dead witness by then, whenever it asks."""
+        self.peers: Sequence[Network] = ()
+        """What the peers say of the same network now."""
+        self.is_told_by_all = True
+        """False: a newer report of a peer is on its way."""
+        self.has_carrier = True
+        self._neighbours: tuple[Way, ...] = ()
+        self._adopted: tuple[Way, ...] = ()
+        self._witnesses: dict[Way, Witness] = {}
+        self._ranks: list[list[Witness]] = []
+        """Those that are asked."""
+        self._asked = Requests()
+        self._arp_queue: list[Witness] = []
+        self._missed: list[Witness] = []
+        self._silence = self._counted = self._confirmed = self._first_silence = 0
+        self._drops: list[Millis] = []
+        self._shaken_ms: Millis | None = None
+        self._is_dropping = False
+
+    @property
+    def verdict(self) -> CutOffFrom | None:
+        """None: this node is not cut off."""
+        segment = self.segment
+        return CutOffFrom(segment.interface, segment.resources, self._fault, self._since_ms) if self._fault else None
+
+    @property
+    def needs_neighbours(self) -> bool:
+        """Do none of the usual witnesses answer? Those that a peer has confirmed are kept."""
+        return self._silence > 0 and not self._missed
+
+    def on_neighbours(self, own: Sequence[Way], of_peers: Sequence[Way]) -> None:
+        """The hosts with which this node and its peers have talked lately, the newest first."""
+        self._neighbours = tuple(dict.fromkeys((*own, *self._neighbours)))[:_NEIGHBOURS]
+        self._adopted = tuple(dict.fromkeys((*of_peers, *self._adopted)))[:_NEIGHBOURS]
+
+    def hurry(self, now: Millis) -> None:
+        """Ask at once, unless an answer is awaited."""
+        if self._asked == Requests():
+            self.due_ms = self._ask_ms = now
+
+    def on_drop(self, now: Millis) -> None:
+        """The interface has lost its carrier."""
+        self._shaken_ms = now
+        if self._drops and now < self._drops[-1] + _ONE_DROP_MS:
+            return
+        self._drops = [*(at_ms for at_ms in self._drops if now < at_ms + DROPS_WITHIN_MS), now]
+        if len(self._drops) >= DROPS and any(one.is_steady for one in self.peers):
+            self._is_dropping = True
+
+    def on_round(self, now: Millis, answers: Mapping[str, Reached]) -> None:
+        """Take the answers that have come since the last requests were sent."""
+        self._now, asked, self._asked = now, self._asked, Requests()
+        if not self.has_carrier:
+            self._shaken_ms = now
+        for way, witness in self._witnesses.items():
+            if way.address in asked.pings or way.address in asked.arps:
+                witness.on_round(now, answers.get(way.address, Reached.NOT), was_arped=way.address in asked.arps)
+            if not self._fault:
+                witness.forget_if_due(now)
+        is_fine = self._choose_ranks()
+        if asked != Requests() or is_fine:
+            self._count(now, is_fine=is_fine)
+        self._give_verdict(now, is_fine=is_fine)
+
+    def take_requests(self, now: Millis, wall_ms: int) -> Requests:
+        """Nothing, between two rounds at rest."""
+        self._wall_offset_ms, asked = wall_ms - now, [one for rank in self._ranks for one in rank]
+        is_open = bool(self._missed and not self._fault) or 0 < self._silence <= self._patience
+        if now >= self._ask_ms or is_open or 0 < self._first_silence < _DROP_ROUNDS or _is_in_doubt(asked):
+            # Those that have waited longest come first.
+            waiting = [one for one in dict.fromkeys((*self._arp_queue, *asked)) if one in asked and one.needs_arp]
+            arped = waiting[:ARPS_PER_ROUND]
+            self._arp_queue = waiting[ARPS_PER_ROUND:]
+            pings = tuple(one.way.address for one in asked if one.way.has_ping)
+            self._asked = Requests(pings, tuple(one.way.address for one in arped))
+            self._ask_ms = now + self._calm_ms - wall_ms % self._calm_ms
+        self.due_ms = self._ask_ms if self._asked == Requests() else now + ROUND_MS
+        return self._asked
+
+    @property
+    def is_isolated(self) -> bool | None:
+        """Has a ping node or gateway just stopped answering, and does nothing else answer? None: none has answered."""
+        outside = (self._witnesses.get(way) for way in (*self.segment.ping_nodes, *self.segment.gateways))
+        if not any(one is not None and one.expected for one in outside):
+            return None
+        return not any(one.is_fine and not one.is_in_doubt for rank in self._ranks for one in rank)
+
+    def report(self) -> Network:
+        """For the peers, and for people."""
+        segment, asked = self.segment, [one for rank in self._ranks for one in rank]
+        outside = [one for one in asked if one.way in segment.ping_nodes or one.way in segment.gateways]
+        has_outside = any(one.reached or one.expected or one.is_in_doubt for one in outside)
+        return Network(
+            interface=segment.interface,
+            resources=segment.resources[:_RESOURCES_TOLD],
+            reached={one.way.address: one.reached for one in asked if one.reached},
+            neighbours=tuple(way.address for way in self._neighbours),
+            is_steady=self._shaken_ms is None or self._now >= self._shaken_ms + DROPS_WITHIN_MS,
+            is_watched=has_outside or bool(self._fault) or segment.has_all_links or len(segment.peers) > 1,
+        )
+
+    def _choose_ranks(self) -> bool:
+        """Ask the ranks down to the first that answers. Returns whether this node is in its network."""
+        segment, was_pinged = self.segment, any(one.expected is Reached.BY_PING for one in self._witnesses.values())
+        usual = [ways for ways in (segment.ping_nodes, segment.gateways, segment.peers) if ways]
+        known = {way.address for ways in usual for way in ways}
+        others = [way for way in dict.fromkeys((*self._neighbours, *self._adopted)) if way.address not in known]
+        before, self._witnesses = self._witnesses, {}
+        for way in (way for ways in usual for way in ways):
+            self._witnesses[way] = before.get(way) or Witness(way)
+        for way in others:  # There was no time to see how they answer.
+            expected = Reached.BY_PING if was_pinged and way.has_ping else Reached.NOT
+            self._witnesses[way] = before.get(way) or Witness(way, expected)
+        self._ranks, self._missed = [], []
+        for ways in (*usual, others) if usual or self._fault else ():
+            rank = [self._witnesses[way] for way in ways]
+            self._ranks.append(rank)
+            missed = [one for one in rank if one.is_missed(self._reached_by_peers(one))]
+            is_lenient = ways is others and not self._fault  # Many clients answer no ping.
+            if any(one.is_fine or (is_lenient and one.reached and one not in missed) for one in rank):
+                if ways is not others:
+                    self._neighbours = self._adopted = ()
+                return not self._missed
+            self._missed = self._missed or missed
+        return not any(self._ranks)
+
+    def _reached_by_peers(self, witness: Witness) -> Reached:
+        """A gateway that limits pings loses some of each node. So only a steady peer shows that pings should work."""
+        found = Reached.NOT
+        for one in self.peers:
+            reached = one.reached.get(witness.way.address, Reached.NOT)
+            found = max(found, reached if one.is_steady else min(reached, Reached.BY_ARP))
+        return found
+
+    def _count(self, now: Millis, *, is_fine: bool) -> None:
+        """A round has ended."""
+        if not self._silence:
+            self._silent_wall_ms = now + self._wall_offset_ms - MISSES * ROUND_MS
+        self._silence = 0 if is_fine else max(self._silence + 1, MISSES)
+        self._counted = 0 if is_fine else max(self._counted + 1, MISSES)
+        if self._missed:
+            self._confirmed += 1
+        elif self.is_told_by_all or is_fine:
+            self._confirmed, self._counted = 0, min(self._counted, _HEAD_START_ROUNDS)
+        first = self._ranks[0] if self.segment.ping_nodes or self.segment.gateways else []
+        is_silent = any(one.expected for one in first) and not any(one.is_fine for one in first)
+        self._first_silence = max(self._first_silence + 1, MISSES) if is_silent else 0
+        if self._first_silence == MISSES:
+            self._shaken_ms = now
+        if self._first_silence == _DROP_ROUNDS and self.has_carrier:
+            self.on_drop(now)
+
+    def _give_verdict(self, now: Millis, *, is_fine: bool) -> None:
+        self._is_dropping = self._is_dropping and now < self._drops[-1] + DROPS_WITHIN_MS
+        if not is_fine:
+            self._bad_ms = now
+        is_silent = self._missed and self._counted >= self._patience and self._confirmed > _CONFIRMING_ROUNDS
+        if is_silent and not self._since_ms:
+            silent = listed([one.way.address for one in self._missed], "or")
+            self._fault, self._since_ms = f"{self.segment.interface} does not reach {silent}", self._silent_wall_ms
+        is_back = now >= self._bad_ms + self._patience * ROUND_MS
+        if self._is_dropping and (is_back or not self._since_ms):
+            self._fault, self._since_ms = f"the link of {self.segment.interface} keeps dropping", 0
+        elif is_back:
+            self._fault, self._since_ms = "", 0
+
+
+def _is_in_doubt(witnesses: Sequence[Witness]) -> bool:
+    return any(one.is_in_doubt for one in witnesses)

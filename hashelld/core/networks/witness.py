@@ -1,0 +1,85 @@
+"""A witness: a host whose answers show that a network works."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from hashelld.model.ids import Millis
+from hashelld.wire.self_check import Reached
+
+
+MISSES: Final = 2
+"""So many requests in a row must stay unanswered before a witness counts as silent."""
+EXPECTED_MS: Final[Millis] = 60_000
+"""So long after a witness has stopped answering everybody, nothing more is expected of it."""
+
+
+class Way(NamedTuple):
+    """How this node can ask a host."""
+
+    address: str
+    has_ping: bool = True
+    """False: the interface has no address of its own to send from."""
+    has_arp: bool = True
+    """False: the host is behind a gateway. With IPv6, neighbour discovery stands for ARP."""
+
+
+class Witness:
+    """What one host has answered.
+
+    ARP passes firewalls, so silence to it always counts. Silence to a ping only counts if pings were answered before:
+    a firewall may never have let those of this node through.
+    """
+
+    def __init__(self, way: Way, expected: Reached = Reached.NOT) -> None:
+        self.way = way
+        self.expected = expected
+        """How it was reached at best."""
+        self._expected_ms: Millis | None = None
+        self._has_answered = Reached.NOT
+        self._pings = self._arps = 0
+        """The requests in a row that had no answer."""
+
+    def on_round(self, now: Millis, answer: Reached, *, was_arped: bool) -> None:
+        """It was asked a moment ago, and this is its best answer."""
+        self._pings = 0 if answer is Reached.BY_PING else self._pings + 1
+        self._arps = 0 if answer else self._arps + was_arped
+        self._has_answered = max(self._has_answered, answer)
+        if self.reached >= self.expected or self._expected_ms is None:
+            self.expected, self._expected_ms = max(self.expected, self.reached), now
+
+    def forget_if_due(self, now: Millis) -> None:
+        """It may be switched off, or have a firewall now."""
+        if self._expected_ms is not None and now >= self._expected_ms + EXPECTED_MS:
+            self.expected = self.reached
+
+    @property
+    def reached(self) -> Reached:
+        """How it answers at present."""
+        if self._has_answered is Reached.BY_PING and self._pings < MISSES:
+            return Reached.BY_PING
+        return Reached.BY_ARP if self._has_answered and self.way.has_arp and self._arps < MISSES else Reached.NOT
+
+    @property
+    def is_fine(self) -> bool:
+        """Does it answer as well as it did?"""
+        return self.reached >= max(self.expected, Reached.BY_ARP)
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Has it missed a request, or was it never asked, so that the next one decides?"""
+        if self.reached is Reached.BY_PING:
+            return self._pings > 0
+        if self.reached is Reached.BY_ARP:
+            return self._arps > 0
+        return (self._arps if self.way.has_arp else self._pings) < MISSES
+
+    @property
+    def needs_arp(self) -> bool:
+        """An answer to a ping says more, so ARP is only used without one."""
+        return self.way.has_arp and (self._pings > 0 or not self.way.has_ping)
+
+    def is_missed(self, by_peer: Reached) -> bool:
+        """Does it answer a peer in a way in which it should answer this node, too?"""
+        is_silent = self.way.has_arp and not self.reached and not self.is_in_doubt
+        return by_peer > self.reached and (self.reached < self.expected or is_silent)

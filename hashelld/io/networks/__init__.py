@@ -1,0 +1,1 @@
+"""Asks the hosts in the networks of floating addresses."""

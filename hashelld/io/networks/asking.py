@@ -1,0 +1,124 @@
+"""Sends pings and ARP requests on one interface, and collects the answers. Needs CAP_NET_RAW. Nothing here blocks.
+
+With IPv6, a neighbour solicitation stands for ARP. The kernel's own table of neighbours is too slow for a verdict: it
+trusts an entry for half a minute.
+"""
+
+from __future__ import annotations
+
+import os
+import socket
+import struct
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import Any, Final
+
+from hashelld.core.networks.judge import Requests
+from hashelld.io.addresses.announce import ETHERTYPE_ARP, frame
+from hashelld.io.addresses.netlink import Link
+from hashelld.io.pinging import number_of, packet, take_only
+from hashelld.wire.self_check import Reached
+
+
+_ARP_REQUEST, _ARP_REPLY = 1, b"\x00\x02"
+_ECHO: Final = {4: 8, 6: 128}
+_ECHO_REPLY: Final = {4: 0, 6: 129}
+_SOLICITATION, _ADVERTISEMENT = 135, 136
+_SOLICITED_NODE: Final = IPv6Address("ff02::1:ff00:0").packed[:13]
+_SOURCE_HARDWARE: Final = b"\x01\x01"
+_HOPS: Final = 255
+"""Neighbour discovery takes no packet with another limit."""
+_READS_PER_TURN_MAX: Final = 1_000
+_BYTES: Final = 128
+
+
+class Asker:
+    """`source_for` gives the node's own address in the network of a host, if it has one."""
+
+    def __init__(self, link: Link, source_for: Callable[[IPv4Address], IPv4Address | None]) -> None:
+        self.link = link
+        self._source_for = source_for
+        self._token = os.urandom(8)
+        self._number = 0
+        self._sockets: dict[int, socket.socket] = {}
+        """By IP version, and for `ETHERTYPE_ARP`."""
+
+    def send(self, requests: Requests) -> None:
+        """A request that the network does not take simply gets no answer. `OSError` if there is no socket for it."""
+        self._number = (self._number + 1) & 0xFFFF
+        for ip in map(ip_address, requests.pings):
+            self._send(ip.version, packet(_ECHO[ip.version], self._number, self._token), self._destination(ip))
+        for ip in map(ip_address, requests.arps):
+            if isinstance(ip, IPv4Address):
+                source = self._source_for(ip) or IPv4Address(0)
+                asked = frame(self.link.hardware, source.packed, _ARP_REQUEST)[:-4] + ip.packed
+                self._send(ETHERTYPE_ARP, asked, (self.link.name, ETHERTYPE_ARP))
+            else:
+                asked = struct.pack("!B7x", _SOLICITATION) + ip.packed + _SOURCE_HARDWARE + self.link.hardware
+                self._send(6, asked, self._destination(IPv6Address(_SOLICITED_NODE + ip.packed[13:])))
+
+    def answers(self) -> dict[str, Reached]:
+        """How each host has answered since the last call."""
+        found: dict[str, Reached] = {}
+        for address, how in self._answers():
+            found[address] = max(how, found.get(address, how))
+        return found
+
+    def close(self) -> None:
+        """Close the sockets."""
+        for opened in self._sockets.values():
+            opened.close()
+
+    def _answers(self) -> Iterator[tuple[str, Reached]]:
+        for kind, opened in self._sockets.items():
+            for data, sender in _arrived(opened):
+                message = data[(data[0] & 0x0F) * 4 :] if kind == 4 else data
+                if kind == ETHERTYPE_ARP:
+                    if data[20:22] == _ARP_REPLY and len(data) >= 32 and sender[2] == socket.PACKET_HOST:
+                        yield str(IPv4Address(data[28:32])), Reached.BY_ARP
+                elif number_of(message, _ECHO_REPLY[kind], self._token) is not None:
+                    yield str(ip_address(sender[0].partition("%")[0])), Reached.BY_PING
+                elif kind == 6 and len(data) >= 24 and data[0] == _ADVERTISEMENT and data[4] & 0x40:  # Solicited.
+                    yield str(IPv6Address(data[8:24])), Reached.BY_ARP
+
+    def _destination(self, ip: IPv4Address | IPv6Address) -> tuple[Any, ...]:
+        return (str(ip), 0) if ip.version == 4 else (str(ip), 0, 0, self.link.index)
+
+    def _send(self, kind: int, data: bytes, destination: tuple[Any, ...]) -> None:
+        if kind not in self._sockets:
+            self._sockets[kind] = self._open(kind)
+        with suppress(OSError):
+            self._sockets[kind].sendto(data, destination)
+
+    def _open(self, kind: int) -> socket.socket:
+        family, protocol = {
+            4: (socket.AF_INET, socket.IPPROTO_ICMP),
+            6: (socket.AF_INET6, socket.IPPROTO_ICMPV6),
+            ETHERTYPE_ARP: (socket.AF_PACKET, 0),
+        }[kind]
+        opened = socket.socket(family, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
+        try:
+            if kind == ETHERTYPE_ARP:
+                opened.bind((self.link.name, ETHERTYPE_ARP))
+                return opened
+            opened.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, os.fsencode(self.link.name))
+            take_only(opened, _ECHO_REPLY[kind], *([_ADVERTISEMENT] if kind == 6 else []))
+            if kind == 6:
+                opened.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, _HOPS)
+        except OSError:
+            opened.close()
+            raise
+        return opened
+
+
+def _arrived(opened: socket.socket) -> Iterator[tuple[bytes, Any]]:
+    for _ in range(_READS_PER_TURN_MAX):
+        try:
+            data, sender = opened.recvfrom(_BYTES)
+        except BlockingIOError:
+            return
+        except OSError:  # The interface was down.
+            continue
+        if data:
+            yield data, sender

@@ -1,0 +1,97 @@
+"""On which interface each floating address belongs, and which witnesses are there."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import cache
+from ipaddress import IPv4Address, ip_address
+from typing import Final
+
+from hashelld.config.values import DaemonConfig
+from hashelld.core.effects import WatchNetworks
+from hashelld.core.networks.judge import Segment
+from hashelld.core.networks.witness import Way
+from hashelld.io.addresses import netlink
+from hashelld.io.addresses.netlink import Assigned, Ip, Link
+from hashelld.io.own_addresses import source_to
+from hashelld.model.floating import Identity
+
+
+_PER_RANK: Final = 4
+"""So many witnesses of one rank are asked."""
+
+
+class Layout:
+    """The machine's addresses and routes at one moment. `OSError` if the kernel does not tell them."""
+
+    def __init__(self, config: DaemonConfig, asked: WatchNetworks) -> None:
+        self._config, self._asked = config, asked
+        self._link = cache(netlink.link)
+        self._assigned = [*netlink.addresses(4), *netlink.addresses(6)]
+        floating = {identity.ip for identity in asked.addresses.values()}
+        self._own = [one for one in self._assigned if one.ip not in floating]
+        self._no_witnesses = floating | {one.ip for one in self._assigned}
+        """The machine would answer for itself, and for a floating address as soon as it has that."""
+        self._gateways = [*netlink.gateways(4), *netlink.gateways(6)]
+
+    def links(self, before: Mapping[str, Link]) -> dict[str, Link]:
+        """The interface of each address. A network manager may remove all addresses of one that has no carrier."""
+        found = {}
+        for name, identity in self._asked.addresses.items():
+            link = self._link_of(identity) or (self._link(before[name].name) if name in before else None)
+            if link is not None and link.is_ethernet and link.has_arp and not link.is_in_vrf:
+                found[name] = link
+        return found
+
+    def segment(self, link: Link, resources: tuple[str, ...], before: Segment | None) -> Segment:
+        """An interface that is down has no routes, so it keeps its gateways."""
+        config, asked = self._config, self._asked
+        own = {one.ip for one in self._own if one.index == link.index}
+        of_peers = {entry.name: [*map(ip_address, entry.addresses)] for entry in config.peers}
+        near = (next((ip for ip in of_peers.get(peer, ()) if self._is_near(link, ip)), None) for peer in asked.peers)
+        has_all_links = own.issuperset(map(ip_address, config.own.addresses))
+        targets = (one for group in (config.ping.targets.values() if config.ping else ()) for one in group)
+        of_cluster = [one for one in targets if (source := source_to(one)) and ip_address(source) in own]
+        named = (one for name in resources for one in asked.ping_nodes.get(name, ()))
+        pinged = [*map(ip_address, (*named, *of_cluster))]
+        routes = [one for one in self._gateways if one.index == link.index]
+        routes = [one for one in routes if not any(one.ip in addresses for addresses in of_peers.values())]
+        widest = [one.ip for one in routes if one.prefix == min(other.prefix for other in routes)]
+        return Segment(
+            link.name,
+            resources,
+            ping_nodes=self.ways(link, pinged, are_near=False),
+            gateways=self.ways(link, widest) or (before.gateways if before is not None and link.flaw else ()),
+            peers=() if has_all_links else self.ways(link, filter(None, near)),
+            has_all_links=has_all_links,
+        )
+
+    def ways(self, link: Link, hosts: Iterable[Ip], *, are_near: bool = True) -> tuple[Way, ...]:
+        """How the first of these hosts are asked. `are_near`: they are known to be on the interface's wire."""
+        own = [one.ip for one in self._own if one.index == link.index]
+        found = []
+        for ip in dict.fromkeys(hosts):
+            has_ping = any(one.version == ip.version and (ip.is_link_local or not one.is_link_local) for one in own)
+            if ip not in self._no_witnesses:
+                found.append(Way(str(ip), has_ping, are_near or not has_ping or self._is_near(link, ip)))
+        return tuple(found[:_PER_RANK])
+
+    def source_for(self, index: int, host: IPv4Address) -> IPv4Address | None:
+        """The node's own address on this interface that is in the network of a host."""
+        fitting = (one.ip for one in self._own if one.index == index and _contains(one, host))
+        return next((ip for ip in fitting if isinstance(ip, IPv4Address)), None)
+
+    def _is_near(self, link: Link, ip: Ip) -> bool:
+        return any(one.index == link.index and _contains(one, ip) for one in self._own)
+
+    def _link_of(self, identity: Identity) -> Link | None:
+        if identity.nic:
+            return self._link(identity.nic)
+        around = [one for one in self._own if _contains(one, identity.ip)]
+        around = around or [one for one in self._assigned if one.ip == identity.ip]
+        links = (self._link(one.index) for one in sorted(around, key=lambda one: -one.prefix))
+        return next((link for link in links if link is not None and link.has_arp), None)
+
+
+def _contains(own: Assigned, ip: Ip) -> bool:
+    return own.ip.version == ip.version and netlink.is_in_network(ip, own.ip, own.prefix)

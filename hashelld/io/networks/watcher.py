@@ -1,0 +1,193 @@
+"""Carries out `WatchNetworks` in a thread, which starts with the first address. The loop only hears of changes."""
+
+from __future__ import annotations
+
+import socket
+import threading
+import time
+from _thread import start_new_thread
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from ipaddress import IPv4Address, ip_address
+from queue import Empty, SimpleQueue
+from typing import Final
+
+from hashelld.config.values import DaemonConfig
+from hashelld.core.effects import WatchNetworks
+from hashelld.core.events import NetworksSeen
+from hashelld.core.networks.judge import Judge
+from hashelld.io.addresses import netlink
+from hashelld.io.addresses.netlink import Link
+from hashelld.io.clock import Clock
+from hashelld.io.networks.asking import Asker
+from hashelld.io.networks.layout import Layout
+from hashelld.io.privileges import follow_loop
+from hashelld.model.address import is_address
+from hashelld.model.ids import Millis
+
+
+_LOOK_MS: Final[Millis] = 1_000
+"""The least time between two readings of addresses, routes or neighbours. It only sets a pace."""
+_LOOK_FACTOR: Final = 100
+"""A pause is so many times longer than the processor time of the reading before it."""
+
+
+class Watcher:
+    """The loop's side. Nodes on loopback addresses share one machine, so none can be cut off alone."""
+
+    def __init__(self, config: DaemonConfig, clock: Clock, report: Callable[[NetworksSeen], None]) -> None:
+        self._config, self._clock, self._report = config, clock, report
+        self._is_needed = any(not ip_address(one).is_loopback for peer in config.peers for one in peer.addresses)
+        self._asked: SimpleQueue[WatchNetworks | None] = SimpleQueue()
+        self._lock = threading.Lock()
+        self._is_started = self._is_closed = False
+
+    def watch(self, asked: WatchNetworks) -> None:
+        """Watch this from now on. If the system has no thread left, the next call tries again."""
+        if not self._is_needed or self._config.stand_in:
+            return
+        self._asked.put(asked)
+        if not self._is_started:
+            with suppress(RuntimeError):
+                start_new_thread(self._run, ())
+                self._is_started = True
+
+    def close(self) -> None:
+        """Let the thread end. It reports nothing any more."""
+        with self._lock:
+            self._is_closed = True
+        self._asked.put(None)
+
+    def _run(self) -> None:
+        follow_loop()
+        networks, told, wait_ms = _Networks(self._config, self._clock), None, None
+        while True:
+            with suppress(Empty):
+                if (asked := self._asked.get(timeout=None if wait_ms is None else wait_ms / 1000)) is None:
+                    break
+                networks.ask(asked)
+            try:
+                wait_ms = networks.turn()
+            except OSError:  # Without rights or a free handle, silence says nothing of the network.
+                networks.close()
+                wait_ms = 10 * _LOOK_MS
+            with self._lock:
+                if not self._is_closed and (seen := networks.seen()) != told:
+                    told = seen
+                    self._report(seen)
+        networks.close()
+
+
+class _Networks:
+    """The thread's side: a judge for each interface."""
+
+    def __init__(self, config: DaemonConfig, clock: Clock) -> None:
+        self._config, self._clock = config, clock
+        self._asked = WatchNetworks()
+        self._reports: socket.socket | None = None
+        self._layout: Layout | None = None
+        self._is_outdated = True
+        self._look_ms: Millis = 0
+        self._links: dict[str, Link] = {}
+        """By resource."""
+        self._watched: dict[str, tuple[Judge, Asker]] = {}
+        self._neighbours_ms: dict[str, Millis] = {}
+
+    def ask(self, asked: WatchNetworks) -> None:
+        before, self._asked = self._asked, asked
+        if (asked.addresses, asked.ping_nodes, asked.peers) != (before.addresses, before.ping_nodes, before.peers):
+            self._is_outdated, self._look_ms = True, 0
+        for judge, _ in self._watched.values() if set(asked.late) - set(before.late) else ():
+            judge.hurry(self._clock.now())  # By the time that the peer is lost, it is known who is cut off.
+
+    def turn(self) -> Millis | None:
+        """Do what is due. Returns how long to wait; None: until something is asked."""
+        if not self._asked.addresses:
+            self.close()
+            return None
+        now = self._clock.now()
+        for judge, _ in self._watched.values():
+            judge.peers = [
+                one for one in self._asked.reports if not {*one.resources}.isdisjoint(judge.segment.resources)
+            ]
+            judge.is_told_by_all = self._asked.is_told_by_all
+        self._follow_kernel(now)
+        for judge, asker in self._watched.values():
+            if now >= judge.due_ms:
+                judge.on_round(now, asker.answers())
+                if judge.needs_neighbours:
+                    self._tell_neighbours(now, judge, asker.link)
+                asker.send(judge.take_requests(now, self._clock.wall_ms()))
+        due_ms = min((judge.due_ms for judge, _ in self._watched.values()), default=now + _LOOK_MS)
+        return max(0, due_ms - self._clock.now())
+
+    def seen(self) -> NetworksSeen:
+        judges = [judge for judge, _ in self._watched.values()]
+        isolated = [judge.is_isolated for judge in judges]
+        return NetworksSeen(
+            networks=tuple(judge.report() for judge in judges),
+            cut_off=tuple(filter(None, (judge.verdict for judge in judges))),
+            is_isolated=True in isolated and False not in isolated,
+        )
+
+    def close(self) -> None:
+        """Forget everything. The next turn begins anew."""
+        for _, asker in self._watched.values():
+            asker.close()
+        if self._reports is not None:
+            self._reports.close()
+        self._watched, self._reports, self._is_outdated, self._look_ms = {}, None, True, 0
+
+    def _follow_kernel(self, now: Millis) -> None:
+        """The reports wait in their socket, so a loss of the carrier counts even if that is back by now."""
+        if self._reports is None:
+            self._reports = netlink.subscribe(with_routes=True)
+        changes = netlink.changes(self._reports)
+        if changes != netlink.Changes():
+            self._is_outdated = True
+            for judge, asker in self._watched.values():
+                if judge.has_carrier and asker.link.index in changes.broken:
+                    judge.on_drop(now)
+                if not judge.has_carrier or asker.link.index in changes.broken:
+                    link = netlink.link(asker.link.index)
+                    judge.has_carrier = link is not None and not link.flaw
+        if self._is_outdated and now >= self._look_ms:
+            began_s = time.thread_time()
+            self._look(now)
+            pause_ms = max(_LOOK_MS, int(_LOOK_FACTOR * 1000 * (time.thread_time() - began_s)))
+            self._is_outdated, self._look_ms = False, now + pause_ms
+
+    def _look(self, now: Millis) -> None:
+        self._layout = layout = Layout(self._config, self._asked)
+        self._links = layout.links(self._links)
+        resources: dict[Link, list[str]] = {}
+        for name, link in sorted(self._links.items()):
+            resources.setdefault(link, []).append(name)
+        before, self._watched = self._watched, {}
+        for link, names in resources.items():
+            judge, asker = before.pop(link.name, (None, None))
+            segment = layout.segment(link, tuple(names), judge.segment if judge else None)
+            inherited = next((one for one in self._asked.inherited if one.interface == link.name), None)
+            judge = judge or Judge(segment, self._config.deadtime_ms, now, inherited)
+            if asker is not None and asker.link.index != link.index:
+                asker.close()
+                asker = None
+            asker = asker or Asker(link, partial(self._source_for, link.index))
+            judge.segment, judge.has_carrier, asker.link = segment, not link.flaw, link
+            self._watched[link.name] = judge, asker
+        for _, asker in before.values():
+            asker.close()
+
+    def _source_for(self, index: int, host: IPv4Address) -> IPv4Address | None:
+        assert self._layout is not None
+        return self._layout.source_for(index, host)
+
+    def _tell_neighbours(self, now: Millis, judge: Judge, link: Link) -> None:
+        assert self._layout is not None
+        own = []
+        if now >= self._neighbours_ms.get(link.name, 0):
+            own = netlink.neighbours(link.index)
+            self._neighbours_ms[link.name] = now + _LOOK_MS
+        told = (ip_address(one) for peer in judge.peers for one in peer.neighbours if is_address(one))
+        judge.on_neighbours(self._layout.ways(link, own), self._layout.ways(link, told))

@@ -1,0 +1,108 @@
+"""The judges of several nodes on one wire, in virtual time."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from random import Random
+
+from hashelld.core.networks.judge import Judge, Requests, Segment
+from hashelld.core.networks.witness import Way
+from hashelld.model.cut_off import CutOffFrom
+from hashelld.model.ids import Millis
+from hashelld.wire.self_check import Network, Reached
+
+
+GATEWAY, CLIENT, SERVER = "gateway", "client", "server"
+STEP_MS = 50
+WALL_MS = 1_700_000_000_000
+
+
+class Wire:
+    """The nodes are called n1, n2 and so on, and so are their addresses. Only n1 has talked to the client."""
+
+    def __init__(
+        self,
+        nodes: int = 2,
+        *,
+        has_gateway: bool = True,
+        has_links: bool = True,
+        ping_nodes: tuple[Way, ...] = (),
+        deadtime_ms: Millis = 3_000,
+        clocks_apart_ms: Millis = 0,
+        seed: int = 1,
+    ) -> None:
+        self.now: Millis = 0
+        self.names = [f"n{number}" for number in range(1, nodes + 1)]
+        self.silent: set[str] = set()
+        """The hosts whose ports pass nothing."""
+        self.filtered: set[str] = set()
+        """Those that only speak ARP."""
+        self.passes: Callable[[str, str], bool] = lambda _node, _host: True
+        self.neighbours = {"n1": [Way(CLIENT)]}
+        self.is_stalled = False
+        """The reports do not arrive, but heartbeats tell that there are newer ones."""
+        self.random = Random(seed)
+        self.requests: list[tuple[Millis, str, Requests]] = []
+        self.verdicts: dict[str, Millis] = {}
+        """When each node first counted as cut off."""
+        self._deadtime_ms, self._apart_ms = deadtime_ms, clocks_apart_ms
+        self._segments = {
+            name: Segment(
+                "eth1",
+                ("vip",),
+                ping_nodes,
+                (Way(GATEWAY),) * has_gateway,
+                tuple(Way(peer) for peer in self.names if peer != name and has_links),
+            )
+            for name in self.names
+        }
+        self.judges = {name: Judge(segment, deadtime_ms, 0) for name, segment in self._segments.items()}
+        self._answers: dict[str, dict[str, Reached]] = {name: {} for name in self.names}
+        self._told: dict[str, Network] = {}
+
+    def restart(self, name: str, inherited: CutOffFrom | None = None) -> None:
+        self.judges[name] = Judge(self._segments[name], self._deadtime_ms, self.now, inherited)
+
+    def cut_off(self) -> list[str]:
+        return [name for name, judge in self.judges.items() if judge.verdict]
+
+    def run(self, span_ms: Millis) -> Wire:
+        for _ in range(span_ms // STEP_MS):
+            reports = {name: judge.report() for name, judge in self.judges.items()}
+            self._told = self._told if self.is_stalled else reports
+            for name, judge in self.judges.items():
+                judge.peers = [one for peer, one in self._told.items() if peer != name and one == reports[peer]]
+                judge.is_told_by_all = len(judge.peers) == len(self.names) - 1
+                if self.now >= judge.due_ms:
+                    self._turn(name, judge)
+            self.now += STEP_MS
+        return self
+
+    def drop_carrier(self, *names: str, for_ms: Millis) -> None:
+        for name in names:
+            self.judges[name].on_drop(self.now)
+            self.judges[name].has_carrier = False
+        self.silence(*names, for_ms=for_ms)
+        for name in names:
+            self.judges[name].has_carrier = True
+
+    def silence(self, *names: str, for_ms: Millis) -> None:
+        self.silent |= {*names}
+        self.run(for_ms)
+        self.silent -= {*names}
+
+    def _turn(self, name: str, judge: Judge) -> None:
+        judge.on_round(self.now, self._answers[name])
+        if judge.needs_neighbours:
+            told = [Way(one) for peer in judge.peers for one in peer.neighbours]
+            judge.on_neighbours(self.neighbours.get(name, []), told)
+        asked = judge.take_requests(self.now, WALL_MS + self.now + self._apart_ms * self.names.index(name))
+        self.requests.append((self.now, name, asked))
+        pinged = [host for host in asked.pings if self._reaches(name, host) and self.filtered.isdisjoint({name, host})]
+        arped = [host for host in asked.arps if self._reaches(name, host)]
+        self._answers[name] = dict.fromkeys(arped, Reached.BY_ARP) | dict.fromkeys(pinged, Reached.BY_PING)
+        if judge.verdict:
+            self.verdicts.setdefault(name, self.now)
+
+    def _reaches(self, node: str, host: str) -> bool:
+        return self.silent.isdisjoint({node, host}) and self.passes(node, host)

@@ -1,0 +1,1 @@
+"""Real daemons on networks that fail in part."""

@@ -1,0 +1,90 @@
+"""Faults of the network, judged by who has the address and by what the client gets."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.e2e.networks.lab import LIMIT_S, THREE, running
+from tests.labs.hosts.faulty import Wiring
+from tests.labs.hosts.netns import CLIENT
+from tests.labs.waiting import wait_until
+
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "nft", "ping", "fence_dummy")]
+BARE = Wiring(networks=2, has_gateway=False, has_service_link=False)
+
+
+@pytest.mark.gate
+def test_the_address_leaves_the_wrong_vlan_but_not_for_a_dead_gateway(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
+        lab.await_witnesses()
+        assert "nothing watches" not in lab.say("readiness")
+        repair = lab.network.kill_gateway()
+        lab.nothing_happens()
+        repair()
+        repair = lab.network.put_in_wrong_vlan("node1")
+        lab.await_served_by("node2")
+        assert "node1 is cut off from the network of vip" in lab.say("check")
+        repair()
+        wait_until(lambda: "event=network.back" in lab.log("node1"), LIMIT_S, "node1 is back")
+        assert lab.rack.fenced == []
+
+
+@pytest.mark.gate
+def test_a_firewall_on_the_standby_costs_nothing_and_an_active_node_that_hears_nothing_loses(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring()) as lab:
+        lab.await_witnesses()
+        repair = lab.network.switch_on_firewall("node2")
+        lab.nothing_happens(10.0)
+        assert "event=peer.lost" not in lab.log("node1") + lab.log("node2")
+        repair()
+        lab.network.drop_input("node1")
+        lab.await_served_by("node2")
+        assert lab.rack.fenced == ["node1"]
+
+
+def test_a_standby_that_hears_nothing_is_fenced_by_the_protected_node(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(has_gateway=False)) as lab:
+        lab.network.deafen("node2")
+        wait_until(lambda: lab.rack.fenced, LIMIT_S, "a node is fenced")
+        assert (lab.rack.fenced, lab.network.holders()) == (["node2"], ["node1"])
+
+
+@pytest.mark.parametrize("fault", ["put_in_wrong_vlan", "drop_output"])
+@pytest.mark.parametrize("names", [THREE[:2], THREE], ids=len)
+def test_without_a_gateway_the_peers_and_the_client_are_witnesses(tmp_path: Path, names, fault: str) -> None:
+    with running(tmp_path, Wiring(networks=2, has_gateway=False), names) as lab:
+        lab.await_witnesses()
+        repair = getattr(lab.network, fault)("node2")
+        lab.nothing_happens()
+        assert "node2 is cut off" in lab.say("status")
+        repair()
+        wait_until(lambda: "event=network.back" in lab.log("node2"), LIMIT_S, "node2 is back")
+        getattr(lab.network, fault)("node1")
+        lab.await_served_by("node2", "node3")
+
+
+@pytest.mark.needs("heartbeat:IPaddr2")
+def test_the_command_that_readiness_names_makes_the_network_watched(tmp_path: Path) -> None:
+    with running(tmp_path, BARE, agent="ocf:heartbeat:IPaddr2") as lab:
+        command = "resource meta vip set ping-nodes"
+        wait_until(lambda: f"{command} ADDRESS" in lab.say("readiness"), LIMIT_S, "readiness has the note", 0.3)
+        lab.network["node2"].shell("readiness").ok()
+        lab.network["node2"].shell(*command.split(), CLIENT).ok()
+        wait_until(lambda: command not in lab.say("readiness"), LIMIT_S, "the note is gone", 0.3)
+        lab.network.put_in_wrong_vlan("node1")
+        lab.await_served_by("node2")
+
+
+def test_a_loose_cable_moves_the_address_and_a_switch_that_restarts_does_not(tmp_path: Path) -> None:
+    with running(tmp_path, BARE) as lab:
+        repair = lab.network.loosen_cable("node1", loose_s=1.0)
+        lab.await_served_by("node2")
+        assert "the link of eth1 keeps dropping" in lab.say("status")
+        repair()
+        lab.network.restart_switch(dark_s=4.0, silent_s=1.0)
+        wait_until(lambda: not lab.network.holders(), LIMIT_S, "no node has a link")
+        lab.await_served_by("node1", "node2")
+        assert lab.rack.fenced == []
