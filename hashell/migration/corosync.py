@@ -7,10 +7,10 @@ from typing import Final
 
 from hashell.migration.account import Account
 from hashell.migration.corosync_quorum import read_quorum
+from hashell.migration.corosync_rings import MEMBER, RINGS, paths_of
 from hashell.migration.corosync_syntax import Section, parse
 from hashell.migration.membership import Membership, Peer, keep_pause, keep_port
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
-from hashelld.config.limits import LINKS_MAX
 from hashelld.model.address import is_address
 
 
@@ -18,13 +18,12 @@ CIB: Final = (
     "the resources are in Pacemaker's CIB: save it on a running node with cibadmin -Q > cib.xml, and load it here with"
     " hashell configure load replace cib.xml"
 )
-_RINGS: Final = tuple(f"ring{ring}_addr" for ring in range(8))
 _TOKEN_MS, _TOKEN_COEFFICIENT_MS, _CONSENSUS_FACTOR = 3_000, 650, 1.2
 """The defaults of corosync 3."""
 _ALL_LINKS: Final = "all links are used at the same time"
 _TRANSPORT: Final = (
     *("transport", "ip_version", "netmtu", "rrp_mode", "block_unlisted_ips", "ip_dscp", "broadcast", "ttl"),
-    *("bindnetaddr", "mcastaddr", "ringnumber", "linknumber"),
+    *("mcastaddr", "ringnumber", "linknumber"),
 )
 _KEYS: Final = (
     "secauth",
@@ -52,6 +51,7 @@ def read_corosync(text: str, name: str, given: Mapping[str, tuple[str, ...]], ac
     totem = top.first("totem")
     found = Membership(source=name, cluster=totem.take("cluster_name") or "hashell")
     nodes = _peers(top, found, given, account)
+    found.paths = paths_of(top, nodes)
     _token(totem, found, len(top.all("nodelist", "node")), account)
     _links(totem, found, account)
     read_quorum(top.first("quorum"), nodes, found, given, account)
@@ -82,7 +82,7 @@ def _peers(
         if not given:
             text = "the file has no nodelist, so it does not say which nodes there are: add NAME=ADDRESS for each"
             account.error(top.first("totem").where, f"{text} (crm_node -l lists them)")
-        membership.peers = [Peer(name=name, addresses=addresses) for name, addresses in given.items()]
+        membership.peers = [Peer(name=name) for name in given]
     return nodes
 
 
@@ -92,8 +92,8 @@ def _address_keys(top: Section) -> list[tuple[Section, tuple[str, ...]]]:
     if nodes := top.all("nodelist", "node"):
         for interface in interfaces:
             interface.ignore("the nodelist counts", "member")
-        return [(node, _RINGS) for node in nodes]
-    return [(member, ("memberaddr",)) for interface in interfaces[:1] for member in interface.all("member")]
+        return [(node, RINGS) for node in nodes]
+    return [(member, (MEMBER,)) for interface in interfaces[:1] for member in interface.all("member")]
 
 
 def _peer(
@@ -107,17 +107,10 @@ def _peer(
         where = ", ".join(addresses) or "a node"
         account.error(section.where, f"{where} has no name: add NAME={','.join(addresses) or 'ADDRESS'}")
         return None
-    for key in written[LINKS_MAX:]:
-        section.notice(key, f"a node has at most {LINKS_MAX} links; this one is left out")
-    for key in written[:LINKS_MAX]:
-        if name not in given or (key == written[0] and not section.get("name")):
-            section.take(key)
-        elif is_address(section.get(key)) and section.get(key) not in given[name]:
-            section.notice(key, f"this address is left out: the command line has other ones for {name}")
-        else:
-            section.ignore("the command line has the addresses", key)
+    if not section.get("name"):
+        section.take(written[0])
     votes = section.number("quorum_votes")
-    return Peer(name=name, addresses=addresses[:LINKS_MAX], votes=1 if votes is None else votes)
+    return Peer(name=name, votes=1 if votes is None else votes)
 
 
 def _token(totem: Section, membership: Membership, nodes: int, account: Account) -> None:
@@ -139,11 +132,6 @@ def _links(totem: Section, membership: Membership, account: Account) -> None:
         keep_port(membership, int(ports[0].take("mcastport")), "mcastport", ports[0].at("mcastport"), account)
     for interface in ports[1:]:
         interface.notice("mcastport", f"all links use the port of the first one, {membership.port}", warns=False)
-    for interface in interfaces[1:] if not any(len(peer.addresses) > 1 for peer in membership.peers) else ():
-        text = "interface: each node has only one address; for this link, add NAME=ADDRESS,ADDRESS"
-        account.notice(interface.where, text)
-    for interface in interfaces[1:]:
-        interface.ignore("the addresses of further links come from the nodelist or the command line", "member")
     for section in (totem, *interfaces):
         section.notice("link_mode", _ALL_LINKS, warns=False)
         section.notice("knet_link_priority", _ALL_LINKS, warns=False)

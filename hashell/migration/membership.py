@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
 from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, config_text
+from hashell.cluster.networks import Ip
 from hashell.migration.account import Account, Entry
-from hashell.migration.notices import Gaps
+from hashell.migration.links.paths import Known, OldPath
+from hashell.migration.links.settle import Settled, settle
 from hashell.migration.timers import tolerating
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
@@ -32,6 +34,7 @@ class Peer(msgspec.Struct, kw_only=True):
 
     name: str
     addresses: tuple[str, ...] = ()
+    """For a full node, `complete` finds them."""
     votes: int = 1
     is_arbiter: bool = False
     is_remote: bool = False
@@ -52,6 +55,7 @@ class Membership(msgspec.Struct, kw_only=True):
     """The file that it comes from, for the first comment."""
     cluster: str = "hashell"
     peers: list[Peer] = []
+    paths: list[OldPath] = []
     port: int = DEFAULT_PORT
     pause_ms: int = 0
     """The old cluster gave a node up after so long a silence."""
@@ -139,23 +143,33 @@ def _expected(entry: Entry, value: str, total: int, membership: Membership, *, i
         entry.notice(f"{value} is more than the nodes have; hashelld needs only more than half of their {total} votes")
 
 
-def complete(
-    membership: Membership, given: Mapping[str, tuple[str, ...]], lookup: Callable[[str], str], messages: Gaps
-) -> None:
-    """Fill in the addresses that the user gave or that this machine knows, and report what is missing."""
+def complete(membership: Membership, known: Known, floating: Collection[Ip], account: Account) -> Settled:
+    """Give the nodes their links, and report what is missing. An arbiter and remote nodes keep their own addresses."""
+    full = [peer.name for peer in membership.peers if not peer.is_arbiter and not peer.is_remote]
+    settled = settle(full, membership.paths, known, floating, account)
     for peer in membership.peers:
-        written = given.get(peer.name, peer.addresses or (peer.name,))
-        peer.addresses = tuple(one if is_address(one) else lookup(one) or one for one in written)
-        unknown = ", ".join(address for address in peer.addresses if not is_address(address))
-        if unknown:
-            of = "" if unknown == peer.name else f" ({unknown})"
-            messages.missing(membership.source, f"the address of {peer.name}{of} is not known: add {peer.name}=ADDRESS")
+        if peer.name in full:
+            unknown = () if peer.name in known.given else _unresolved(peer.name, membership.paths, known)
+            peer.addresses = (*settled.addresses[peer.name], *unknown) or (peer.name,)
+        else:
+            written = known.given.get(peer.name, peer.addresses or (peer.name,))
+            peer.addresses = tuple(one if is_address(one) else known.lookup(one) or one for one in written)
+        if missing := ", ".join(address for address in peer.addresses if not is_address(address)):
+            of = "" if missing == peer.name else f" ({missing})"
+            account.missing(membership.source, f"the address of {peer.name}{of} is not known: add {peer.name}=ADDRESS")
     names = {peer.name for peer in membership.peers}
-    for name in sorted(given.keys() - names):
-        messages.error(membership.source, f"{name} is not one of its nodes: {', '.join(sorted(names))}")
+    for name in sorted(known.given.keys() - names):
+        account.error(membership.source, f"{name} is not one of its nodes: {', '.join(sorted(names))}")
     shared = [address for peer in membership.peers for address in peer.addresses]
     for address in sorted({address for address in shared if shared.count(address) > 1}):
-        messages.error(membership.source, f"several nodes have the address {address}")
+        account.error(membership.source, f"several nodes have the address {address}")
+    return settled
+
+
+def _unresolved(node: str, paths: list[OldPath], known: Known) -> tuple[str, ...]:
+    """The host names of a node in the files for which no address was found."""
+    names = (one.text for path in paths if node not in path.link for one in path.written if one.node == node)
+    return tuple(name for name in names if not is_address(name) and not known.lookup(name))
 
 
 def members_of(membership: Membership) -> tuple[Member, ...]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping
+from functools import cache
 from pathlib import Path
 from typing import Final
 
@@ -24,6 +25,7 @@ from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.imported import Imported, imported
 from hashell.migration.keepalived.read import read_keepalived
+from hashell.migration.links.paths import Known, Lookup, Seen, floating_in
 from hashell.migration.membership import Membership, add_remotes, complete, toml_of
 from hashell.migration.node_files import HERE, NodeFiles
 from hashell.migration.sbd import read_beside
@@ -69,6 +71,7 @@ class Order(msgspec.Struct, frozen=True, kw_only=True):
     """hashelld will be started beside the old cluster, on these machines."""
     others: Mapping[str, NodeFiles] = {}
     """The nodes whose files are not on this machine."""
+    seen: Seen = Seen()
 
 
 def kind_of(path: str) -> str:
@@ -95,27 +98,34 @@ def main_file(kind: str, path: str) -> str:
     return str(Path(path) / _FILES.get(kind, HA_CF)) if Path(path).is_dir() else path
 
 
-def convert(kind: str, order: Order, lookup: Callable[[str], str] = reachable_address_of) -> Imported:
+def convert(kind: str, order: Order, lookup: Lookup = reachable_address_of) -> Imported:
     """hashelld.toml, the configuration, and what is to be told. With errors, nothing is to be written.
 
     `lookup` gives the address of a host name; an empty text if it has none.
     """
-    path = main_file(kind, order.path)
+    path, lookup = main_file(kind, order.path), cache(lookup)
     account = Account(is_trial=order.is_trial)
     if not order.is_serving:
         text = f"never run both clusters at once. On every node, first: {STOP[kind]}"
         account.notice(Path(path).name, text, warns=False)
     if kind == HEARTBEAT:
         return _heartbeat(order, lookup, account)
-    found = _READERS[kind](path, order, account)
+    found = _READERS[kind](path, order, lookup, account)
     if found is None:
         return Imported(errors=account.errors)
     membership, configuration = found
-    complete(membership, order.addresses, lookup, account)
     own = _own(membership, order, account)
+    if kind != KEEPALIVED:  # Its reader has done that, because the configuration depends on the addresses.
+        floating = {one.ip for one, _interface in floating_in(configuration)}
+        complete(membership, _known(own, order, lookup, account), floating, account)
     if account.errors:
         return Imported(errors=account.errors)
     return imported(toml_of(membership, own), configuration, account)
+
+
+def _known(own: str, order: Order, lookup: Lookup, account: Account) -> Known:
+    seen = msgspec.structs.replace(order.seen, is_node=order.seen.is_node and not account.is_elsewhere)
+    return Known(lookup=lookup, own=own, given=order.addresses, seen=seen)
 
 
 def _own(membership: Membership, order: Order, account: Account) -> str:
@@ -131,7 +141,7 @@ def _own(membership: Membership, order: Order, account: Account) -> str:
     return names[0] if names else order.own
 
 
-def _corosync(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
+def _corosync(path: str, order: Order, _lookup: Lookup, account: Account) -> tuple[Membership, str] | None:
     found = read_corosync(read_file(path, LINES), Path(path).name, order.addresses, account)
     account.notice(Path(path).name, CIB)
     if found is None:
@@ -156,14 +166,14 @@ def _remote_nodes(conf: Path, account: Account) -> tuple[str, dict[str, str]]:
         return path, {}
 
 
-def _cman(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
-    return read_cman(read_file(path, XML), Path(path).name, order.addresses, os.path.exists, account)
+def _cman(path: str, order: Order, _lookup: Lookup, account: Account) -> tuple[Membership, str] | None:
+    return read_cman(read_file(path, XML), Path(path).name, os.path.exists, account)
 
 
-def _keepalived(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
+def _keepalived(path: str, order: Order, lookup: Lookup, account: Account) -> tuple[Membership, str] | None:
     own = order.own if order.own in order.addresses or not order.addresses else _listed(order)
     account.is_elsewhere = without_domain(own).casefold() != without_domain(order.own).casefold()
-    return read_keepalived(own, {own: path, **order.files}, order.addresses, account, order.others)
+    return read_keepalived(_known(own, order, lookup, account), {own: path, **order.files}, account, order.others)
 
 
 def _listed(order: Order) -> str:
@@ -174,14 +184,14 @@ def _listed(order: Order) -> str:
     return next(names, first if order.is_trial and not order.is_named else order.own)
 
 
-_READERS: Final[dict[str, Callable[[str, Order, Account], tuple[Membership, str] | None]]] = {
+_READERS: Final[dict[str, Callable[[str, Order, Lookup, Account], tuple[Membership, str] | None]]] = {
     COROSYNC: _corosync,
     CMAN: _cman,
     KEEPALIVED: _keepalived,
 }
 
 
-def _heartbeat(order: Order, lookup: Callable[[str], str], account: Account) -> Imported:
+def _heartbeat(order: Order, lookup: Lookup, account: Account) -> Imported:
     folder = Path(order.path) if Path(order.path).is_dir() else Path(order.path).parent
     node = order.others.get(order.own, HERE)
 
@@ -208,7 +218,7 @@ def _heartbeat(order: Order, lookup: Callable[[str], str], account: Account) -> 
         order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
     )
     own = nodes[0] if account.is_elsewhere else order.own
-    return read_heartbeat(files, own, resolved, order.addresses, account)
+    return read_heartbeat(files, own, resolved, order.addresses, account, _known(own, order, lookup, account).seen)
 
 
 def _own_scripts(node: NodeFiles, folder: Path) -> frozenset[str]:

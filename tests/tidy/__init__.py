@@ -68,6 +68,8 @@ In the shell:
 - Bring secrets to another machine: `hashell/cluster/secrets.py`
 - Work on the machine of a node: the service, its hashelld.toml: `hashell/cluster/machines.py`
 - Run a script on a node, and read its answer: `hashell/cluster/ssh/runner.py`
+- Ask a machine for its networks: `hashell/cluster/networks.py`
+- Choose the links of an imported cluster: `hashell/migration/links/settle.py`
 - Choose the login for a node: `hashell/cluster/ssh/logins.py`
 - Make a machine a node, an arbiter or a replacement: `hashell/cluster/init/steps.py`
 - Change a file on a node: `hashell/cluster/ssh/put.sh`

@@ -9,6 +9,7 @@ from typing import Annotated, Final
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
+from hashell.cluster.networks import networks_here
 from hashell.cluster.overwriting import write_node_files
 from hashell.cluster.sbd.one_node import with_sbd_here
 from hashell.cluster.sbd.service import has_mode
@@ -21,6 +22,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.migration import report
 from hashell.migration.imported import Imported
+from hashell.migration.links.paths import Seen
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
@@ -85,9 +87,9 @@ def cluster_import(
     """Convert a cluster that runs other software.
 
     The files of Heartbeat, corosync, cman with rgmanager, or keepalived are converted to hashelld.toml and a
-    configuration file, which you load once the daemons are running. A new cluster key is generated. Settings that
-    cannot be converted are reported. If a service, a check or fencing would be lost, the import fails unless you give
-    --partial.
+    configuration file, which you load once the daemons are running. A new cluster key is generated. Each network in
+    which the old cluster spoke becomes a link, beside the addresses that you name. Settings that cannot be converted
+    are reported. If a service, a check or fencing would be lost, the import fails unless you give --partial.
 
     With --ssh, the command moves a serving Heartbeat or keepalived. Run it as root on one of its nodes. It reads the
     files of all nodes, installs hashell, and asks once. The services then restart where they ran; if they do not come
@@ -113,8 +115,15 @@ def cluster_import(
     if not file:
         raise Usage(f"cluster import {kind} needs the file or directory: cluster import {kind} PATH")
     addresses, files = _given(nodes)
+    seen = Seen(here=networks_here(session.probes), is_node=ssh or own in (None, own_name()))
     order = Order(
-        path=file, own=own or own_name(), is_named=own is not None, addresses=addresses, files=files, is_trial=dry_run
+        path=file,
+        own=own or own_name(),
+        is_named=own is not None,
+        addresses=addresses,
+        files=files,
+        is_trial=dry_run,
+        seen=seen,
     )
     if ssh:
         from hashell.migration.live.serving.run import move_serving

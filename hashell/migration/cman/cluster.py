@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Final
 
 from hashell.migration.account import Account
 from hashell.migration.cman.fencing import fencing_of
 from hashell.migration.cman.quorum_disk import read_disk
 from hashell.migration.cman.services import services_of
+from hashell.migration.links.paths import OldPath, Written
 from hashell.migration.membership import Membership, Peer, keep_pause, keep_port, settle_votes
 from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
@@ -40,9 +41,7 @@ _CONTAINERS: Final = ("cman", "totem", "fence_daemon", "fencedevices", "fence", 
 _LISTS: Final = ("resources", "failoverdomains")
 
 
-def read_cman(
-    text: str, name: str, given: Mapping[str, tuple[str, ...]], exists: Callable[[str], bool], account: Account
-) -> tuple[Membership, str] | None:
+def read_cman(text: str, name: str, exists: Callable[[str], bool], account: Account) -> tuple[Membership, str] | None:
     """The membership and the configuration; None if the file cannot be read. `exists` looks for a file."""
     try:
         top = read_tags(text, name, account)
@@ -53,7 +52,9 @@ def read_cman(
         account.error(top.entry.where, f"<{top.name}> is not <cluster>: this is not a cluster.conf")
         return None
     nodes = top.all("clusternodes", "clusternode")
-    found = Membership(source=name, cluster=top.take("name") or "hashell", peers=_peers(nodes, given, account))
+    found = Membership(
+        source=name, cluster=top.take("name") or "hashell", peers=_peers(nodes, account), paths=_paths(nodes)
+    )
     if not nodes:
         account.error(name, "there are no nodes (clusternode) in this file")
     if account.errors:
@@ -69,24 +70,27 @@ def read_cman(
     return found, format_cib(Cib(tuple(made)))
 
 
-def _peers(nodes: list[Tag], given: Mapping[str, tuple[str, ...]], account: Account) -> list[Peer]:
-    """The nodes. The file has names alone; an `altname` is a second link."""
+def _peers(nodes: list[Tag], account: Account) -> list[Peer]:
     peers: list[Peer] = []
     for node in nodes:
-        name, votes, others = node.take("name"), node.get("votes"), node.all("altname")
+        name, votes = node.take("name"), node.get("votes")
         if not name or name in (peer.name for peer in peers):
             account.error(node.entry.where, "clusternode: each node needs a name of its own")
-        for link, other in enumerate(others, start=1):
-            other.ignore(UNICAST, "mcast", "port", "ttl")
-            if name not in given:
-                other.take("name")
-            elif link < len(given[name]):
-                other.ignore("the command line has the addresses", "name")
-            else:
-                other.notice("name", f"this link (altname) is left out; to keep it, write {name}=ADDRESS,ADDRESS")
-        addresses = (name, *(other.get("name") for other in others if other.get("name")))
-        peers.append(Peer(name=name, addresses=addresses, votes=int(votes) if is_number(votes) else 1))
+        peers.append(Peer(name=name, votes=int(votes) if is_number(votes) else 1))
     return peers
+
+
+def _paths(nodes: list[Tag]) -> list[OldPath]:
+    """The file has names alone: those of the nodes are the first ring, and each `altname` is in a further one."""
+    rings: dict[int, list[Written]] = {}
+    for node in nodes:
+        for other in node.all("altname"):
+            other.ignore(UNICAST, "mcast", "port", "ttl")
+        for ring, tag in enumerate((node, *node.all("altname"))):
+            if tag.get("name"):
+                written = Written(entry=tag.attributes["name"].entry, text=tag.get("name"), node=node.get("name"))
+                rings.setdefault(ring, []).append(written)
+    return [OldPath(entry=written[0].entry, written=written) for _ring, written in sorted(rings.items())]
 
 
 def _timing(top: Tag, membership: Membership, account: Account) -> None:

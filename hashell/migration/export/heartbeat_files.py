@@ -20,12 +20,12 @@ from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Clone, Primitive
 from hashelld.model.score import INFINITY, parse_score
+from hashelld.model.wording import listed
 
 
 HA_CF: Final = "ha.cf"
 KEY_BYTES: Final = 20
 """As many as SHA-1 has."""
-_INTERFACE: Final = "eth0"
 _PAIR: Final = 2
 _LINE_BYTES_HIGHEST: Final = 510
 _KNOWN: Final = {
@@ -105,13 +105,7 @@ def _ha_cf(origin: Origin, services: list[Service], messages: Messages) -> Itera
         yield f"{name} {span}ms"
     if origin.nodes[0].port != DEFAULT_PORT:
         yield f"udpport {origin.nodes[0].port}"
-    interface = origin.interface
-    if not interface:
-        interface = _INTERFACE
-        messages.notice(HA_CF, f"the network interface of the nodes' addresses is not known here: check {interface}")
-    for entry in origin.nodes:
-        for address in entry.addresses:
-            yield f"ucast{'6' if ':' in address else ''} {interface} {address}"
+    yield from _media(origin, messages)
     if config.log_file:
         yield f"logfile {config.log_file}"
     yield from _pings(origin, messages)
@@ -121,6 +115,17 @@ def _ha_cf(origin: Origin, services: list[Service], messages: Messages) -> Itera
         messages.notice(HA_CF, f"auto_failback is for all resources: now {names} move back, too")
     yield f"auto_failback {'off' if stay == {True} else 'on'}"
     yield "crm off"
+
+
+def _media(origin: Origin, messages: Messages) -> Iterator[str]:
+    """heartbeat sends and listens only on the interface that a line names, so each link needs its own."""
+    for link in range(max((len(entry.addresses) for entry in origin.nodes), default=0)):
+        addresses = [address for entry in origin.nodes for address in entry.addresses[link : link + 1]]
+        interface = origin.interface_of(link)
+        if not interface:
+            interface = f"eth{link}"
+            messages.notice(HA_CF, f"the network interface of {listed(addresses)} is not known here: check {interface}")
+        yield from (f"ucast{'6' if ':' in address else ''} {interface} {address}" for address in addresses)
 
 
 def _pings(origin: Origin, messages: Messages) -> Iterator[str]:

@@ -85,6 +85,7 @@ def keepalived_files(origin: Origin, messages: Messages) -> tuple[File, ...]:
         if _is_instance(service, messages, has_scripts=state is not None):
             router = _Router(service, _FIRST_ROUTER + len(instances), state, inventory, messages)
             instances.append({node: router.on(node, checks, origin.interface) for node in service.scores})
+    _name_unused_links(origin, [one for each in instances for one in each.values()], messages)
     inventory.take_properties("resource-stickiness")
     if not properties(origin.cib).has_fencing:
         inventory.take_properties(FENCING)
@@ -165,6 +166,7 @@ _META: Final = {
     "target-role": "keepalived always holds the address somewhere",
     "migration-threshold": "",
     "failure-timeout": "",
+    "ping-nodes": "",
 }
 
 
@@ -236,7 +238,7 @@ def _text(entry: NodeEntry, origin: Origin, instances: Iterable[Mapping[NodeId, 
     for one in mine:
         name = one.state.get("name", one.service.id)
         KEEPALIVED_WORD.takes(one.service.id, {"the name of the instance": name}, messages)
-        lines += _block(f"vrrp_instance {name}", _instance_lines(one, entry, origin.nodes))
+        lines += _block(f"vrrp_instance {name}", _instance_lines(one, entry, origin))
     text = "\n".join((*lines, ""))
     check_lines("keepalived.conf", text, _LINE_BYTES_HIGHEST, messages)
     return text
@@ -255,7 +257,7 @@ def _security(instances: list[Instance], messages: Messages) -> tuple[str, ...]:
     return ()
 
 
-def _instance_lines(one: Instance, entry: NodeEntry, nodes: tuple[NodeEntry, ...]) -> Iterator[str]:
+def _instance_lines(one: Instance, entry: NodeEntry, origin: Origin) -> Iterator[str]:
     service = one.service
     waits = "nopreempt" if service.stays else preempt_line(one.state, entry.name)
     ranks = [score % service.step for score in service.scores.values()]
@@ -267,8 +269,8 @@ def _instance_lines(one: Instance, entry: NodeEntry, nodes: tuple[NodeEntry, ...
     yield f"virtual_router_id {one.number}"
     yield f"priority {one.priority}"
     yield from filter(None, (waits,))
-    speakers = {node.name: _speaks(node, is_ipv6=one.is_ipv6) for node in nodes if node.name in service.scores}
-    if all(speakers.values()) and len(speakers) > 1:
+    if (link := _link_of(one, origin)) is not None:
+        speakers = {node.name: node.addresses[link] for node in origin.nodes if node.name in service.scores}
         yield f"unicast_src_ip {speakers.pop(entry.name)}"
         yield from _block("unicast_peer", speakers.values())
     blocks = {
@@ -286,9 +288,26 @@ def _instance_lines(one: Instance, entry: NodeEntry, nodes: tuple[NodeEntry, ...
     yield from notify_lines(one.state)
 
 
-def _speaks(node: NodeEntry, *, is_ipv6: bool) -> str:
-    """The node's first address of this IP version; empty if it has none."""
-    return next((address for address in node.addresses if (":" in address) is is_ipv6), "")
+def _link_of(one: Instance, origin: Origin) -> int | None:
+    """The link for unicast adverts. keepalived listens only on the instance's interface; without a link there, it uses
+    multicast.
+    """
+    nodes = [node for node in origin.nodes if node.name in one.service.scores]
+    links = [
+        link
+        for link in range(min(len(node.addresses) for node in nodes) if len(nodes) > 1 else 0)
+        if all((":" in node.addresses[link]) is one.is_ipv6 for node in nodes)
+    ]
+    return next((link for name in (one.interface, "") for link in links if origin.interface_of(link) == name), None)
+
+
+def _name_unused_links(origin: Origin, instances: list[Instance], messages: Messages) -> None:
+    used = {_link_of(one, origin) for one in instances}
+    interfaces = {one.interface for one in instances}
+    for link, address in enumerate(origin.nodes[0].addresses if instances else ()):
+        if link not in used and origin.interface_of(link) not in interfaces:
+            text = f"the link of {address} is left out: VRRP speaks only on the interfaces of its instances"
+            messages.notice(origin.file.at("nodes.addresses"), text)
 
 
 def _block(name: str, lines: Iterable[str]) -> list[str]:

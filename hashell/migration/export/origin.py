@@ -113,6 +113,11 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
         found = (self.interfaces.get(ip_address(address)) for entry in self.nodes for address in entry.addresses)
         return next((name for name in found if name), "")
 
+    def interface_of(self, link: int) -> str:
+        """The interface of a link on this machine; empty if it is not known."""
+        addresses = (address for entry in self.nodes for address in entry.addresses[link : link + 1])
+        return next(filter(None, (self.interfaces.get(ip_address(address)) for address in addresses)), "")
+
 
 def read_origin(
     text: str, path: str, uname: str, cib: Cib, *, quorum: QuorumStatus | None, interfaces: Mapping[str, str]

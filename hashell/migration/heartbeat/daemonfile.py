@@ -11,39 +11,36 @@ from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, conf
 from hashell.migration.account import Account
 from hashell.migration.heartbeat.hacf import HaCf
 from hashell.migration.heartbeat.lexer import HA_CF
+from hashell.migration.links.paths import Known, floating_in, hints_of
+from hashell.migration.links.settle import settle
 from hashelld.model.duration import format_duration
 
 
 _WATCHDOG_S_MIN: Final = 5
 
 
-def addresses_of(ha: HaCf, known: Mapping[str, str], account: Account) -> dict[str, str]:
-    """Each node's address: from the resolver or, if only one node is left, the remaining `ucast` address."""
-    found = {node: known[node] for node in ha.nodes if node in known}
-    left = [address for address in ha.peers if address not in found.values()]
-    unknown = [node for node in ha.nodes if node not in found]
-    if len(unknown) == 1 and len(left) == 1 and ha.peers:
-        found[unknown[0]] = left[0]
-        ha.peers[left[0]].notice(
-            f"{unknown[0]} gets the address {left[0]}, the only remaining ucast address", warns=False
-        )
-        unknown = []
-    for node in unknown:
-        found[node] = node
+def addresses_of(ha: HaCf, known: Known, configuration: str, account: Account) -> dict[str, tuple[str, ...]]:
+    """The links of each node. One without an address gets its name."""
+    floating = floating_in(configuration)
+    for path in ha.paths:
+        path.hints = hints_of([one for one, interface in floating if interface in path.interfaces.values()])
+    found = settle(ha.nodes, ha.paths, known, {one.ip for one, _interface in floating}, account).addresses
+    for node in (node for node in ha.nodes if not found[node]):
         account.missing(
             HA_CF,
             f"the address of node '{node}' is unknown: add {node}=ADDRESS to the command"
             " (ha.cf does not contain the nodes' addresses)",
         )
-    for address in {a for a in found.values() if list(found.values()).count(a) > 1}:
-        sharing = ", ".join(node for node, own in found.items() if own == address)
-        account.error(HA_CF, f"{sharing} have the same address {address}: give each its own, as NAME=ADDRESS")
-    return {node: found[node] for node in ha.nodes if node in found}
+    for address in dict.fromkeys(address for links in found.values() for address in links):
+        if len(sharing := [node for node in ha.nodes if address in found[node]]) > 1:
+            text = f"{', '.join(sharing)} have the same address {address}"
+            account.error(HA_CF, f"{text}: give each its own, as NAME=ADDRESS")
+    return {node: found[node] or (node,) for node in ha.nodes}
 
 
 def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], account: Account) -> str:
     """The content of hashelld.toml for `host`. On other nodes, only the name in [node] differs."""
-    _tell_changes(ha, addresses, account)
+    _tell_quorum(ha, account)
     return config_text(
         cluster=ha.cluster,
         members=tuple(Member(node, links) for node, links in addresses.items()),
@@ -60,13 +57,8 @@ def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]]
     )
 
 
-def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], account: Account) -> None:
-    """Links that are left out, and quorum, of which heartbeat had none without crm."""
-    for address, entry in ha.peers.items():
-        if not any(address in links for links in addresses.values()):
-            entry.notice(
-                f"no node has the address {address}; to keep this link, add NAME=ADDRESS,ADDRESS for each node"
-            )
+def _tell_quorum(ha: HaCf, account: Account) -> None:
+    """Without crm, heartbeat had none."""
     if len(ha.nodes) == 2:
         account.notice(
             HA_CF, "two_node is set: as before, either node continues alone when the other one is lost", warns=False

@@ -6,7 +6,6 @@ from types import MappingProxyType
 from typing import Final
 
 
-UNICAST: Final = "heartbeats are sent by UDP unicast between the nodes' addresses"
 DAEMONS: Final = "this belongs to the daemons of heartbeat 2; hashelld is a single process"
 _LOGS: Final = "hashelld logs to standard error, which systemd writes to the journal"
 _SCHEDULING: Final = "hashelld uses real-time priority and locks its memory if the system allows it"
@@ -19,13 +18,12 @@ HONOURED: Final = frozenset(
 
 EXPLAINED: Final = frozenset(
     {"ucast", "ucast6", "ping", "ping_group", "nice_failback", "stonith", "stonith_host", "pacemaker", "crm"}
-    | {"autojoin", "deadping", "logfile", "respawn", "failfast", "watchdog"}
+    | {"autojoin", "deadping", "logfile", "respawn", "failfast", "watchdog", "bcast", "udp", "mcast", "mcast6"}
 )
 """Imported by code that creates its own notices."""
 
 WITHOUT_EFFECT: Final = MappingProxyType(
     {
-        **dict.fromkeys(("bcast", "udp", "mcast", "mcast6"), UNICAST),
         **dict.fromkeys(("debugfile", "logfacility", "use_logd", "conn_logd_time", "syslogmsgfmt", "debug"), _LOGS),
         **dict.fromkeys(("realtime", "rtprio", "memreserve"), _SCHEDULING),
         **dict.fromkeys(("msgfmt", "hopfudge", "max_rexmit_delay", "hbgenmethod", "uuidfrom", "normalpoll"), _WIRE),
@@ -43,7 +41,10 @@ WITHOUT_EFFECT: Final = MappingProxyType(
 
 NO_COUNTERPART: Final = MappingProxyType(
     {
-        "serial": "serial links are not supported; give each node a second address as a redundant link",
+        "serial": (
+            "serial links are not supported, so this cable no longer keeps the nodes in contact if the network fails."
+            " Unless they have a second network, add one, and name both addresses of each node: NAME=ADDRESS,ADDRESS"
+        ),
         **dict.fromkeys(("tipc", "rds", "hbaping"), "hashelld does not support this medium; the line is ignored"),
         "quorum_server": "quorum servers are not supported; add an arbiter instead (hashell-quorum(7))",
         "env": "not imported; add variables for agents to environment in the section [agents] of hashelld.toml",

@@ -19,11 +19,11 @@ from hashell.migration.heartbeat.directives import (
     NO_COUNTERPART,
     OWN_DAEMONS,
     TIMES,
-    UNICAST,
     WITHOUT_EFFECT,
 )
 from hashell.migration.heartbeat.lexer import HA_CF, Statement, parse_boolean, parse_time, statements_of
 from hashell.migration.heartbeat.timers import timers_of
+from hashell.migration.links.paths import OldPath, Written
 from hashell.migration.timers import Timers
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.address import is_address, without_domain
@@ -59,8 +59,7 @@ class HaCf(msgspec.Struct, frozen=True, kw_only=True):
     """auto_failback: resources return to the node that is named in their line of haresources."""
     is_crm: bool
     """The resources are in a CIB, so haresources is not read."""
-    peers: dict[str, Entry]
-    """The addresses in `ucast` lines. The file does not say to which nodes they belong."""
+    paths: list[OldPath]
     pings: tuple[str, ...]
     """The addresses of ping nodes."""
     ping_groups: dict[str, tuple[str, ...]]
@@ -143,7 +142,7 @@ def read_ha_cf(
         cluster=cluster[0] if cluster else CLUSTER_DEFAULT,
         returns_home=is_crm or _returns_home(reading),
         is_crm=is_crm,
-        peers=_peers(reading),
+        paths=_paths(reading, own_of(host, nodes)),
         pings=pings,
         ping_groups=groups,
         deadping_ms=_deadping(reading),
@@ -319,15 +318,36 @@ def _returns_home(reading: _Reading) -> bool:
     return boolean is not False
 
 
-def _peers(reading: _Reading) -> dict[str, Entry]:
-    addresses: dict[str, Entry] = {}
-    for statement in reading.named("ucast", "ucast6"):
-        if len(statement.values) != 2 or not is_address(statement.values[-1].partition("%")[0]):
+def _paths(reading: _Reading, own: str) -> list[OldPath]:
+    """A path for each interface of `bcast` and `mcast`, and for the `ucast` lines of each interface.
+
+    `ucast` does not say whose address it has. A node ignores its own, so that all can have the same file. But a line
+    that is alone is for a peer.
+    """
+    paths: list[OldPath] = []
+    unicast: dict[tuple[str, int], OldPath] = {}
+    for statement in reading.named("bcast", "udp", "mcast", "mcast6", "ucast", "ucast6"):
+        entry, values = reading.entries[statement.where], statement.values
+        interfaces = [value.partition(":")[0] for value in values]  # eth0:1 is an address of eth0.
+        if statement.name.startswith("mcast"):
+            version = 6 if statement.name == "mcast6" else 4
+            paths += (
+                OldPath(entry=entry, is_marked=False, interfaces={own: one}, version=version) for one in interfaces[:1]
+            )
+        elif not statement.name.startswith("ucast"):
+            paths += (OldPath(entry=entry, is_marked=False, interfaces={own: one}) for one in interfaces)
+        elif len(values) != 2 or not is_address(address := values[1].partition("%")[0]):
             reading.account.error(statement.where, f"write {statement.name} INTERFACE ADDRESS")
-            continue
-        addresses[statement.values[1]] = reading.entries[statement.where]
-    reading.ignore(UNICAST, "ucast", "ucast6")
-    return addresses
+        else:
+            key = interfaces[0], 6 if ":" in address else 4
+            if key not in unicast:
+                unicast[key] = OldPath(entry=entry, interfaces={own: key[0]}, version=key[1])
+                paths.append(unicast[key])
+            unicast[key].written.append(Written(entry=entry, text=address))
+    for path in unicast.values():
+        if len(path.written) == 1:
+            path.written = [msgspec.structs.replace(path.written[0], peer_of=own)]
+    return paths
 
 
 def _programs(reading: _Reading, *, is_crm: bool) -> bool:

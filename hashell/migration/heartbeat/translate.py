@@ -16,6 +16,7 @@ from hashell.migration.heartbeat.haresources import HARESOURCES, read_haresource
 from hashell.migration.heartbeat.instances import read_instances
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashell.migration.imported import Imported, imported
+from hashell.migration.links.paths import Known, Seen
 
 
 class HeartbeatFiles(msgspec.Struct, frozen=True, kw_only=True):
@@ -41,6 +42,7 @@ def read(
     addresses: Mapping[str, str],
     given: Mapping[str, tuple[str, ...]] | None = None,
     account: Account | None = None,
+    seen: Seen | None = None,
 ) -> Imported:
     """Translate the files of the node `host`. `addresses` has the nodes' addresses according to the resolver.
 
@@ -51,14 +53,13 @@ def read(
     ha = _ha(files, host, tuple(named), account)
     check_authkeys(files.authkeys, files.authkeys_mode, account)
     configuration = _configuration(ha, files, account) if ha is not None else ""
-    known = {node.lower(): address for node, address in addresses.items()}
-    known |= {node: links[0] for node, links in named.items()}
-    found = addresses_of(ha, known, account) if ha is not None else {}
+    resolved, own = {node.lower(): address for node, address in addresses.items()}, own_of(host, ha.nodes if ha else ())
+    known = Known(lookup=lambda name: resolved.get(name, ""), own=own, given=named, seen=seen or Seen())
+    links = addresses_of(ha, known, configuration, account) if ha is not None else {}
     if ha is None or account.errors:
         end = "nothing was imported (heartbeat would say: Heartbeat not started: configuration error.)"
         return Imported(notices=account.notices, errors=(*account.errors, end))
-    links = {node: named.get(node, (address,)) for node, address in found.items()}
-    toml = daemon_file_of(ha, own_of(host, ha.nodes), links, account)
+    toml = daemon_file_of(ha, own, links, account)
     return imported(toml, configuration, account)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Collection, Iterator, Mapping
+from functools import cache
 from pathlib import Path
 from typing import Final, Protocol
 
@@ -30,6 +31,7 @@ from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, name_holding_clones, own_agents
 from hashell.migration.imported import Imported
+from hashell.migration.links.paths import Known
 from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack, systemctl
@@ -106,7 +108,7 @@ class ToHashelld:
         found = read_corosync(read_file(str(COROSYNC), LINES), COROSYNC.name, {}, account)
         if found is not None:
             add_remotes(found, {name: _address(name, server) for name, server in servers.items()})
-            complete(found, {}, reachable_address_of, account)
+            complete(found, Known(lookup=cache(reachable_address_of)), (), account)
         if found is None or account.errors:
             raise Refused("\n".join(account.errors))
         if servers:

@@ -24,7 +24,7 @@ ip address add 10.1.0.1/24 dev eth0"""
 ADDRESSES = "2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0\n"
 
 
-def export(folder: Path, kind: str, toml: str, crm: str, *words: str) -> Message:
+def export(folder: Path, kind: str, toml: str, crm: str, *words: str, addresses: str = ADDRESSES) -> Message:
     """Export the cluster of these two texts into FOLDER/left."""
     (folder / "etc").mkdir(exist_ok=True)
     (folder / "etc" / "hashelld.toml").write_text(toml)
@@ -40,7 +40,7 @@ def export(folder: Path, kind: str, toml: str, crm: str, *words: str) -> Message
         modes=modes(founding),
     )
     shell.client.status = replace(shell.client.status, quorum=quorum)
-    shell.programs.answers["ip"] = Ended(code=0, out=ADDRESSES)
+    shell.programs.answers["ip"] = Ended(code=0, out=addresses)
     said = shell.run(" ".join((f"cluster export {kind} {folder}/left --dir {folder}/etc", *words)))
     assert isinstance(said, Message)
     return said

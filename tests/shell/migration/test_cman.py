@@ -143,7 +143,7 @@ def test_name_port_token_votes_and_links(tmp_path: Path):
     assert {"name": "c", "port": 7, "deadtime": "32400ms"}.items() <= made.toml["cluster"].items()
     assert made.toml["nodes"][0]["votes"] == 2
     assert "n1 has the majority" in made.notices
-    assert "old.conf:2: name: this link (altname) is left out" in made.notices
+    assert "old.conf:2: name: no link is known to be in the network of 10.1.0.2" in made.notices
 
 
 PINGS = '<heuristic program="ping -c1 10.0.0.253" interval="2"/><heuristic program="ping 10.0.0.254 -c1"/>'

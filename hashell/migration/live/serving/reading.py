@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from difflib import unified_diff
 from typing import Final
 
@@ -12,7 +13,9 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.host_names import address_towards
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
+from hashell.cluster.networks import networks_of
 from hashell.migration.imported import Imported
+from hashell.migration.links.paths import Seen
 from hashell.migration.node_files import FilesBySsh
 from hashell.migration.sources import KEEPALIVED, Order, convert, main_file
 from hashell.refusals import refuse
@@ -30,22 +33,31 @@ def read_all_nodes(session: Session, kind: str, order: Order) -> Imported:
     if made.errors:
         return made
     plan = InitPlan.of_file(made.toml, config_files.own_name_in(made.toml))
-    steps, runner = Steps(session, plan), machines_of(session).runner(plan.own, plan.members)
-    reasons = {member.name: steps.reach(member, may_ask=session.is_interactive) for member in plan.others}
-    refuse(*(f"ssh does not reach {name}: {reason}" for name, reason in reasons.items() if reason))
-    others = {
-        member.name: FilesBySsh(runner, member.name, member.addresses[0])
-        for member in plan.others
-        if member.name not in order.files
-    }
-    order = replace(order, addresses={member.name: member.addresses for member in plan.members}, others=others)
-    with session.progress.waiting("reading the files of the other nodes"):
+    runner = machines_of(session).runner(plan.own, plan.members)
+    given = {name.casefold(): addresses[0] for name, addresses in order.addresses.items()}
+    ways = {member.name: given.get(member.name.casefold(), member.addresses[0]) for member in plan.others}
+    _reach(session, plan, ways)
+    others = {name: FilesBySsh(runner, name, way) for name, way in ways.items() if name not in order.files}
+    with session.progress.waiting("reading the files and addresses of the other nodes"):
+        machines = {plan.own: order.seen.here} | {name: networks_of(runner, way) for name, way in ways.items()}
+        order = replace(order, others=others, seen=Seen(nodes=machines))
         if kind == KEEPALIVED:
-            files = dict.fromkeys(others, main_file(kind, order.path)) | order.files
-            return convert(kind, replace(order, files=files))
-        for member in plan.others:
-            made = _agreed(made, convert(kind, replace(order, own=member.name, is_named=True)), plan.own, member)
+            made = convert(kind, replace(order, files=dict.fromkeys(others, main_file(kind, order.path)) | order.files))
+        else:
+            made = convert(kind, order)
+            order = replace(order, addresses=config_files.addresses_in(made.toml), is_named=True)
+            for member in plan.others:
+                made = _agreed(made, convert(kind, replace(order, own=member.name)), plan.own, member)
+    first = {name: addresses[0] for name, addresses in config_files.addresses_in(made.toml).items()}
+    _reach(session, plan, {name: first[name] for name, way in ways.items() if first.get(name, way) != way})
     return made
+
+
+def _reach(session: Session, plan: InitPlan, ways: Mapping[str, str]) -> None:
+    """Log in to these nodes. From the plan on, ssh uses a node's first link, which may not be the named address."""
+    steps = Steps(session, plan)
+    reasons = {name: steps.reach(Member(name, (way,)), may_ask=session.is_interactive) for name, way in ways.items()}
+    refuse(*(f"ssh does not reach {name}: {reason}" for name, reason in reasons.items() if reason))
 
 
 def _with_own_address(kind: str, order: Order) -> Order:

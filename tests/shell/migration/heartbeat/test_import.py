@@ -180,7 +180,7 @@ def test_lines_of_ha_cf_that_are_not_imported_cause_notices():
         line = next(n for n, text in enumerate((UNICAST.ha_cf or "").splitlines(), 1) if text.startswith(name))
         assert any(notice.startswith(f"ha.cf:{line}:") for notice in found.notices), name
     without_effect = {line.word for line in found.lines if line.fate is Fate.NO_EFFECT and line.file == "ha.cf"}
-    assert without_effect == {"use_logd", "logfacility", "ucast", "apiauth"}
+    assert without_effect == {"use_logd", "logfacility", "apiauth"}
 
 
 def test_without_auto_failback_resources_stay():
