@@ -21,6 +21,8 @@ class DeepKind(enum.Enum):
     """A file that was not compared."""
     UNIT = "unit"
     """What a systemd unit would leave behind or repeat after a move, or that its death would not be noticed."""
+    ADDRESS = "address"
+    """Another machine has a floating address."""
 
 
 class DeepEffect(enum.Enum):

@@ -290,6 +290,8 @@ class CheckMachine(msgspec.Struct, frozen=True):
     number: int
     needs: tuple[Need, ...]
     disks: tuple[str, ...]
+    addresses: tuple[Identity, ...] = ()
+    """When one of these appears on the node, its network is asked whether another machine has it."""
 
 
 class WatchNetworks(msgspec.Struct, frozen=True, kw_only=True):

@@ -7,6 +7,7 @@ import msgspec
 from hashelld.agents.needs import Need
 from hashelld.agents.signs import Sign
 from hashelld.model.cut_off import CutOffFrom
+from hashelld.model.floating import Identity
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.wire.client import Request
 from hashelld.wire.drops import Dropped
@@ -171,6 +172,10 @@ class MachineChecked(msgspec.Struct, frozen=True):
     """The units that systemd starts at boot, each with the link that makes it do so."""
     running: tuple[Need, ...] = ()
     """The units that run."""
+    duplicates: dict[Identity, tuple[str, ...]] = {}
+    """The hardware addresses of the other machines that have an address of this node."""
+    hardware: tuple[str, ...] = ()
+    """This machine's own."""
 
 
 class NetworksSeen(msgspec.Struct, frozen=True, kw_only=True):

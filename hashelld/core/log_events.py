@@ -136,6 +136,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "watch.still-running": (Level.WARNING, "a forced cleanup did not count a resource as stopped: its process runs"),
     "watch.noticed": (Level.INFO, "something that a resource needs has gone: its monitor runs at once"),
     "address.restored": (Level.WARNING, "an address was removed from its interface, and has been put back"),
+    "address.duplicate": (Level.WARNING, "another machine answers for a floating address of this node"),
     "watch.link-back": (Level.INFO, "an address has its link again: its failures on this node are cleared"),
     "fence.requested": (Level.WARNING, "the DC has decided to fence a node"),
     "fence.delayed": (Level.INFO, "fencing waits for the device's delay"),

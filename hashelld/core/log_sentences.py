@@ -72,6 +72,7 @@ SENTENCES: Final = {
     "agent.tolerated": "The monitor of {resource} failed, and {reason}.",
     "agent.refused": "The {operation} of {resource} cannot be run: {reason}.",
     "watch.noticed": "{resource} is monitored at once: {reason}.",
+    "address.duplicate": "Another machine has {address}, the address of {resource}: {hardware}.",
     "address.restored": "The address of {resource} was removed from its interface, and has been put back.",
     "watch.link-back": "{interface} works again, so {resource} may run here again.",
     "fence.requested": "{target} will be fenced: {reason}.",

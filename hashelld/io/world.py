@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from functools import partial
+from ipaddress import ip_address
 from pathlib import Path
 
 import msgspec
@@ -177,7 +178,12 @@ class World:
         addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
         self.addresses = opened.enter_context(closing(addresses))
         checker = Checker(
-            self.clock, Files(config.secrets), self.inbox.wake, has_stand_in=bool(config.stand_in), state=config.state
+            self.clock,
+            Files(config.secrets),
+            self.inbox.wake,
+            has_stand_in=bool(config.stand_in),
+            is_in_network=not all(ip_address(one).is_loopback for one in config.own.addresses),
+            state=config.state,
         )
         self.checker = opened.enter_context(closing(checker))
         self._networks = opened.enter_context(closing(Watcher(config, self.clock, self.inbox.put)))

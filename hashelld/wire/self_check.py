@@ -82,6 +82,14 @@ class Network(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """False: nothing would tell for certain that this node is cut off."""
 
 
+class Duplicate(msgspec.Struct, frozen=True, kw_only=True):
+    """A floating address on the node that other machines answer for, too."""
+
+    resource: str
+    ip: str
+    hardware: tuple[str, ...]
+
+
 class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The last result of one node."""
 
@@ -120,3 +128,6 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     networks: tuple[Network, ...] = ()
     networks_serial: int = 0
     """Rises whenever `networks` changes. Heartbeats have it, too."""
+    duplicates: tuple[Duplicate, ...] = ()
+    hardware: tuple[str, ...] = ()
+    """Its Ethernet addresses, to tell it from other machines. Empty from 0.4.0 and before, and on loopback."""

@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -17,6 +18,7 @@ from hashelld.model.floating import RESTORE, WAITS_UNTIL, Restore
 from tests.io.build import until
 from tests.labs.hosts.netns import command, ip
 from tests.labs.loopback import environment
+from tests.labs.waiting import let_pass
 
 
 pytestmark = pytest.mark.needs("root", "ip")
@@ -25,6 +27,7 @@ ADDRESS = ("/bin/sh", str(Path(hashelld.__file__).parent / "agents/ocf/hashell/A
 IPADDR2 = ("/usr/lib/ocf/resource.d/heartbeat/IPaddr2",)
 HARDWARE = "02:00:00:00:00:01"
 LIMIT_MS = 60_000
+PLACED = "nic=eth0 cidr_netmask=24"
 DUMMY, VXLAN = "ifb", "vxlan id 3 dstport 4789"
 """Kinds of interfaces. Not every kernel has `dummy`; an `ifb` has the same flags. A `vxlan` has ARP."""
 
@@ -425,6 +428,40 @@ def test_a_traced_operation_is_written_to_a_file(cable: Cable):
 def terms(wait_ms: int = 30_000) -> tuple[str, ...]:
     """The agent, called as the daemon calls a monitor that may put the address back."""
     return ("env", f"{WAITS_UNTIL}={Clock().now() + wait_ms}", f"{RESTORE}={Restore.ALLOWED}", *ADDRESS)
+
+
+def start_and_flush(cable: Cable, *addresses: str) -> None:
+    for one in addresses:
+        assert cable.call("start", f"ip={one} {PLACED}")[0] == 0
+    ip(cable.host, "-4 address flush dev eth0")
+
+
+def test_nothing_waits_where_the_node_has_never_had_an_address(cable: Cable):
+    """Another floating address is none of its own."""
+    ip(cable.host, "-4 address flush dev eth0")
+    start_and_flush(cable, "10.9.0.8", "10.9.0.9")
+    assert cable.call("monitor", f"ip=10.9.0.9 {PLACED}", terms())[0] == 0
+
+
+def test_a_service_does_not_stay_down_for_an_own_address_that_never_returns(cable: Cable):
+    start_and_flush(cable, "10.9.0.9")
+    given = f"ip=10.9.0.9 {PLACED} CRM_meta_timeout=300"
+    assert (cable.call("monitor", given, terms(1_500))[0], cable.places("10.9.0.9")) == (7, [])
+    assert cable.call("start", given)[0] == 1  # So that another node is tried.
+    code, said = cable.call("start", given)
+    assert (code, "has lost its own address" in said, cable.places("10.9.0.9")) == (0, True, ["eth0"])
+    assert cable.call("stop", given)[0] == 0
+    assert "has lost" not in cable.call("start", given)[1]
+
+
+def test_a_start_waits_for_the_own_address_that_the_probe_has_seen(cable: Cable):
+    assert cable.call("monitor", f"ip=10.9.0.9 {PLACED}")[0] == 7
+    ip(cable.host, "-4 address flush dev eth0")
+    with ThreadPoolExecutor(1) as pool:
+        started = pool.submit(cable.call, "start", f"ip=10.9.0.9 {PLACED}")
+        let_pass(1.2)
+        ip(cable.host, "address add 10.9.0.1/24 dev eth0")
+    assert (started.result()[0], cable.shown("10.9.0.9")[0].get("secondary")) == (0, True)
 
 
 def test_a_monitor_puts_back_neither_what_was_stopped_nor_what_another_host_has(cable: Cable):

@@ -30,6 +30,7 @@ In the daemon and the library that both programs share:
   `tests/e2e/disks/test_loop_calls.py` watches the loop
 - Say which errors show a dead disk, and when they have lasted: `hashelld/model/dead_disks.py`
 - Keep a private JSON file for the next daemon: `hashelld/io/agents/state_folder.py`
+- Ask a network who has an address: `hashelld/io/addresses/duplicates.py`
 - Make a number of digits: `hashelld/model/number.py`
 - Count the outages of a group or a crash loop as one: `hashelld/policy/incident_text.py`
 

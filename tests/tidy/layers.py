@@ -77,6 +77,7 @@ LIBRARY = (
     "hashelld.answers",
     "hashelld.forecast",
     "hashelld.config",
+    "hashelld.io.addresses.duplicates",
     "hashelld.io.plans.effort",
     "hashelld.io.stored.copies",
     "hashelld.linux_only",

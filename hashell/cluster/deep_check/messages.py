@@ -33,6 +33,16 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
         return self.action.agent
 
 
+class AddressTask(msgspec.Struct, frozen=True, kw_only=True):
+    """A floating address for which the node asks its network."""
+
+    resource: str
+    ip: str
+    nic: str = ""
+    prefix: int | None = None
+    is_active: bool = False
+
+
 class NodeRequest(msgspec.Struct, frozen=True, kw_only=True):
     """All that one node has to check."""
 
@@ -43,6 +53,7 @@ class NodeRequest(msgspec.Struct, frozen=True, kw_only=True):
     tasks: tuple[Task, ...]
     absent: dict[str, str] = {}
     """Mount points, links and addresses that the cluster does not provide on this node now, with their resources."""
+    addresses: tuple[AddressTask, ...] = ()
 
 
 class FileState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -120,3 +131,7 @@ class NodeReport(msgspec.Struct, frozen=True, kw_only=True):
     """Where symbolic links lead, also if nothing is there."""
     units: tuple[UnitFacts, ...] | None = None
     """The units of the tasks with their relatives. None if systemd has not answered, and from 0.3.0 and before."""
+    holders: dict[str, tuple[str, ...]] | None = None
+    """By resource, the other machines that have its address. None if the node cannot ask, and from 0.4.0 and before."""
+    hardware: tuple[str, ...] = ()
+    """The node's own Ethernet addresses."""

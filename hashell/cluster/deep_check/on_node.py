@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import cache
+from ipaddress import ip_address
 from pathlib import Path
 from typing import Final
 
@@ -21,7 +22,16 @@ from hashell.client.port import Ended
 from hashell.client.programs import LocalPrograms
 from hashell.client.secret_files import KEPT_BY_PACEMAKER, PACEMAKERS_SECRETS, secret_flaw, secrets_dir
 from hashell.cluster.deep_check.local_files import LocalFiles, files_of_unit
-from hashell.cluster.deep_check.messages import Named, NodeReport, NodeRequest, Origin, Task, TaskResult, Validation
+from hashell.cluster.deep_check.messages import (
+    AddressTask,
+    Named,
+    NodeReport,
+    NodeRequest,
+    Origin,
+    Task,
+    TaskResult,
+    Validation,
+)
 from hashell.cluster.deep_check.paths import absent_above, named_by_parameters, paths_in, values_of
 from hashell.cluster.deep_check.plan import VALIDATE
 from hashell.configuration.agents import meaning_of
@@ -32,8 +42,10 @@ from hashelld.agents.classes import last_words
 from hashelld.agents.kinds import AgentRefused, Invocation, Surroundings
 from hashelld.config.file import load, to_settings
 from hashelld.config.problems import ConfigError
+from hashelld.io.addresses.duplicates import GAP_MS, held, holders, own_hardware
 from hashelld.model.device import told_to_device
 from hashelld.model.duration import format_duration
+from hashelld.model.floating import Identity
 from hashelld.model.history import OCF_ERR_UNIMPLEMENTED
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
@@ -65,7 +77,19 @@ def answer_request() -> str:
         raise Refused(f"ssh {request.node} leads to {node or 'a machine that is not a node'}")
     secrets = PACEMAKERS_SECRETS if request.is_pacemaker else secrets_dir()
     check = NodeCheck(request, around, Places(ocf_root=Path(around.ocf_root)), secrets)
-    return msgspec.json.encode(check.report()).decode()
+    return msgspec.json.encode(_with_holders(check.report(), request.addresses)).decode()
+
+
+def _with_holders(report: NodeReport, tasks: tuple[AddressTask, ...]) -> NodeReport:
+    """An address that has moved since the request was made is left out: its new node would answer."""
+    wanted = {one: Identity(ip_address(one.ip), one.nic, one.prefix) for one in tasks}
+    try:
+        found, here = holders(set(wanted.values()), GAP_MS), set(held(wanted.values()))
+        stayed = {one: identity for one, identity in wanted.items() if not one.is_active or identity in here}
+        others = {one.resource: found[identity] for one, identity in stayed.items() if identity in found}
+        return replace(report, holders=others, hardware=own_hardware())
+    except OSError:
+        return report
 
 
 def _of_hashelld() -> tuple[str, Surroundings]:

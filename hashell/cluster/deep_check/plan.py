@@ -6,10 +6,12 @@ import shlex
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
-from hashell.cluster.deep_check.messages import NodeRequest, Task
-from hashelld.cib.resources import provided_path
+from hashell.cluster.deep_check.messages import AddressTask, NodeRequest, Task
+from hashelld.agents.needs import floating_address
+from hashelld.cib.resources import clone_of, provided_path
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.options import COMPARE_FILES, COMPARE_FILES_EXCEPT
 from hashelld.model.resource import Primitive
@@ -21,6 +23,7 @@ from hashelld.policy.state.items import UNAME, Item, is_discovered
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.parameters import parameters
 from hashelld.policy.state.stages import Kind, Stage
+from hashelld.policy.state.ticket_needs import needs_of
 from hashelld.policy.transition.write_actions import clone_meta
 
 
@@ -46,7 +49,7 @@ class DeepCheckPlan:
         self._situation = situation = observed(view)
         read_colocations(situation)
         apply_locations(situation)
-        self._callers = callers
+        self._callers, self._cib = callers, view.cib
         self._instances: dict[str, list[Item]] = {}
         for item in situation.primitives():
             if not (item.is_removed or item.is_remote_connection or item.obstacle or item.agent is None):
@@ -59,13 +62,39 @@ class DeepCheckPlan:
 
     def requests(self, key: bytes, *, is_pacemaker: bool) -> dict[NodeId, NodeRequest]:
         """The request for each node that may get something. Standby and failures do not count: they will end."""
-        return {
-            node.id: NodeRequest(
-                node=node.id, is_pacemaker=is_pacemaker, key=key, tasks=tasks, absent=self._absent(node)
-            )
-            for node in self._situation.nodes
-            if (tasks := tuple(self._task(item, node) for item in self._items if self._may_get(item, node)))
-        }
+        found = {}
+        for node in self._situation.nodes:
+            tasks = tuple(self._task(item, node) for item in self._items if self._may_get(item, node))
+            addresses = tuple(filter(None, (self._address(item, node) for item in self._items)))
+            if tasks or (addresses and node.id not in self.offline):
+                found[node.id] = NodeRequest(
+                    node=node.id,
+                    is_pacemaker=is_pacemaker,
+                    key=key,
+                    tasks=tasks,
+                    absent=self._absent(node),
+                    addresses=addresses,
+                )
+        return found
+
+    def _address(self, item: Item, node: Node) -> AddressTask | None:
+        """A running address is asked for on its node, a stopped one wherever it may start.
+
+        The nodes of a clone share its address, and one that waits for a ticket may run at another site.
+        """
+        if item.agent is None or address_parameter(item.agent) is None or clone_of(self._cib, item.base_id) is not None:
+            return None
+        if item.active:
+            is_asked = node.index in item.active
+        else:
+            is_asked = _is_allowed(item, node) and not any(one.primitive == item.base_id for one in needs_of(self._cib))
+        given = floating_address(item.agent, parameters(self._situation, item, node.index)) if is_asked else None
+        if given is None:
+            return None
+        found, _ = given
+        return AddressTask(
+            resource=item.base_id, ip=str(found.ip), nic=found.nic, prefix=found.prefix, is_active=bool(item.active)
+        )
 
     def _may_get(self, item: Item, node: Node) -> bool:
         if self._is_active(item, node) or item.base_id in self._callers.get(node.id, ()):

@@ -54,7 +54,7 @@ def check_deeply(session: Session) -> DeepCheck:
 def _ask(runner: Runner, request: NodeRequest) -> NodeReport | str:
     """The report of a node, or why there is none. Agents run as root: what fails for another user says nothing."""
     timeouts_s = [task.action.timeout_ms / 1000 for task in request.tasks]
-    limit_s = round(READ_S + UNITS_S + max(timeouts_s) + sum(timeouts_s) / AT_ONCE)
+    limit_s = round(READ_S + UNITS_S + max(timeouts_s, default=0) + sum(timeouts_s) / AT_ONCE + len(request.addresses))
     script = _CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=limit_s)
     answer = runner.read(request.node, script, limit_s=limit_s + READ_S, rights=Rights.ROOT)
     if answer.code == Usage.exit_code:

@@ -12,6 +12,7 @@ from hashell.configuration.units.flaws import UnitFlaw, flaws_of
 from hashell.configuration.units.resources import UnitResources
 from hashell.outcomes import Readiness
 from hashell.outcomes.deep_check import DeepCheck, DeepEffect, DeepFinding, DeepKind
+from hashell.status.findings.self_checks import named_hardware
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NodeId
 from hashelld.model.options import COMPARE_FILES
@@ -34,6 +35,7 @@ def judge(
         *(_of_node(node, answer) for node, answer in answers.items() if isinstance(answer, str)),
         *of_files,
         *filter(None, (_of_validation(requests[node], task, result, of_active) for node, task, result in results)),
+        *_of_addresses(requests, reports),
         *_of_lists(task for _, task, _ in results),
         *(_of_units(UnitResources(cib), requests, reports) if cib is not None else ()),
     ]
@@ -125,6 +127,33 @@ def _of_units(
             node=nodes[0] if len(nodes) == 1 else "",
             resources=(name,),
             advice=f"{flaw.advice}; to accept it, add: op validate-all enabled=false",
+        )
+
+
+def _of_addresses(
+    requests: Mapping[NodeId, NodeRequest], reports: Mapping[NodeId, NodeReport]
+) -> Iterator[DeepFinding]:
+    """Each duplicate once, however many nodes have heard it."""
+    others: dict[tuple[str, str], set[str]] = {}
+    for node, report in reports.items():
+        tasks = requests[node].addresses
+        if report.holders is None and tasks:
+            text = f"whether another machine has the address: {node} cannot ask, or hashell there is 0.4.0 or older"
+            names = tuple(one.resource for one in tasks)
+            yield DeepFinding(
+                kind=DeepKind.ADDRESS, effect=DeepEffect.NOT_CHECKED, text=text, node=node, resources=names
+            )
+        for one in tasks:
+            if hardware := (report.holders or {}).get(one.resource):
+                others.setdefault((one.resource, one.ip), set()).update(hardware)
+    of_nodes = {node: report.hardware for node, report in reports.items()}
+    for (name, ip), found in others.items():
+        yield DeepFinding(
+            kind=DeepKind.ADDRESS,
+            effect=DeepEffect.UNKNOWN,
+            text=f"another machine has {ip}: {named_hardware(sorted(found), of_nodes)}",
+            resources=(name,),
+            advice=f"remove the address from that machine, or give {name} another one",
         )
 
 

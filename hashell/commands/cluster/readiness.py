@@ -48,8 +48,8 @@ def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> 
     Nothing is changed.
 
     The exit code is 1 if a loss would leave a service down or a node unfenced; the loss of the cluster's only link does
-    not count. With --deep, it is also 1 if files differ, a systemd unit is not fit to move, or a node cannot be
-    checked. See hashell-readiness(7).
+    not count. With --deep, it is also 1 if files differ, a systemd unit is not fit to move, another machine has a
+    floating address, or a node cannot be checked. See hashell-readiness(7).
     """
     from hashell.cluster.deep_check.verdict import lacks_in, with_deep_check
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd

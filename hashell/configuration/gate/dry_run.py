@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell import files
 from hashell.configuration.checks import check_commit, check_preview
+from hashell.configuration.gate.addresses import taken_addresses
 from hashell.configuration.gate.cautions import cautions
 from hashell.configuration.gate.fencing import fencing_warning
 from hashell.configuration.gate.refusals import refuse_impossible
@@ -77,6 +78,7 @@ def preview(session: Session, intent: Intent) -> Planned:
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
     warnings += (_PART,) if status.is_restricted else ()
     warnings += (fencing,) if (fencing := fencing_warning(session, intent)) else ()
+    warnings += tuple(one.text for one in taken_addresses(session, intent, set()))
     try:
         found = forecast_of_dc(session, view, intent) or forecast(
             view, intent, session.running.meant_to_stop, status=status
@@ -104,5 +106,6 @@ def preview_draft(session: Session, before: Cib | None = None) -> Planned:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, errors=errors, warnings=warnings, has_plan=False)
     more = () if errors else cautions(session, found)
+    more += tuple(one.text for one in taken_addresses(session, Intent(edits=edits), set()))
     planned = replace(found.planned, diff=diff, errors=errors, warnings=(*warnings, *more))
     return planned if errors else in_preview(planned, missed_goals(session, implied_goals(view.cib, edits), found))

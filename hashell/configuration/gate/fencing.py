@@ -33,14 +33,14 @@ def fencing_warning(session: Session, intent: Intent) -> str:
     return " ".join(f"{node} would be fenced: {why}." for node, why in found.items())
 
 
-def to_confirm(session: Session, intent: Intent) -> str:
-    """The warning, if the user has yet to agree to it. Raises `Refused` if nobody can be asked.
+def to_confirm(session: Session, intent: Intent, harm: str = "") -> str:
+    """The warning, with any other `harm`, if the user has yet to agree to it. Raises `Refused` if nobody can be asked.
 
     --yes does not count where another cluster's program has set it, or where it has agreed to a whole procedure.
     """
     options = session.options
     is_confirmed = options.yes and options.is_force_given is None and not session.is_in_procedure
-    warning = "" if is_confirmed or options.is_forced_by_user else fencing_warning(session, intent)
+    warning = "" if is_confirmed or options.is_forced_by_user else f"{fencing_warning(session, intent)} {harm}".strip()
     if warning and (options.yes or session.is_in_procedure or not session.is_interactive):
         how = "use hashell's own command with --force" if session.running.gate is None else "add --force"
         raise Refused(f"{warning}\nThe change was not made. To make it anyway, {how}.", code="not-confirmed")

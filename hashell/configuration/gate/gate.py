@@ -2,7 +2,7 @@
 
 With --dry-run the command ends here, with a preview. Otherwise a user at a terminal is asked before a service would run
 nowhere, and the command's message then says what the cluster does, and what keeps it from the command's goals.
-A change that would get a node fenced needs a confirmation everywhere.
+A change that would get a node fenced, or start an address that another machine has, needs a confirmation everywhere.
 """
 
 from __future__ import annotations
@@ -43,6 +43,9 @@ class Gate:
         self._is_told = False
         self._agreed = ""
         """The warning of a fencing to which the user has said yes."""
+        self._asked_for: set[str] = set()
+        """The resources whose new addresses were asked for. A command may tell a change, and then make it."""
+        self._taken: list[str] = []
         self.settings: list[SetAttribute | SetTicket] = []
         """What was set without a commit, so that no version shows when the cluster has it."""
 
@@ -63,7 +66,7 @@ class Gate:
             refuse_too_early(session, intent)
         from hashell.configuration.gate.fencing import to_confirm
 
-        fencing, question = to_confirm(session, intent), intent.question
+        fencing, question = to_confirm(session, intent, self._ask_network(session, intent)), intent.question
         if intent.concerns_cluster and not self._is_told and (view := _view(session)) is not None:
             self._is_told = intent.is_whole
             question = self._look(session, view, intent)
@@ -75,6 +78,17 @@ class Gate:
         self.settings += (request for request in intent.requests if isinstance(request, SetAttribute | SetTicket))
         if self.settings and session.options.wait and session.client.has_cluster:
             session.running.before = session.running.before or session.status()
+
+    def _ask_network(self, session: Session, intent: Intent) -> str:
+        """The harm that new addresses would do. A procedure is not stopped half way for it, and only warns."""
+        if not intent.edits:
+            return ""
+        from hashell.configuration.gate.addresses import taken_addresses
+
+        taken = taken_addresses(session, intent, self._asked_for)
+        self._taken += (one.text for one in taken)
+        harmful = (one for one in taken if one.is_harmful and not session.is_in_procedure)
+        return " ".join(f"{capitalized(one.text)}." for one in harmful)
 
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
         """Note a change, and return the question about it. If nobody is asked, the shell does not plan before it."""
@@ -106,6 +120,8 @@ class Gate:
         """The outcome of the command, with what the cluster does because of it."""
         if not isinstance(outcome, Message):
             return outcome
+        if self._taken:
+            outcome = replace(outcome, warnings=(*outcome.warnings, *self._taken))
         if self._seen is None:
             return _with_obstacles(session, outcome, None)
         found = self._forecast or self._foresee(session, *self._seen)

@@ -101,6 +101,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     copies.stale,
     self_checks.lacks,
     self_checks.units,
+    self_checks.duplicates,
     self_checks.arbiters,
     self_checks.cut_off,
     self_checks.links,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from hashell.outcomes import CRITICAL, WARNING, Finding, Summary
 from hashell.status.findings.facts import Facts, lack_of
@@ -44,6 +44,23 @@ def units(facts: Facts) -> Iterator[Finding]:
         kind, label = ("stray", "STRAY") if one.is_running else ("enabled", "ENABLED")
         state = CRITICAL if one.is_running and one.is_single else WARNING
         yield Finding(state, kind, label, one.text, one.resources[0], one.node, one.resources, advice=one.advice)
+
+
+def duplicates(facts: Facts) -> Iterator[Finding]:
+    """Floating addresses that another machine answers for, too."""
+    checks = facts.status.checks
+    for node, check in facts.status.online_checks.items():
+        for one in check.duplicates:
+            others = named_hardware(one.hardware, {name: each.hardware for name, each in checks.items()})
+            text = f"another machine has {one.ip}, the address of {one.resource} on {node}: {others}"
+            advice = f"remove the address from that machine, or give {one.resource} another one"
+            yield Finding(WARNING, "duplicate", "TAKEN", text, one.resource, node, (one.resource,), advice=advice)
+
+
+def named_hardware(hardware: Iterable[str], of_nodes: Mapping[NodeId, Collection[str]]) -> str:
+    """A list of hardware addresses, in which those of nodes have their names."""
+    names = {one: f"{one} ({node})" for node, own in of_nodes.items() for one in own}
+    return listed([names.get(one, one) for one in hardware])
 
 
 def arbiters(facts: Facts) -> Iterator[Finding]:

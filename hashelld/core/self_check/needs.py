@@ -11,7 +11,7 @@ from hashelld.agents.needs import Need, floating_address, interface_need, progra
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
-from hashelld.cib.resources import effective_agent, parameter_sets, parents_of
+from hashelld.cib.resources import clone_of, effective_agent, parameter_sets, parents_of
 from hashelld.cib.view import ClusterView
 from hashelld.core.self_check.providers import Providers, Resolved
 from hashelld.core.settings import Settings
@@ -45,6 +45,8 @@ class Needs(NamedTuple):
     """When a date in a rule may change a parameter, by the wall clock."""
     addresses: Mapping[str, tuple[Identity, bool]] = {}
     """`floating_address` by resource."""
+    unique: Mapping[Identity, str] = {}
+    """Those of them that only one machine may have, with their primitives. The nodes of a clone share its address."""
 
 
 def basis_of(cib: Cib) -> str:
@@ -90,7 +92,8 @@ def needs_of(question: Question) -> Needs:
             users.setdefault(interface, []).append(name)
     named = {need: tuple(names) for need, names in users.items()}
     addresses = {name: found for name, one in resolved.items() if (found := floating_address(one[0], one[1]))}
-    return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses)
+    unique = {identity: name for name, (identity, _) in addresses.items() if clone_of(cib, name) is None}
+    return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses, unique)
 
 
 class _Reader:

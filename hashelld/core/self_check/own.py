@@ -22,13 +22,17 @@ from hashelld.model.floating import Identity
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
-from hashelld.wire.self_check import Lack, Network, SelfCheck
+from hashelld.wire.self_check import Duplicate, Lack, Network, SelfCheck
 
 
 RESOURCES_TOLD_MAX: Final = 2_000
 """A report names so many resources in all its lacks together, and counts the rest."""
 TEXT_TOLD_MAX: Final = 300
 """The characters of the name of a lack, and of its reason."""
+DUPLICATES_TOLD_MAX, HOLDERS_TOLD_MAX = 100, 4
+"""The addresses that other machines have, and those machines for each."""
+HARDWARE_TOLD_MAX: Final = 256
+"""The node's own Ethernet addresses."""
 RETRY_MS: Final = 60_000
 """After this time, needs that could not be worked out are tried again. It only sets a pace."""
 
@@ -53,6 +57,7 @@ class OwnCheck:
         self._found = MachineChecked(0, {}, ())
         self._lacks: tuple[Lack, ...] = ()
         self._unlisted = 0
+        self._duplicates: tuple[Duplicate, ...] = ()
         self._first_number = 0
         """The number of the first check of the present needs. Later ones only look at suspects again."""
         self._suspects: Suspects = {}
@@ -77,7 +82,9 @@ class OwnCheck:
         if needs is not self._needs or disks != self._asked.disks:
             self._first_number = self._asked.number + 1
         if self._first_number > self._asked.number or self._suspects.items() - before.items():
-            self._asked = CheckMachine(self._asked.number + 1, tuple(self._needs.users), disks)
+            self._asked = CheckMachine(
+                self._asked.number + 1, tuple(self._needs.users), disks, tuple(self._needs.unique)
+            )
             state.emit(self._asked)
 
     def _have_facts_changed(self, wall_ms: int) -> bool:
@@ -112,6 +119,18 @@ class OwnCheck:
             seen = found.running if found.is_complete else ()
             self._confirmed = {need: call for need, call in self._suspects.items() if need in seen}
             self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws)
+            self._take_duplicates(found)
+
+    def _take_duplicates(self, found: MachineChecked) -> None:
+        names, before = self._needs.unique, self._duplicates
+        told = [(one, others) for one, others in found.duplicates.items() if one in names][:DUPLICATES_TOLD_MAX]
+        self._duplicates = tuple(
+            Duplicate(resource=names[one], ip=str(one.ip), hardware=others[:HOLDERS_TOLD_MAX]) for one, others in told
+        )
+        for one in self._duplicates:
+            if one not in before:
+                hardware = " ".join(one.hardware)
+                self._state.note("address.duplicate", resource=one.resource, address=one.ip, hardware=hardware)
 
     def report(self, now: Millis) -> SelfCheck:
         """What this node says of itself."""
@@ -139,6 +158,8 @@ class OwnCheck:
             failed_alerts=self._alerts.failed(now),
             networks=self.networks,
             networks_serial=self.networks_serial,
+            duplicates=self._duplicates,
+            hardware=self._found.hardware[:HARDWARE_TOLD_MAX],
         )
 
 

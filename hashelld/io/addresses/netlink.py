@@ -153,9 +153,21 @@ class Changes(msgspec.Struct):
 
 def addresses(version: int, only: Ip | None = None) -> list[Assigned]:
     """The addresses of IP version 4 or 6; with `only`, the places of this one."""
+    return list(each_address(version, only))
+
+
+def each_address(version: int, only: Ip | None = None) -> Iterator[Assigned]:
+    """The same, for a caller that needs only the first few of a thousand."""
     bodies = _dump(_GET_ADDRESS, _ADDRESS.pack(_family(version), 0, 0, 0, 0))
     found = (_assigned(body) for body in bodies if only is None or only.packed in body)
-    return [one for one in found if one is not None and one.ip.version == version and only in (None, one.ip)]
+    return (one for one in found if one is not None and one.ip.version == version and only in (None, one.ip))
+
+
+def hardware_addresses() -> list[str]:
+    """Those with which this machine may answer its neighbours. A port of a bridge does not answer by itself."""
+    links = (_link(body) for _, body in _ask(_GET_LINK, _DUMP, _LINK.pack(0, 0, 0, 0, 0)))
+    answering = (one for one in links if one.is_ethernet and one.master_driver not in ("bridge", "openvswitch"))
+    return list(dict.fromkeys(one.hardware.hex(":") for one in answering))
 
 
 def link(which: int | str) -> Link | None:

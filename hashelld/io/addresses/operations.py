@@ -7,8 +7,7 @@ and an operation can be given up at each wait.
 from __future__ import annotations
 
 import errno
-import socket
-from collections.abc import Collection, Generator, Iterable, Iterator, Mapping
+from collections.abc import Collection, Container, Generator, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from ipaddress import IPv4Address, IPv4Network, ip_network
 from pathlib import Path
@@ -21,8 +20,10 @@ from hashelld.agents.shims import LOG_PREFIX
 from hashelld.agents.signs import AddressSign
 from hashelld.config.reading import text_in
 from hashelld.io.addresses import netlink
-from hashelld.io.addresses.announce import ETHERTYPE_ARP, announce_on, probe
+from hashelld.io.addresses.announce import announce_on
+from hashelld.io.addresses.duplicates import Question, ask
 from hashelld.io.addresses.netlink import Assigned, Link
+from hashelld.io.addresses.own import OwnAddress, ahead_of_own, recorded_in
 from hashelld.io.addresses.places import Network, Record, own_networks, places_of, routed_networks
 from hashelld.io.agents.state_folder import SYSTEM
 from hashelld.io.clock import Clock
@@ -49,6 +50,7 @@ from hashelld.model.history import (
     OCF_OK,
 )
 from hashelld.model.ids import Millis
+from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
 
 
@@ -60,11 +62,12 @@ _DAD_LOOK_MS: Final = 20
 """How often the result of the search for a duplicate address is read. It only sets a pace."""
 _LINK_LOOK_MS: Final = 50
 """How often a monitor looks whether the link or the network is back. It only sets a pace."""
-_OWN_ADDRESS_MS: Final = 200
-"""A network manager that removes all addresses adds the node's own within this time, unless it waits for DHCP."""
-_PROBES, _PROBE_MS = 2, 500
+_OWN_ADDRESS_MS: Final = 3_000
+"""How long a start waits for an own address that the node has lost. DHCP usually brings it back within this time."""
+_LAST_TRY_MS: Final = 500
+"""So long before a monitor would give up, it is content with an own address that is still tentative."""
+_PROBE_MS: Final = 500
 """How long another host gets to answer each probe for an address. Its kernel answers, however busy it is."""
-_ARP_BYTES: Final = 42
 _TRACES: Final = "/var/lib/heartbeat/trace_ra"
 
 
@@ -92,24 +95,34 @@ class Held(msgspec.Struct, frozen=True):
 
 
 class Operation:
-    """One call of the agent. When `steps` has ended, the attributes tell the result."""
+    """One call of the agent. When `steps` has ended, the attributes tell the result.
 
-    def __init__(self, name: str, environment: Mapping[str, str]) -> None:
+    `floating` are the addresses of all resources; without it, their records tell them.
+    """
+
+    def __init__(
+        self, name: str, environment: Mapping[str, str], floating: Container[netlink.Ip] | None = None
+    ) -> None:
         self.name = name
         self.resource = environment.get("OCF_RESOURCE_INSTANCE", "")
         self._values = {
             key.removeprefix(_PARAMETER): value for key, value in environment.items() if key.startswith(_PARAMETER)
         }
         self._records = Path(environment.get("HA_RSCTMP") or SYSTEM)
+        self._floating = recorded_in(self._records) if floating is None else floating
         self._until_ms = int(environment.get(WAITS_UNTIL, 0))
         self._restore = environment.get(RESTORE)
         self._clock = Clock()
+        self.is_routine = False
+        """No address of this node has changed since the last monitor. Reading them all would take long for each."""
         self.rc = OCF_OK
         self._said: list[str] = []
         self.stdout = ""
         """The sign that the daemon watches, if the address is in place."""
         self.stranded: Floating | None = None
         """The address, if it could not be started for lack of a link."""
+        self.awaited: OwnAddress | None = None
+        """What else has to come back before it can be started."""
         self.rest: Steps | None = None
         """Announcements that follow after the end of the operation."""
 
@@ -154,11 +167,35 @@ class Operation:
         record = Record(self._records, wanted.identity)
         try:
             address, link = place(wanted, record.places, needs_link=wanted.watches_link)
+            if not _is_there(address):
+                yield from self._await_own(wanted, record)
         except NoLink:
             if self._values.get("CRM_meta_on_fail", "restart") == "restart":  # Other reactions wait for a person.
                 self.stranded = wanted
             raise
         yield from self._put(Held(wanted, address), link, record)
+
+    def _await_own(self, wanted: Floating, record: Record) -> Steps:
+        """Wait a moment for an own address that the node has lost, and then go on without it: the service has to run.
+
+        Only the start that follows a monitor's wait in vain fails, so that another node is tried first.
+        """
+        own, now = self._own(wanted, record), self._clock.now()
+        if not own.would_be_replaced():
+            return
+        if own.take_missed(now):
+            self.awaited = own
+            raise NoLink(OCF_ERR_GENERIC, _lost_own(wanted))
+        timeout = self._values.get("CRM_meta_timeout", "")
+        until_ms = now + min(_OWN_ADDRESS_MS, int(timeout) // 3 if is_number(timeout) else _OWN_ADDRESS_MS)
+        while own.would_be_replaced():
+            if self._clock.now() >= until_ms:
+                self._say(f"WARNING: {_lost_own(wanted)}; until it is back, its connections use the floating one")
+                return
+            yield _LINK_LOOK_MS
+
+    def _own(self, wanted: Floating, record: Record) -> OwnAddress:
+        return OwnAddress(record, wanted.identity, self._floating)
 
     def _put(self, held: Held, link: Link, record: Record) -> Steps:
         wanted, address = held.wanted, held.address
@@ -166,6 +203,7 @@ class Operation:
             with _trying(f"set {link.name} up"):
                 netlink.switch_on(link.index)
         self._keep(record, [address])  # First, so that a stop finds the address however the start ends.
+        self._own(wanted, record).note(may_forget=True)
         self._label(wanted)  # First, or a connection could still get the address as its source.
         if not _is_there(address):
             if address.ip.version == 4 and wanted.has_dad and link.is_ethernet:
@@ -230,6 +268,9 @@ class Operation:
             wanted = floating_of(self._values)
         except BadParameter as flaw:
             raise (Failed(OCF_ERR_GENERIC, str(flaw)) if places else self._absence(record)) from None
+        own = self._own(wanted, record)
+        if not places:
+            own.note(may_forget=False)  # For a later start.
         was_away = bool(places and wanted.watches_link and places[0][1].flaw)
         if was_away:
             yield from self._await_link(*places[0])
@@ -242,9 +283,27 @@ class Operation:
             raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}")
         if wanted.watches_link and link.flaw:
             raise Failed(OCF_ERR_GENERIC, link.flaw)
+        if not self.is_routine:
+            own.note(may_forget=True)
+            self._make_way(wanted, address, link)
         is_probe = self._values.get("CRM_meta_interval", "0") == "0"
         refreshes = wanted.announcements if was_away else wanted.refreshes  # A switch forgets what is behind a port.
         yield from self._hold(Held(wanted, address), link, 0 if is_probe else refreshes)
+
+    def _make_way(self, wanted: Floating, address: Assigned, link: Link) -> None:
+        """Go behind an own address that came later. The address is away for too short a time to break a connection."""
+        if self._restore is None or address.ip.version == 6:
+            return
+        if (address.ip, address.index) not in ahead_of_own(self._floating, address):
+            return
+        again, _ = place(wanted, Record(self._records, wanted.identity).places, needs_link=False)
+        with ExitStack() as undo:
+            if not _keep_secondaries(link, undo):
+                self._say(f"WARNING: {address.ip} is the source of this node's connections: set promote_secondaries")
+                return
+            netlink.delete(address)
+            _add(again, link, wanted)
+        self._say(f"INFO: moved {address.ip}/{address.prefix} behind this node's own address on {link.name}")
 
     def _await_link(self, address: Assigned, link: Link) -> Steps:
         """Wait until the link has been back for as long as it was away, so that a loose cable also ends as a failure.
@@ -268,12 +327,12 @@ class Operation:
             raise self._absence(record, ": it keeps being removed; find the program that does that")
         if self._restore != Restore.ALLOWED or record.places == frozenset():
             raise self._absence(record)
-        settled_ms, why = min(self._clock.now() + _OWN_ADDRESS_MS, self._until_ms - _LINK_LOOK_MS), ""
+        own, why = self._own(wanted, record), ""
         while (now := self._clock.now()) < self._until_ms:  # After a pause of this node, the permission has lapsed.
             try:
                 address, link = place(wanted, record.places, needs_link=wanted.watches_link)
-                # The first address of a network becomes the source of all connections into it.
-                if now >= settled_ms or any(own_networks(wanted.identity)):
+                why = f": {_lost_own(wanted)}"
+                if not own.is_known or own.is_there(is_usable=now < self._until_ms - _LAST_TRY_MS):
                     yield from self._put(Held(wanted, address), link, record)
                     self.stdout = RESTORED + self.stdout
                     return
@@ -282,6 +341,8 @@ class Operation:
             except Failed as failure:
                 raise self._absence(record, f": {failure}") from None
             yield _LINK_LOOK_MS
+        if own.is_known and not own.is_there():
+            own.note_missed(now)
         raise self._absence(record, why)
 
     def _absence(self, record: Record | None, why: str = "") -> Failed:
@@ -467,22 +528,13 @@ def _await_dad(address: Assigned) -> Steps:
 
 
 def _ask_neighbours(link: Link, ip: netlink.Ip) -> Steps:
-    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK) as raw:
-        raw.bind((link.name, ETHERTYPE_ARP))
-        for _ in range(_PROBES):
-            raw.send(probe(link.hardware, ip.packed))
-            for _ in range(_PROBE_MS // _DAD_LOOK_MS):
-                yield _DAD_LOOK_MS
-                for frame in _frames(raw):
-                    if frame[28:32] == ip.packed and frame[22:28] != link.hardware:
-                        raise Failed(OCF_ERR_GENERIC, f"another host has {ip}: {frame[22:28].hex(':')}")
+    question = Question(ip, link)
+    if others := (yield from ask([question], _PROBE_MS))[question]:
+        raise Failed(OCF_ERR_GENERIC, f"another host has {ip}: {min(others)}")
 
 
-def _frames(raw: socket.socket) -> Iterator[bytes]:
-    """Those that have arrived. A flood of them does not keep the thread from its other work."""
-    with suppress(BlockingIOError):
-        for _ in range(1_000):
-            yield raw.recv(_ARP_BYTES)
+def _lost_own(wanted: Floating) -> str:
+    return f"this node has lost its own address in the network of {wanted.identity.ip}"
 
 
 def _repeat(held: Held, times: int) -> Steps:
@@ -496,13 +548,20 @@ def _repeat(held: Held, times: int) -> Steps:
             announce_on(link, held.address.ip)
 
 
-def _keep_secondaries(link: Link, undo: ExitStack) -> None:
-    """With the first IPv4 address of a network, the kernel removes all others, unless it is told to promote one."""
+def _keep_secondaries(link: Link, undo: ExitStack) -> bool:
+    """With the first IPv4 address of a network, the kernel removes all others, unless it is told to promote one.
+
+    False if it cannot be told.
+    """
     setting = Path(f"/proc/sys/net/ipv4/conf/{link.name}/promote_secondaries")
     with suppress(OSError):  # In a container, the setting may be read-only.
         if text_in(setting).strip() == "0":
             setting.write_text("1")
             undo.callback(_restore, setting)
+        return True
+    with suppress(OSError):
+        return text_in("/proc/sys/net/ipv4/conf/all/promote_secondaries").strip() != "0"
+    return False
 
 
 def _restore(setting: Path) -> None:

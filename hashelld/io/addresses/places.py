@@ -9,7 +9,7 @@ IPaddr2 or a person has added.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Container, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -114,12 +114,17 @@ def routed_networks(identity: Identity, protocol: int | None = None) -> list[Net
 
 def own_networks(identity: Identity) -> Iterator[Network]:
     """Those of the node's other addresses. An interface that is down has no routes, but keeps its IPv4 addresses."""
+    return (Network(one.prefix, link) for one, link in neighbours_of(identity) if not link.is_in_vrf)
+
+
+def neighbours_of(identity: Identity, besides: Container[netlink.Ip] = ()) -> Iterator[tuple[Assigned, Link]]:
+    """The node's other addresses whose networks contain this one."""
     ip = identity.ip
-    for one in netlink.addresses(ip.version):
-        if one.ip != ip and one.prefix and netlink.is_in_network(ip, one.ip, one.prefix):
+    for one in netlink.each_address(ip.version):
+        if one.ip not in besides and one.ip != ip and one.prefix and netlink.is_in_network(ip, one.ip, one.prefix):
             link = netlink.link(one.index)
-            if link is not None and not link.is_in_vrf and _may_have(link, identity):
-                yield Network(one.prefix, link)
+            if link is not None and (identity.nic or not link.is_in_vrf) and _may_have(link, identity):
+                yield one, link
 
 
 def _may_have(link: Link, identity: Identity) -> bool:

@@ -5,6 +5,9 @@ from __future__ import annotations
 import os
 import threading
 from collections import deque
+from collections.abc import Mapping
+from contextlib import suppress
+from ipaddress import ip_address
 from typing import Final
 
 import msgspec
@@ -12,14 +15,16 @@ import msgspec
 from hashelld.agents.signs import AddressSign
 from hashelld.core.effects import RunAgent, Watch
 from hashelld.core.events import AgentEnded, Event
+from hashelld.io.addresses.netlink import Ip
 from hashelld.io.addresses.operations import Operation
 from hashelld.io.addresses.worker import Task, Told, Worker
 from hashelld.io.clock import Clock
 from hashelld.io.privileges import raise_priority
 from hashelld.io.secrets import Secrets
 from hashelld.model import secret
-from hashelld.model.floating import ADDRESS
+from hashelld.model.floating import ADDRESS, address_parameter
 from hashelld.model.ids import Millis
+from hashelld.model.resource import Agent
 
 
 _OPERATIONS: Final = frozenset({"start", "stop", "monitor"})
@@ -44,6 +49,8 @@ class Addresses:
         self._is_realtime = is_realtime
         self._running: tuple[Worker, threading.Thread] | None = None
         self._runs: dict[int, _Run] = {}
+        self._floating: set[Ip] = set()
+        """The addresses of all agents that were called, to tell them from the node's own. The thread only reads it."""
         self._told: deque[Told | AgentEnded] = deque()
         self._bell = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
 
@@ -53,6 +60,7 @@ class Addresses:
 
     def takes(self, now: Millis, effect: RunAgent) -> bool:
         """Begin the run if it is one of this agent. False: it needs a process, also if no thread can be started."""
+        self._note_floating(effect.environment)
         if effect.argv[:-1] != self._program or effect.argv[-1] not in _OPERATIONS or effect.is_unprivileged:
             return False
         if any(secret.referred(effect.environment.get(name, "")) is not None for name in effect.parameters.variables):
@@ -61,7 +69,7 @@ class Addresses:
             worker, resolved = self._worker(), secret.Told(environment=effect.environment, stdin="")
         except OSError:
             return False
-        operation = Operation(effect.argv[-1], resolved.environment)
+        operation = Operation(effect.argv[-1], resolved.environment, self._floating)
         task = Task(operation.steps(), operation, effect.run)
         self._runs[effect.run] = _Run(task, resolved, now, now + effect.timeout_ms)
         worker.ask(task)
@@ -110,6 +118,12 @@ class Addresses:
             worker.close()
         os.close(self._bell)
 
+    def _note_floating(self, environment: Mapping[str, str]) -> None:
+        agent = Agent("ocf", environment.get("OCF_RESOURCE_PROVIDER", ""), environment.get("OCF_RESOURCE_TYPE", ""))
+        if name := address_parameter(agent):
+            with suppress(ValueError):
+                self._floating.add(ip_address(environment.get(f"OCF_RESKEY_{name}", "").partition("/")[0]))
+
     def _ended(self, now: Millis, task: Task) -> AgentEnded | None:
         run, operation = self._runs.pop(task.run, None), task.operation
         if run is None or operation is None:
@@ -128,7 +142,7 @@ class Addresses:
 
     def _worker(self) -> Worker:
         if self._running is None:
-            worker = Worker(self._clock, self._tell)
+            worker = Worker(self._clock, self._tell, self._floating)
             thread = threading.Thread(target=self._work, args=(worker,), name="addresses", daemon=True)
             try:
                 thread.start()

@@ -10,7 +10,7 @@ import os
 import select
 import socket
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from contextlib import suppress
 from heapq import heappop, heappush
 from ipaddress import ip_address
@@ -21,6 +21,7 @@ from hashelld.agents.signs import AddressSign, Sign
 from hashelld.core.events import LinkBack, SignGone
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.operations import Failed, Operation, Steps, place
+from hashelld.io.addresses.own import OwnAddress, ahead_of_own
 from hashelld.io.clock import Clock
 from hashelld.model.floating import Floating
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK
@@ -29,6 +30,8 @@ from hashelld.model.ids import Millis, ResourceId
 
 _SETTLE_MS: Final[Millis] = 200
 """After an interface has come up, its addresses and routes get so long to follow."""
+_COMPARE_MS: Final[Millis] = 100
+"""The order of the addresses is read at most so often. It only sets a pace."""
 _WAIT_MAX_MS: Final[Millis] = 60_000
 """A longer wait is made in several steps, so that `poll` can take it."""
 
@@ -52,7 +55,8 @@ Told = Task | SignGone | LinkBack
 class Worker:
     """Only `ask` and `close` are for other threads. `OSError` if the kernel's reports are not available."""
 
-    def __init__(self, clock: Clock, tell: Callable[[Told], None]) -> None:
+    def __init__(self, clock: Clock, tell: Callable[[Told], None], floating: Container[netlink.Ip]) -> None:
+        self._floating = floating
         self._clock = clock
         self._tell = tell
         self._reports: socket.socket = netlink.subscribe()
@@ -62,9 +66,13 @@ class Worker:
         self._serials = count()
         self._announcing: dict[str, Task] = {}
         self._watched: dict[ResourceId, tuple[AddressSign, netlink.Ip]] = {}
-        self._stranded: dict[str, Floating] = {}
+        self._stranded: dict[str, tuple[Floating, OwnAddress | None]] = {}
         """The addresses whose last start has failed for lack of a link."""
-        self._is_settling = False
+        self._is_settling = self._is_comparing = False
+        self._unchanged: set[str] = set()
+        """The resources that were monitored since the last change of an address."""
+        self._ahead: set[ResourceId] = set()
+        """Those whose monitors were called for standing before the node's own address. Each is called only once."""
 
     def ask(self, wish: Task | tuple[ResourceId, Sign | None] | None) -> None:
         """Begin a task, replace the watch of a resource, or (None) end the thread."""
@@ -98,6 +106,9 @@ class Worker:
 
     def _take(self, wish: Task | tuple[ResourceId, Sign | None]) -> None:
         if isinstance(wish, Task):
+            if (operation := wish.operation) is not None and operation.name == "monitor":
+                operation.is_routine = operation.resource in self._unchanged and operation.resource not in self._ahead
+                self._unchanged.add(operation.resource)
             self._step(wish)
             return
         resource, sign = wish
@@ -105,6 +116,7 @@ class Worker:
         if isinstance(sign, AddressSign):
             self._watched[resource] = (sign, ip_address(sign.ip))
             self._look_at(resource)  # It may have gone since the monitor saw it.
+            self._compare_soon()
 
     def _step(self, task: Task) -> None:
         if task.is_cancelled:
@@ -131,7 +143,7 @@ class Worker:
             self._announcing[resource] = Task(operation.rest)
             self._step(self._announcing[resource])
         if operation.stranded is not None:
-            self._stranded[resource] = operation.stranded
+            self._stranded[resource] = operation.stranded, operation.awaited
         elif operation.name == "start" or (operation.name == "stop" and operation.rc != OCF_OK):
             self._stranded.pop(resource, None)
 
@@ -140,6 +152,9 @@ class Worker:
             for resource, (sign, ip) in list(self._watched.items()):
                 if changes.is_incomplete or ip in changes.removed or sign.index in changes.broken:
                     self._look_at(resource)
+        if changes.removed or changes.has_gains or changes.is_incomplete:
+            self._unchanged.clear()
+            self._compare_soon()
         if self._stranded and not self._is_settling and (changes.has_gains or changes.is_incomplete):
             self._is_settling = True
             self._step(Task(self._rescue()))
@@ -157,12 +172,32 @@ class Worker:
             del self._watched[resource]
             self._tell(SignGone(resource, sign, reason))
 
+    def _compare_soon(self) -> None:
+        if self._watched and not self._is_comparing:
+            self._is_comparing = True
+            self._step(Task(self._compare()))
+
+    def _compare(self) -> Steps:
+        """Call the monitors of the addresses that stand before the node's own. One look serves many changes."""
+        yield _COMPARE_MS
+        self._is_comparing = False
+        ahead = ahead_of_own(self._floating)
+        for resource, (sign, ip) in list(self._watched.items()):
+            if (ip, sign.index) not in ahead:
+                self._ahead.discard(resource)
+            elif resource not in self._ahead:
+                self._ahead.add(resource)
+                del self._watched[resource]
+                self._tell(SignGone(resource, sign, f"{ip} stands before this node's own address"))
+
     def _rescue(self) -> Steps:
         """Tell which addresses can be started here again."""
         yield _SETTLE_MS
         self._is_settling = False
-        for resource, wanted in list(self._stranded.items()):
+        for resource, (wanted, own) in list(self._stranded.items()):
             with suppress(Failed, OSError):
+                if own is not None and not own.is_there():
+                    continue
                 _, link = place(wanted, needs_link=wanted.watches_link)
                 del self._stranded[resource]
                 self._tell(LinkBack(ResourceId(resource), link.name))

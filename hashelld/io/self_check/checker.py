@@ -1,8 +1,12 @@
-"""Carries out `CheckMachine`. Files and interfaces have one thread, and each disk has another: any of them may hang."""
+"""Carries out `CheckMachine`. Files and interfaces have one thread, and each disk has another: any of them may hang.
+
+The questions for duplicate addresses have one, too, because they wait for the network.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Final
 
 from msgspec.structs import replace
@@ -11,10 +15,12 @@ from hashelld.core.effects import CheckMachine
 from hashelld.core.events import MachineChecked
 from hashelld.io.clock import Clock
 from hashelld.io.self_check.disks import DiskReader
+from hashelld.io.self_check.duplicates import Duplicates
 from hashelld.io.self_check.files import Files
 from hashelld.io.self_check.interfaces import Interfaces
 from hashelld.io.self_check.repeated import Repeated
 from hashelld.io.stored.room import disk_flaw
+from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis
 from hashelld.wire.self_check import SECRET, SbdDisk
 
@@ -24,14 +30,26 @@ DISKS_TOLD_MAX: Final = 9
 
 
 class Checker:
-    """The looks at this machine. With a stand-in for all agents, as in the demo, only secrets are needed."""
+    """The looks at this machine. With a stand-in for all agents, as in the demo, only secrets are needed.
+
+    A cluster on loopback addresses is a trial on one machine, and asks no network: `is_in_network` is false.
+    """
 
     def __init__(
-        self, clock: Clock, files: Files, wake: Callable[[], None], *, has_stand_in: bool = False, state: str = ""
+        self,
+        clock: Clock,
+        files: Files,
+        wake: Callable[[], None],
+        *,
+        has_stand_in: bool = False,
+        is_in_network: bool = False,
+        state: str = "",
     ) -> None:
         self._state = state
         self._clock, self._files, self._wake, self._has_stand_in = clock, files, wake, has_stand_in
-        self._interfaces = Interfaces()
+        self._is_in_network = is_in_network and not has_stand_in
+        self._interfaces = Interfaces(is_in_network=self._is_in_network)
+        self._duplicates: Repeated[dict[Identity, tuple[str, ...]]] | None = None
         self._asked: CheckMachine | None = None
         self._told: MachineChecked | None = None
         self._needs = Repeated(clock, self._look, self._interfaces.close, wake)
@@ -47,6 +65,9 @@ class Checker:
         for unused in before.values():
             unused.close()
         self._needs.hurry()
+        if asked.addresses and self._is_in_network and self._duplicates is None:
+            asker = Duplicates()
+            self._duplicates = Repeated(self._clock, partial(self._ask, asker), asker.close, self._wake)
 
     def news(self, now: Millis) -> MachineChecked | None:
         """What was found, if it differs from the last time. Call it in every turn of the loop."""
@@ -66,6 +87,9 @@ class Checker:
             return None
         is_complete = not hangs and len(disks) == len(self._disks)
         found = replace(seen, number=self._asked.number, disks=tuple(disks), is_complete=is_complete)
+        if self._duplicates is not None:
+            self._duplicates.start()
+            found = replace(found, duplicates=self._duplicates.result or {})
         before, self._told = self._told, found
         return None if found == before else found
 
@@ -77,6 +101,8 @@ class Checker:
     def close(self) -> None:
         """Let the threads end, without waiting for them."""
         self._needs.close()
+        if self._duplicates is not None:
+            self._duplicates.close()
         for disk in self._disks.values():
             disk.close()
 
@@ -84,10 +110,22 @@ class Checker:
         reader = DiskReader(path)
         return Repeated(self._clock, reader.read, reader.close, self._wake)
 
+    def _ask(self, asker: Duplicates) -> dict[Identity, tuple[str, ...]]:
+        assert self._asked is not None
+        return asker.look(self._asked.addresses)
+
     def _look(self) -> MachineChecked:
         asked = self._asked
         assert asked is not None
         flaws = self._files.flaws(asked.needs) | self._interfaces.flaws(asked.needs)
         enabled, running = self._files.units(asked.needs)
         of_disk = self._state and disk_flaw(self._state)
-        return MachineChecked(asked.number, flaws, (), disk_flaw=of_disk, enabled=enabled, running=running)
+        return MachineChecked(
+            asked.number,
+            flaws,
+            (),
+            disk_flaw=of_disk,
+            enabled=enabled,
+            running=running,
+            hardware=self._interfaces.hardware,
+        )

@@ -19,10 +19,13 @@ from hashelld.io.addresses.places import Network
 class Interfaces:
     """The network of this machine. Any call may wait for a lock in the kernel."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_in_network: bool = False) -> None:
+        self._is_in_network = is_in_network
         self._reports: socket.socket | None = None
         self._needs: Sequence[Need] | None = None
         self._flaws: dict[Need, str] = {}
+        self.hardware: tuple[str, ...] = ()
+        """The machine's Ethernet addresses at the last call of `flaws`."""
 
     def flaws(self, needs: Sequence[Need]) -> dict[Need, str]:
         """The needs for interfaces that are not met, each with `Lack.why`. Raises `OSError`."""
@@ -30,7 +33,8 @@ class Interfaces:
         if has_changed or needs is not self._needs:
             self.close()
             wanted = [(need, need.attachment) for need in needs if need.attachment is not None]
-            self._reports = netlink.subscribe(with_routes=True) if wanted else None
+            self._reports = netlink.subscribe(with_routes=bool(wanted)) if wanted or self._is_in_network else None
+            self.hardware = tuple(netlink.hardware_addresses()) if self._is_in_network else ()
             network = _Network()
             self._flaws = {need: why for need, one in wanted if (why := network.flaw(one)) is not None}
             self._needs = needs

@@ -162,7 +162,7 @@ def test_a_link_that_is_away_for_a_moment_costs_nothing(network: Network, where:
     ip(namespace, f"link set {link} up")
     ip(host.namespace, "address replace fd56::1/64 dev eth1 nodad")  # IPv6 addresses go with the interface.
     await_only(network, "node1")
-    let_pass(1)
+    let_pass(2)  # An alarm right after the end of the monitor would not be logged.
     assert stops(network) == stopped
 
 

@@ -17,7 +17,7 @@ from tests.sim.configuration import device, properties
 from tests.sim.features.sbd.world import DISK, SbdWorld
 from tests.sim.hints.reader import Repairs
 from tests.sim.machines.agents import Running
-from tests.sim.machines.equipment import DISABLED, STOPPED
+from tests.sim.machines.equipment import DISABLED, STOPPED, UNIQUE
 from tests.sim.modes import Mode
 from tests.sim.scenarios.hold_steps import after_failover, with_hung_instance
 from tests.sim.scenarios.role_steps import say
@@ -215,6 +215,14 @@ TROUBLES: dict[str, Trouble] = {
         _after(_UNIT, _take(STOPPED, "mail.service"), _take(STOPPED, "mail.service")),
         "STRAY,stray",
         {"systemctl stop mail": _repair},
+    ),
+    "another machine has an address": Trouble(
+        _after(
+            "configure primitive vip ocf:test:IPaddr2 params ip=192.0.2.10 op monitor interval=10s",
+            _take(UNIQUE, "192.0.2.10"),
+        ),
+        "TAKEN,duplicate",
+        {"remove the address": _repair},
     ),
     "a node does not reach the arbiter": Trouble(
         _after(lambda scene: scene.world.partition([scene.peer("n3")], ["n3"]), Scene.wait, mode=Mode.ARBITER),

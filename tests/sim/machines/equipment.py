@@ -18,6 +18,8 @@ DISK: Final = "disk"
 """Beside the kinds of lacks: an SBD disk, by its path."""
 PROCESSES: Final = "processes"
 """Without them, no agent of a resource can be started. They have no name."""
+UNIQUE = "unique"
+"""What an address is until a test takes that away: then another machine answers for it."""
 DISABLED, STOPPED = "disabled", "stopped"
 """What a unit is until a test takes that away: then systemd reports it as enabled, or as running."""
 
@@ -70,8 +72,9 @@ class Equipment:
             flaws = {one: self.taken[one.kind, one.name] for one in asked.needs if (one.kind, one.name) in self.taken}
             enabled = {one: f"/etc/systemd/{one.name}" for one in asked.needs if (DISABLED, one.name) in self.taken}
             running = tuple(one for one in asked.needs if (STOPPED, one.name) in self.taken)
+            taken = {one: ("02:00:00:00:00:99",) for one in asked.addresses if (UNIQUE, str(one.ip)) in self.taken}
             disks = tuple(map(self._disk, asked.disks))
-            found = MachineChecked(asked.number, flaws, disks, enabled=enabled, running=running)
+            found = MachineChecked(asked.number, flaws, disks, enabled=enabled, running=running, duplicates=taken)
             self._timeline.after(self.look_ms, lambda: report(found))
 
     def _disk(self, path: str) -> SbdDisk:

@@ -60,6 +60,7 @@ class Pair:
         for number, (node, request) in enumerate(requests.items()):
             self._install({**COMMON, **(first if node == "node1" else second)}, number)
             report = NodeCheck(request, around, self.places, f"{self._root}/secrets").report()
+            report = msgspec.structs.replace(report, holders={})  # These nodes are folders, and have no network.
             reports[node] = msgspec.json.decode(msgspec.json.encode(report), type=NodeReport)
         return judge(requests, reports)
 
