@@ -17,6 +17,8 @@ from tests.labs.hosts.systemd import cgroups
 
 OCF_ROOT = Path("/usr/lib/ocf/resource.d")
 AGENT_FOLDERS = (OCF_ROOT.parent, Path("/usr/lib/stonith"))
+FIREWALLS = "/usr/local/share/hashell-firewalls"
+"""firewalld and ufw are only unpacked: an installation would enable them on this machine."""
 PACKAGES = {
     "root": "",
     "cgroup2": "",
@@ -97,6 +99,11 @@ PACKAGES = {
     "losetup": "mount",
     "modprobe": "kmod",
     "exportfs": "nfs-kernel-server",
+    "iptables": "iptables",
+    f"{FIREWALLS}/*/firewalld": "firewalld",
+    f"{FIREWALLS}/*/ufw": "ufw",
+    "/usr/lib/python3/dist-packages/firewall/*": "python3-firewall",
+    "/usr/lib/python3/dist-packages/nftables/*": "python3-nftables",
     "python:*": "tests.install.pythons",
     "ansible-playbook": "'.[test,ansible]'",
 }
@@ -119,6 +126,8 @@ def missing(thing: str) -> str:
         return "" if (EXTRA_PROGRAMS / thing).is_file() else f"needs {thing}: pip install {package_of(thing)}"
     if thing == "pacemaker-remoted" and not is_here(thing):  # Its package would remove pacemaker.
         return f"needs {thing}: apt-get download {package_of(thing)}, and copy the program to /usr/local/sbin"
+    if thing.startswith(FIREWALLS) and not is_here(thing):
+        return f"needs {thing}: apt-get download {package_of(thing)}, and dpkg-deb -x it to {FIREWALLS}"
     return "" if is_here(thing) else f"needs {thing}: apt-get install {package_of(thing)}"
 
 

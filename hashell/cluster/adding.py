@@ -19,7 +19,7 @@ from hashell.cluster.daemon_config import config_of
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.facts import Facts
-from hashell.cluster.init.joining import NOT_COPIED, await_members, reported_lacks
+from hashell.cluster.init.joining import NOT_COPIED, await_members, heard_nodes, reported_lacks
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
 from hashell.cluster.node_words import name_and_addresses
@@ -250,7 +250,7 @@ class _Addition:
                 progress.event(f"{member.name} cannot be reached by ssh ({reason}): it joins with a token")
             else:
                 refuse(f"ssh does not reach {member.name}: {reason}", "Without --ssh, you get the steps by hand.")
-        facts = steps.examine(reached, self._obstacles)
+        facts = steps.examine(reached, self._obstacles, heard_nodes(self._session.status()))
         for member in reached:
             steps.examine_sbd(member)
         return facts
@@ -260,7 +260,7 @@ class _Addition:
         for member in (member for member in new if member.name in facts):
             steps.install(member, facts[member.name])
         own = self._plan.own_member
-        steps.install(own, steps.ask(own)[0])
+        steps.install(own, steps.ask(own))
 
     def _obstacles(self, machines: Mapping[str, Facts]) -> Iterator[str]:
         for name, facts in machines.items():

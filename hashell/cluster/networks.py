@@ -18,7 +18,7 @@ from hashell.cluster.ssh.script import Script
 Ip = IPv4Address | IPv6Address
 Network = IPv4Network | IPv6Network
 
-_NETWORKS: Final = Script.beside(__file__, "networks.sh")
+LOOK_AT_NETWORKS: Final = Script.beside(__file__, "networks.sh")
 _QUESTIONS: Final = (("-o", "address", "show"), ("-4", "route", "show"), ("-6", "route", "show"))
 _ADDRESS: Final = re.compile(r"\d+: (\S+) +inet6? (\S+)")
 _GATEWAY: Final = re.compile(r"\bvia (?:inet6? )?\S+ dev (\S+)")
@@ -64,7 +64,7 @@ def networks_here(probes: Programs) -> Networks:
 
 def networks_of(runner: Runner, way: str | None) -> Networks:
     """Ask the machine of a node."""
-    return networks_in(runner.read(way, _NETWORKS, rights=Rights.LOGIN).text("networks"))
+    return networks_in(runner.read(way, LOOK_AT_NETWORKS, rights=Rights.LOGIN).text("networks"))
 
 
 def networks_in(printed: str) -> Networks:

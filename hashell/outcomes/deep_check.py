@@ -23,6 +23,8 @@ class DeepKind(enum.Enum):
     """What a systemd unit would leave behind or repeat after a move, or that its death would not be noticed."""
     ADDRESS = "address"
     """Another machine has a floating address."""
+    FIREWALL = "firewall"
+    """The cluster's port will be closed after a reboot."""
 
 
 class DeepEffect(enum.Enum):

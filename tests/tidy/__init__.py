@@ -73,6 +73,7 @@ In the shell:
 - Choose the links of an imported cluster: `hashell/migration/links/settle.py`
 - Choose the login for a node: `hashell/cluster/ssh/logins.py`
 - Make a machine a node, an arbiter or a replacement: `hashell/cluster/init/steps.py`
+- Ask whether a firewall is in the way of the daemons: `hashell/cluster/firewall/check.py`
 - Change a file on a node: `hashell/cluster/ssh/put.sh`
 - Find the service of a cluster on an arbiter's machine: `hashell/cluster/instances.py`
 - Know whether a daemon belongs to a demo: `hashell/client/demo_folder.py`

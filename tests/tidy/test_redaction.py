@@ -27,6 +27,7 @@ DRAWING = {
     "hashell.web.access.passwords": "it logs an address, quoted",
     "hashell.api.host.server": "it gives the command its streams",
     "hashell.demo.switch": "it is a fence agent",
+    "hashell.cluster.firewall.trial": "it runs on machines without hashell, and answers the shell",
     "hashell.generate": "it is for developers",
     "hashell.packaging": "it is for developers",
 }

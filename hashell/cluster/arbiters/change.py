@@ -192,7 +192,6 @@ class _Change:
         with self._resumable():
             if deeds:
                 host.prepare(member, toml)
-                host.refuse_blocked(member)
                 self._run.turn(member.name)
                 if old in (host.node, member.name):  # Two daemons cannot have one port, or one name.
                     self._remove_old()

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import socket
 import time
-from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -13,6 +11,7 @@ from msgspec.structs import replace
 from hashell.cluster import config_files, instances
 from hashell.cluster.arbiters.request import ArbiterRequest
 from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, RECORD_NAME, Member
+from hashell.cluster.init.joining import heard_nodes
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
 from hashell.cluster.machines import machines_of
@@ -27,7 +26,6 @@ from hashelld.config.tables import SYSTEM_STATE
 from hashelld.wire.features import ARBITER_CHANGES, missing_text
 
 
-CONNECT_S: Final = 10.0
 _STOP: Final = Script.beside(__file__, "stop.sh")
 _DELETE: Final = Script.beside(__file__, "delete.sh")
 _RENAME: Final = Script.beside(__file__, "rename.sh")
@@ -103,7 +101,7 @@ class ArbiterHost:
         is_ours = self._ours is not None and self._host.port_of(self._ours) == self._port(member)
         asked = replace(member, port=self._host.free_port(self._port(member))) if is_ours else member
         self._session.progress.heading("Check the nodes")
-        steps.install(member, steps.examine([asked])[member.name])
+        steps.install(member, steps.examine([asked], peers=heard_nodes(self._session.status()))[member.name])
 
     def set_up(self, member: Member, toml: str) -> None:
         """Start the arbiter with an empty store, in place of what this cluster has here."""
@@ -112,22 +110,6 @@ class ArbiterHost:
             self.retire()
         steps.give_files(member, toml, is_fresh=True)
         steps.start(member)
-
-    def refuse_blocked(self, member: Member) -> None:
-        """Raise `Refused` if a firewall keeps this node from the port. The machine itself refuses a closed one."""
-        reasons, port = [], self._port(member)
-        for address in member.addresses:
-            try:
-                with (
-                    self._session.progress.waiting(f"{member.name}: trying port {port}"),
-                    suppress(ConnectionRefusedError),
-                ):
-                    socket.create_connection((address, port), CONNECT_S).close()
-            except OSError as failure:
-                reasons.append(f"{address}: {failure.strerror or failure}")
-            else:
-                return
-        raise Refused(f"Port {port} of {member.name} cannot be reached ({reasons[0]}): open it for TCP and UDP.")
 
     def retire(self) -> None:
         """Stop this cluster's daemon for good. An instance that hashell has made is deleted, with its key and secrets.

@@ -27,6 +27,9 @@ from hashell.cluster.backup.layout import Layout, layout_of
 from hashell.cluster.backup.new_cluster import NewCluster
 from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, about_hold, contents_data, contents_text, made_text
+from hashell.cluster.firewall.check import check_ports
+from hashell.cluster.firewall.flows import flows_of
+from hashell.cluster.firewall.verdict import PortVerdict
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.sbd.hosts import Hosts
@@ -126,6 +129,7 @@ class _Restore:
         self._kept: dict[str, str] = {}
         """For each machine, the folder with what was replaced."""
         self._sbd: tuple[Hosts, Preparation] | None = None
+        self._ports = PortVerdict()
         self._disk = b""
         """What the quorum disk held."""
         with session.progress.waiting("checking the nodes"):
@@ -151,6 +155,8 @@ class _Restore:
     def obstacles(self) -> list[str]:
         """Why the restore is refused."""
         found = list(obstacles(self._survey, self._backup, self._mark, is_forced=self._session.options.force))
+        if not found and not self._is_begun:
+            found += self._try_ports()
         if not found and not self._is_begun and self._config.uses_sbd:
             found += self._look_at_sbd()
         if found or self._is_begun or self._config.disk is None:
@@ -165,6 +171,16 @@ class _Restore:
                 except Refused as refusal:
                     found.append(f"{name} cannot use the quorum disk {path}: {refusal}")
         return found
+
+    def _try_ports(self) -> list[str]:
+        def read(node: str, script: Script) -> Answer:
+            return self._runner.read(self._survey.nodes[node].place, script, rights=Rights.ROOT)
+
+        nodes = self._layout.nodes
+        with self._session.progress.waiting("trying the ports"):
+            self._ports = check_ports(flows_of([one.config.own for one in nodes.values()], nodes), nodes, read).verdict
+        refusals = self._ports.objections(is_forced=self._session.options.force)
+        return [*map(str, self._ports.flaws), *refusals] if refusals else []
 
     def _look_at_sbd(self) -> list[str]:
         """A node that was installed anew gets sbd's file, and a disk that was replaced gets a header."""
@@ -194,9 +210,7 @@ class _Restore:
         yield from self._layout.notes
         yield from self._old.unread
         yield from map(about_hold, self.holds)
-        for name, machine in self._survey.nodes.items():
-            if machine.facts.firewall:
-                yield f"On {name}, {machine.facts.firewall} blocks port {self._layout.nodes[name].config.own.port}."
+        yield from map(str, self._ports.flaws)
 
     def deeds(self, *, ends_maintenance: bool) -> list[str]:
         """What will be done."""

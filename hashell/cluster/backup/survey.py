@@ -132,9 +132,7 @@ class Surveyor:
         """A name may lead to another machine, such as the one that is being replaced. So the addresses decide."""
 
         def look(place: str) -> Machine:
-            if not self._addresses_at(place) & _normal(addresses):
-                raise Refused(f"the machine at {place} does not have its address")
-            return self._looked_at(name, place, is_own=is_own)
+            return self._looked_at(name, place, addresses, is_own=is_own)
 
         try:
             return first_fitting((self._here,) if is_own else (*addresses, name), look)
@@ -144,12 +142,15 @@ class Surveyor:
     def _addresses_at(self, place: str) -> frozenset[str]:
         return _normal(tuple(succeeded(self._read(place, scripts.ADDRESSES)).texts("address")))
 
-    def _looked_at(self, name: str, place: str, *, is_own: bool) -> Machine:
+    def _looked_at(self, name: str, place: str, addresses: tuple[str, ...], *, is_own: bool) -> Machine:
         node, folder = self._layout.nodes.get(name), Path(self._backup.folder)
         service = self._former_service(name, place) if node is None else node.service
         path = Path(service.config) if service.instance else folder / CONFIG_NAME
         script = facts_script((), node.config.own.port if node else 0, path, service.unit)
-        facts = facts_of(succeeded(self._read(place, script)))
+        told = succeeded(self._read(place, scripts.ADDRESSES + script))
+        if not _normal(tuple(told.texts("address"))) & _normal(addresses):
+            raise Refused(f"the machine at {place} does not have its address")
+        facts = facts_of(told)
         present = str(
             folder / (state_in(facts.config) or (state_path(service.instance) if service.instance else SYSTEM_STATE))
         )

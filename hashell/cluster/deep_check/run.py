@@ -8,12 +8,18 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.config_files import members_in, port_in
 from hashell.cluster.deep_check.messages import NodeReport, NodeRequest
 from hashell.cluster.deep_check.on_node import AT_ONCE, UNITS_S
 from hashell.cluster.deep_check.plan import DeepCheckPlan
 from hashell.cluster.deep_check.verdict import judge
 from hashell.cluster.fence_check.plan import FenceCheckPlan
+from hashell.cluster.firewall.check import READ_RULES
+from hashell.cluster.firewall.flows import entries_of, flows_of
+from hashell.cluster.firewall.reports import report_in
+from hashell.cluster.firewall.verdict import permanent_flaws
 from hashell.cluster.machines import machines_of
+from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.at_once import watch_each
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import READ_S, Runner
@@ -48,15 +54,23 @@ def check_deeply(session: Session) -> DeepCheck:
         jobs = [(node, partial(_ask, runner, requests[node])) for node in online]
         reports = watch_each(jobs, lambda left: session.progress.update(f"{doing} on {listed(left)}"))
     answers = dict(zip(online, reports, strict=True))
-    return judge(requests, {node: answers.get(node, "it is not online") for node in requests}, plan.bundles, view.cib)
+    toml = "" if is_pacemaker else machines.toml()
+    nodes = entries_of(members_in(toml), port_in(toml)) if toml else ()
+    closed = permanent_flaws(flows_of(nodes, online), {node: report_in(answers[node]) for node in online})
+    told = {node: _report(answers[node]) if node in answers else "it is not online" for node in requests}
+    return judge(requests, told, plan.bundles, view.cib, closed)
 
 
-def _ask(runner: Runner, request: NodeRequest) -> NodeReport | str:
-    """The report of a node, or why there is none. Agents run as root: what fails for another user says nothing."""
+def _ask(runner: Runner, request: NodeRequest) -> Answer:
+    """Agents run as root: what fails for another user says nothing."""
     timeouts_s = [task.action.timeout_ms / 1000 for task in request.tasks]
     limit_s = round(READ_S + UNITS_S + max(timeouts_s, default=0) + sum(timeouts_s) / AT_ONCE + len(request.addresses))
     script = _CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=limit_s)
-    answer = runner.read(request.node, script, limit_s=limit_s + READ_S, rights=Rights.ROOT)
+    return runner.read(request.node, READ_RULES + script, limit_s=limit_s + READ_S, rights=Rights.ROOT)
+
+
+def _report(answer: Answer) -> NodeReport | str:
+    """The report of a node, or why there is none."""
     if answer.code == Usage.exit_code:
         return "its hashell is older than 0.2.0, and has no cluster readiness --deep"
     if answer.code != 0:

@@ -8,10 +8,11 @@ from msgspec.structs import replace
 
 from hashell.cluster.deep_check.compare import compare_files
 from hashell.cluster.deep_check.messages import NodeReport, NodeRequest, Task, TaskResult, Validation
+from hashell.cluster.firewall.verdict import PortFlaw
 from hashell.configuration.units.flaws import UnitFlaw, flaws_of
 from hashell.configuration.units.resources import UnitResources
 from hashell.outcomes import Readiness
-from hashell.outcomes.deep_check import DeepCheck, DeepEffect, DeepFinding, DeepKind
+from hashell.outcomes.deep_check import DeepCheck, DeepEffect, DeepFinding, DeepKind, Fix
 from hashell.status.findings.self_checks import named_hardware
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NodeId
@@ -25,6 +26,7 @@ def judge(
     answers: Mapping[NodeId, NodeReport | str],
     bundles: tuple[str, ...] = (),
     cib: Cib | None = None,
+    closed: Iterable[PortFlaw] = (),
 ) -> DeepCheck:
     """The findings, the worst first. An answer is a report, or the reason why there is none."""
     reports = {node: answer for node, answer in answers.items() if isinstance(answer, NodeReport)}
@@ -38,6 +40,7 @@ def judge(
         *_of_addresses(requests, reports),
         *_of_lists(task for _, task, _ in results),
         *(_of_units(UnitResources(cib), requests, reports) if cib is not None else ()),
+        *map(_of_firewall, closed),
     ]
     if bundles:
         text = "the agents and files inside containers"
@@ -73,6 +76,12 @@ def with_deep_check(readiness: Readiness, check: DeepCheck) -> Readiness:
 def _of_node(node: NodeId, why: str) -> DeepFinding:
     text = f"{node} could not be checked: {why}"
     return DeepFinding(kind=DeepKind.NODE, effect=DeepEffect.UNKNOWN, text=text, node=node)
+
+
+def _of_firewall(flaw: PortFlaw) -> DeepFinding:
+    text = f"{flaw.node} may not rejoin after it was fenced: {flaw.text}"
+    fixes = (Fix(flaw.node, flaw.mend),)
+    return DeepFinding(kind=DeepKind.FIREWALL, effect=DeepEffect.UNKNOWN, text=text, node=flaw.node, fixes=fixes)
 
 
 def _of_validation(

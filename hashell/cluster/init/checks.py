@@ -21,10 +21,6 @@ from hashell.errors import Refused
 
 CLOCKS_APART_MS: Final = 1_000
 ALLOW_SUDO: Final = "Allow that user sudo without a password there, or name another one in HASHELL_SSH_USER."
-_OPEN_PORT: Final = {
-    "firewalld": "firewall-cmd --permanent --add-port={port}/tcp --add-port={port}/udp && firewall-cmd --reload",
-    "ufw": "ufw allow {port}",
-}
 
 
 class Defect(msgspec.Struct, frozen=True, kw_only=True):
@@ -70,9 +66,6 @@ def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -
     if apart_ms >= CLOCKS_APART_MS:
         text = f"the clock differs by {apart_ms / 1000:.0f} s from the one here"
         yield Defect(node=node, text=text, mend="timedatectl set-ntp true")
-    if facts.firewall:
-        mend = _OPEN_PORT[facts.firewall].format(port=wanted.port)
-        yield Defect(node=node, text=f"{facts.firewall} blocks port {wanted.port}", mend=mend)
 
 
 def _other_program(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:

@@ -9,11 +9,11 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.config_files import KEY_NAME
+from hashell.cluster.networks import LOOK_AT_NETWORKS, Networks, networks_in
 from hashell.cluster.service import UNIT, Service
-from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.answer import Answer, time_ms_in
 from hashell.cluster.ssh.script import Script
 from hashelld.model.address import is_address
-from hashelld.model.number import is_number
 
 
 _FACTS: Final = Script.beside(__file__, "facts.sh")
@@ -35,8 +35,6 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
     """What uses the cluster's port, as `ss` shows it."""
     unknown: tuple[str, ...] = ()
     """Names of nodes for which the machine knows no address."""
-    firewall: str = ""
-    """The firewall that does not let the cluster's port through: firewalld or ufw."""
     rivals: tuple[str, ...] = ()
     """The services of other cluster managers that run."""
     config: str = ""
@@ -44,11 +42,12 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
     keys: frozenset[str] = frozenset()
     """A digest of each key in its key file."""
     has_store: bool = False
+    networks: Networks = Networks()
 
 
 def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT, instance: str = "") -> Script:
     """The script that tells the facts. A node that is named by an address needs no line in /etc/hosts."""
-    return _FACTS.given(
+    return LOOK_AT_NETWORKS + _FACTS.given(
         names=[name for name in names if not is_address(name)],
         port=port,
         config=config,
@@ -69,17 +68,9 @@ def facts_of(answer: Answer) -> Facts:
         is_running=answer.text("service") == "active",
         listener=answer.text("listener"),
         unknown=tuple(answer.texts("unknown")),
-        firewall=answer.text("firewall"),
         rivals=tuple(answer.texts("rival")),
         config=answer.text("config"),
         keys=frozenset(answer.texts("key")),
         has_store=answer.has("store"),
+        networks=networks_in(answer.text("networks")),
     )
-
-
-def time_ms_in(printed: str) -> int:
-    """Read the output of `date +%s.%N`. Not every date knows %N, and not all cut it to a width."""
-    seconds, _, nanoseconds = printed.strip().partition(".")
-    if not is_number(seconds):
-        return 0
-    return int(seconds) * 1000 + (int(nanoseconds) // 1_000_000 if is_number(nanoseconds) else 0)

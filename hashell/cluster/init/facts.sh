@@ -15,11 +15,6 @@ eval "set -- $names"
 for name; do
     getent hosts "$name" >/dev/null || say unknown "$name"
 done
-if firewall-cmd --state >/dev/null 2>&1; then
-    { firewall-cmd -q --query-port="$port/tcp" && firewall-cmd -q --query-port="$port/udp"; } || say firewall firewalld
-elif ufw status 2>/dev/null | grep -q '^Status: active'; then
-    ufw status | grep -q "^$port " || say firewall ufw
-fi
 [ ! -e "$state/hashelld.sqlite" ] || say store
 grep -sv '^[[:space:]]*#' "$key" | tr -d '\r' | while read -r line; do
     [ -z "$line" ] || say key "$(printf %s "$line" | sha256sum)"

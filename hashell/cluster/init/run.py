@@ -28,7 +28,6 @@ from hashell.cluster.init.second_network import second_network_text
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.init.timers import timers_text
 from hashell.cluster.machines import machines_of
-from hashell.cluster.networks import networks_of
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.waiting import await_status
@@ -96,7 +95,6 @@ def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to
     facts = check_new_cluster(session, steps, plan, reached)
     if plan.sbd is not None:
         _check_sbd(session, plan, plan.sbd, by_hand)
-    second = _second_network(session, plan, reached)
     token = set_up(steps, plan, facts, progress)
     timers = timer_set_in(read_token(token).toml)
     progress.text(f"\n{timers_text(timers)}")
@@ -120,13 +118,9 @@ def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to
         if member.is_arbiter and member.name != plan.own:  # Only a running cluster tells what its devices need.
             steps.copy_secrets(member, read_token(token).toml, replaces=False)
     text = _next_steps(status.cluster, [view.node for view in status.nodes], status.dc, has_sbd=plan.sbd is not None)
-    return Message(text=text + second, data={**data, "dc": status.dc})
-
-
-def _second_network(session: Session, plan: InitPlan, reached: list[Member]) -> str:
-    runner = machines_of(session).runner(plan.own, plan.members)
-    machines = {one.name: networks_of(runner, None if one.name == plan.own else one.addresses[0]) for one in reached}
-    return second_network_text(plan.members, machines, plan.folder / CONFIG_NAME)
+    networks = {name: one.networks for name, one in facts.items()}
+    text += second_network_text(plan.members, networks, plan.folder / CONFIG_NAME)
+    return Message(text=text, data={**data, "dc": status.dc})
 
 
 def set_up(steps: Steps, plan: InitPlan, facts: Mapping[str, Facts], progress: Progress) -> str:

@@ -19,9 +19,12 @@ import msgspec
 from hashell.cluster import config_files
 from hashell.cluster.config_files import Member
 from hashell.cluster.daemon_config import key_of_cluster
+from hashell.cluster.firewall.check import check_ports
+from hashell.cluster.firewall.flows import Flow, entries_of, flows_of
+from hashell.cluster.firewall.verdict import PortVerdict
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, is_same_cluster
-from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
+from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.init.packages import can_install, install, reason_of
 from hashell.cluster.init.timers import timer_settings
 from hashell.cluster.instances import cluster_of
@@ -31,10 +34,10 @@ from hashell.cluster.sbd.one_node import NewNode, like_this_node, shared_disks
 from hashell.cluster.sbd.prepare import SbdRequest
 from hashell.cluster.secrets import secrets_folder, secrets_in, secrets_of_devices, send_secrets
 from hashell.cluster.service import PLAIN, Service, service_script
-from hashell.cluster.ssh.answer import OF_SSH, Answer
+from hashell.cluster.ssh.answer import OF_SSH, Answer, time_ms_in
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.logins import destination
-from hashell.cluster.ssh.runner import COMMAND_S, NOTHING
+from hashell.cluster.ssh.runner import COMMAND_S, NOTHING, READ_S
 from hashell.cluster.ssh.script import Script
 from hashell.cluster.stores import setting_aside
 from hashell.errors import HashellError, Refused
@@ -126,6 +129,10 @@ class Steps:
             checks_files=checks_files,
         )
         self._sbd: dict[str, NewNode] = {}
+        self._new: tuple[str, ...] = ()
+        self._tried: tuple[str, ...] = ()
+        """The machines that were examined, and all that took part in the trial of their ports."""
+        self._without_python: set[str] = set()
 
     def reach(self, member: Member, *, may_ask: bool) -> str:
         """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible.
@@ -156,21 +163,70 @@ class Steps:
             return self._runner.read(member.addresses[0], NOTHING, rights=Rights.LOGIN)
 
     def examine(
-        self, members: Iterable[Member], judge: Callable[[Mapping[str, Facts]], Iterable[str]] = lambda _facts: ()
+        self,
+        members: Iterable[Member],
+        judge: Callable[[Mapping[str, Facts]], Iterable[str]] = lambda _facts: (),
+        peers: Iterable[str] = (),
     ) -> dict[str, Facts]:
-        """Ask these machines, and raise `Refused` if one cannot be a node. `judge` adds the caller's own obstacles."""
+        """Ask these machines, and raise `Refused` if one cannot be a node. `judge` adds the caller's own obstacles.
+
+        They try their ports with each other, and with the `peers`: the nodes of a running cluster that are online.
+        """
+        asked = {member.name: member for member in members}
+        if not asked:
+            return {}
+        self._new = tuple(asked)
+        self._tried = tuple(one.name for one in self._plan.members if one.name in {*asked, *peers})
+        spans_ms: dict[str, tuple[int, int]] = {}
+
+        def read(node: str, script: Script) -> Answer:
+            before_ms, answer = self._now_ms(), self._read(node, script)
+            spans_ms.setdefault(node, (before_ms, self._now_ms()))
+            return answer
+
+        with self._progress.waiting(f"{listed(asked)}: checking clock, port and service"):
+            check = check_ports(self._flows(), self._tried, read, {name: self._script(asked[name]) for name in asked})
+        self._without_python = {name for name in asked if check.reports[name].lacks_python}
         facts: dict[str, Facts] = {}
         wrong: list[Defect] = []
-        for member in members:
-            facts[member.name], found = self.ask(member)
+        for name, member in asked.items():
+            if (answer := check.answers[name]).code != 0:
+                raise Refused(f"{name}: {answer.error}")
+            facts[name], (before_ms, after_ms) = facts_of(answer), spans_ms[name]
+            wanted = msgspec.structs.replace(self._wanted, port=member.port or self._plan.port)
+            found = list(defects(name, facts[name], wanted, (before_ms + check.reports[name].lasted_ms, after_ms)))
             wrong += found
             if not found:
-                self._progress.event(f"{member.name}: clock, port and service are fine")
+                port = "" if name in check.verdict.doubted else ", port"
+                self._progress.event(f"{name}: clock{port} and service are fine")
         obstacles = list(judge(facts))
         for defect in wrong:
             self._progress.event(f"{defect.node}: {defect.text}. To fix it on that node: {defect.mend}")
-        refuse(*obstacles, *(f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking))
+        blocking = (f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking)
+        refuse(*obstacles, *blocking, *self._tell(check.verdict))
         return facts
+
+    def _flows(self) -> tuple[Flow, ...]:
+        return flows_of(entries_of(self._plan.members, self._plan.port), self._new)
+
+    def _read(self, node: str, script: Script) -> Answer:
+        way = None if node == self._plan.own else self._wanted.addresses[node]
+        return self._runner.read(way, script, limit_s=COMMAND_S if node in self._new else READ_S)
+
+    def _tell(self, verdict: PortVerdict) -> tuple[str, ...]:
+        """Show the flaws, and return why the command ends."""
+        for flaw in verdict.flaws:
+            self._progress.event(str(flaw))
+        return verdict.objections(is_forced=self._session.options.force)
+
+    def _try_ports_with_python(self, installed: str) -> None:
+        """Make up for the trial once all machines have Python, which comes with hashell."""
+        if self._without_python == {installed}:
+            with self._progress.waiting("trying the ports"):
+                verdict = check_ports(self._flows(), self._tried, self._read).verdict
+            if refusals := self._tell(verdict):
+                raise Refused("\n  ".join(("hashell is installed, but not started:", *refusals)))
+        self._without_python.discard(installed)
 
     def examine_sbd(self, member: Member) -> tuple[str, ...]:
         """If the cluster runs with SBD, check that a machine can, too. Returns what `give_files` will do for that."""
@@ -180,15 +236,14 @@ class Steps:
         self._sbd[member.name] = sbd
         return (sbd.deed,)
 
-    def ask(self, member: Member) -> tuple[Facts, tuple[Defect, ...]]:
-        """What a machine is like, and its problems."""
+    def ask(self, member: Member) -> Facts:
+        """What a machine is like."""
+        return facts_of(self.run(member, "checking clock, port and service", self._script(member), only_reads=True))
+
+    def _script(self, member: Member) -> Script:
         service, port = self._plan.service_of(member), member.port or self._plan.port
         config = Path(os.devnull) if service.instance else self._plan.folder / config_files.CONFIG_NAME
-        script = facts_script(self._wanted.addresses, port, config, service.unit, service.instance)
-        before_ms = self._now_ms()
-        facts = facts_of(self.run(member, "checking clock, port and service", script, only_reads=True))
-        wanted = msgspec.structs.replace(self._wanted, port=port)
-        return facts, tuple(defects(member.name, facts, wanted, (before_ms, self._now_ms())))
+        return facts_script(self._wanted.addresses, port, config, service.unit, service.instance)
 
     def _now_ms(self) -> int:
         return time_ms_in(self._session.probes.run(("date", "+%s.%N")).out)
@@ -216,6 +271,7 @@ class Steps:
         if member.name != self._plan.own:
             self._runner.know_host(member.name, member.addresses[0])  # Later commands log in by name.
             self._install_software(member, facts, f"hashell {__version__}")
+        self._try_ports_with_python(member.name)
 
     def _install_software(self, member: Member, facts: Facts, version: str) -> None:
         if facts.version == version or (facts.version and member.is_arbiter and self._plan.shares_host):

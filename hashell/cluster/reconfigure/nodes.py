@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -12,6 +12,9 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.config_files import RECORD_NAME, own_name_in
+from hashell.cluster.firewall.check import check_ports
+from hashell.cluster.firewall.flows import flows_of
+from hashell.cluster.firewall.verdict import PortVerdict
 from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.instances import HOST_SURVEY, host_of
 from hashell.cluster.reconfigure.record import ReconfigureRecord
@@ -27,6 +30,7 @@ from hashell.refusals import refuse
 from hashelld.cib.properties import MAINTENANCE
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.config.limits import CONFIG_BYTES_MAX
+from hashelld.config.values import NodeEntry
 from hashelld.model.option import parse_boolean
 from hashelld.model.text import TOML, TextRefused, text_of
 from hashelld.wire.undecodable import UNDECODABLE
@@ -150,10 +154,16 @@ class Nodes:
         """What each node's own hashelld says of a file."""
         return self._examine({node: _CHECK.given(content=content) for node, content in contents.items()})
 
-    def ports(self, ports: Mapping[str, int]) -> dict[str, Facts]:
-        """What uses a port on each node, and which firewall blocks it."""
-        scripts = {node: facts_script((), port, Path(os.devnull)) for node, port in ports.items()}
-        return {node: facts_of(answer) for node, answer in self._examine(scripts).items()}
+    def ports(self, nodes: Sequence[NodeEntry], moved: Collection[str]) -> tuple[dict[str, Facts], PortVerdict]:
+        """What uses the ports of the nodes that get another port or address, and whether the others reach them."""
+
+        def read(node: str, script: Script) -> Answer:
+            return self._runner.read(self.routes[node], script, rights=Rights.ROOT)
+
+        scripts = {str(one.name): facts_script((), one.port, Path(os.devnull)) for one in nodes if one.name in moved}
+        check = check_ports(flows_of(nodes, moved), self.routes, read, scripts)
+        answers = _whole({node: answer for node, answer in check.answers.items() if node in moved})
+        return {node: facts_of(answer) for node, answer in answers.items()}, check.verdict
 
     def in_maintenance(self, sockets: Mapping[str, str]) -> dict[str, bool | None]:
         """Does each daemon know that the cluster is in maintenance? None if it does not answer."""
@@ -212,10 +222,7 @@ class Nodes:
         return self._ask({node: _ASK_DAEMON.given(socket=socket, words=words) for node, socket in sockets.items()})
 
     def _examine(self, scripts: Mapping[str, Script]) -> dict[str, Answer]:
-        """Ask before a change. Every node has to answer, because a missing fact would be taken for a no."""
-        answers = self._ask(scripts)
-        refuse(*(f"{node} cannot be examined: {one.error}" for node, one in answers.items() if not one.has_run))
-        return answers
+        return _whole(self._ask(scripts))
 
     def _ask(self, scripts: Mapping[str, Script]) -> dict[str, Answer]:
         reached = (node for node in scripts if node in self.routes)
@@ -253,6 +260,12 @@ def text_in(content: bytes, node: str) -> str:
         return text_of(content, TOML)
     except TextRefused as refused:
         raise Refused(f"{node}:{DEFAULT_PATH}:{refused.line}: {refused.reason}") from None
+
+
+def _whole(answers: dict[str, Answer]) -> dict[str, Answer]:
+    """Before a change, every node has to answer, because a missing fact would be taken for a no."""
+    refuse(*(f"{node} cannot be examined: {one.error}" for node, one in answers.items() if not one.has_run))
+    return answers
 
 
 def _survey_of(service: Service) -> Script:

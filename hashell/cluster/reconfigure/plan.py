@@ -264,15 +264,28 @@ class Planner:
         found = [text for node in new for text in checks.of_machine(node, self._surveys[node], new[node])]
         if _have_other_timings(new):
             found.append("the nodes would have different timers or watchdogs: give them all one FILE")
-        ports = {node: config.own.port for node, config in new.items() if config.own.port != old[node].own.port}
-        for node, facts in self._nodes.ports(ports).items():
-            is_ours = bool(self._surveys[node].record) and self._surveys[node].is_active
-            found += [f"{node}: another program uses port {ports[node]}"] * bool(facts.listener and not is_ours)
-            self._notes += [f"{node}: {facts.firewall} blocks port {ports[node]}"] * bool(facts.firewall)
+        found += self._of_ports(old, new)
         cib = self._cib or Cib()
         refuse(*found, *(text for config in new.values() for text in checks.of_addresses(config, cib)))
         if not (is_in_turns or self._request.sets_up_sbd):  # The device of SBD takes the place of the watchdog.
             self._doubt(*(text for node in new for text in checks.of_takeover(old[node], new[node], cib)))
+
+    def _of_ports(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> list[str]:
+        """Why the daemons could not meet at their new ports and addresses."""
+        moved = [node for node in new if new[node].own.port != old[node].own.port]
+        linked = [node for node in new if new[node].own.addresses != old[node].own.addresses]
+        if not moved and not linked:
+            return []
+        with self._session.progress.waiting("trying the ports"):
+            facts, verdict = self._nodes.ports([config.own for config in new.values()], {*moved, *linked})
+        found = [
+            f"{node}: another program uses port {new[node].own.port}"
+            for node in moved
+            if facts[node].listener and not (self._surveys[node].record and self._surveys[node].is_active)
+        ]
+        refusals = verdict.objections(is_forced=self._session.options.force)
+        self._notes += map(str, verdict.flaws)
+        return [*found, *(map(str, verdict.flaws) if refusals else ()), *refusals]
 
     def _accepted(self, old: Mapping[str, bytes], new: dict[str, bytes]) -> dict[str, bytes]:
         """The files in a form that every node's own hashelld takes. It has to take the old ones, too."""

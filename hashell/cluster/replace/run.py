@@ -20,7 +20,7 @@ from hashell.cluster.config_files import CONFIG_NAME, Member
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.facts import Facts
-from hashell.cluster.init.joining import NOT_COPIED, await_members, reported_lacks
+from hashell.cluster.init.joining import NOT_COPIED, await_members, heard_nodes, reported_lacks
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
@@ -127,7 +127,7 @@ class _Replacement:
                 found += (f"{risk} (--force continues anyway)" for risk in self._risks(seen))
             return found
 
-        return self._steps.examine((self._member,), obstacles)[self._node]
+        return self._steps.examine((self._member,), obstacles, heard_nodes(self._session.status()))[self._node]
 
     def _risks(self, seen: Answer) -> Iterator[str]:
         """What the node needs, and this command cannot give it."""

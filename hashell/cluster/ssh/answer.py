@@ -84,6 +84,14 @@ def error_of(ended: Ended) -> str:
     return ended.err.strip() or ended.out.strip() or f"exit code {ended.code}"
 
 
+def time_ms_in(printed: str) -> int:
+    """Read the output of `date +%s.%N`. Not every date knows %N, and not all cut it to a width."""
+    seconds, _, nanoseconds = printed.strip().partition(".")
+    if not is_number(seconds):
+        return 0
+    return int(seconds) * 1000 + (int(nanoseconds) // 1_000_000 if is_number(nanoseconds) else 0)
+
+
 def read_answer(ended: Ended) -> Answer:
     """Read what ssh or sh has printed for a frame."""
     refusal = _NO_ROOT.search(ended.out.partition(_BEGIN)[0])

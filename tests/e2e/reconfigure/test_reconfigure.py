@@ -94,7 +94,9 @@ def undisturbed(lab: HashelldLab) -> Iterator[None]:
 def waiting_in_vain(lab: HashelldLab, text: str) -> Iterator[tuple[subprocess.Popen[str], str]]:
     """The command on node1 and its pid, once it waits for a cluster that cannot form."""
     lab["node1"].write("/root/island.toml", text)
-    words = lab["node1"].inside("sh", "-c", "echo $$; exec hashell cluster reconfigure /root/island.toml --within 1h")
+    words = lab["node1"].inside(
+        "sh", "-c", "echo $$; exec hashell --force cluster reconfigure /root/island.toml --within 1h"
+    )
     with subprocess.Popen(
         words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=environment()
     ) as command:
@@ -138,7 +140,9 @@ def test_timers_and_an_address_change(lab: HashelldLab) -> None:
 def test_a_file_with_which_the_cluster_cannot_form_is_taken_back(lab: HashelldLab) -> None:
     before = files(lab)
     with undisturbed(lab):
-        ran = lab.shell("node1", "cluster", "reconfigure", "-", "--within", "3s", text=moved(lab, ISLAND), limit_s=900)
+        words, text = ("cluster", "reconfigure", "-", "--within", "3s"), moved(lab, ISLAND)
+        assert "port 5409 of node2 cannot be reached" in lab.shell("node1", *words, text=text).err
+        ran = lab.shell("node1", "--force", *words, text=text, limit_s=900)
         assert ran.code == 1
         assert "has not formed within 3 s" in ran.err
         assert "All nodes have their old files" in ran.err

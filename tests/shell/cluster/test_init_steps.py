@@ -13,11 +13,12 @@ from hashell.client.programs import LocalPrograms
 from hashell.cluster import config_files
 from hashell.cluster.config_files import config_text
 from hashell.cluster.init.checks import Wanted, defects
-from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
+from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.init.packages import INSTALL_ENVIRONMENT
 from hashell.cluster.init.questions import first_address
 from hashell.cluster.init.run import asked, carry_out
 from hashell.cluster.init.steps import InitPlan
+from hashell.cluster.ssh.answer import time_ms_in
 from hashell.cluster.ssh.runner import read_here
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
@@ -41,10 +42,19 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert "crash-test" in said.text
     assert " node2: added node1 to /etc/hosts\n" in capsys.readouterr().out
     lines = [" ".join(words) for words in shell.programs.ran]
-    given = {(way, name): values_in(text) for way, name, text in shell.programs.scripts}
+    given = {(way, name): values_in(text) for way, name, text in shell.programs.scripts if name != "facts"}
     assert given["10.0.0.2", "join"] == {"token": said.data["token"], "node": "node2", "instance": ""}
     assert [given[way, "service"]["verbs"] for way in ("here", "10.0.0.2")] == ["enable --now"] * 2
     assert not any(str(said.data["token"]) in line for line in lines), "others can see arguments"
+
+
+@pytest.mark.parametrize("has_python", [False, True])
+def test_the_port_is_tried_later_on_a_machine_that_gets_python_with_hashell(tmp_path: Path, has_python: bool) -> None:
+    checked = FACTS + fact("checked", 0)
+    shell = shell_with(here=checked + fact("python"), there=checked + fact("python") * has_python)
+    carry_out(shell.session, plan_in(tmp_path), None)
+    names = [name for way, name, _ in shell.programs.scripts if way == "10.0.0.2"]
+    assert names == ["nothing", "facts", *["firewall"] * (not has_python), "join", "service"]
 
 
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
@@ -103,8 +113,6 @@ def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
     ("facts", "problem", "mend", "is_blocking"),
     [
         ({"time_ms": NOW_MS - 5_000}, "clock differs by 5 s", "timedatectl set-ntp true", False),
-        ({"firewall": "ufw"}, "ufw blocks port 5409", "ufw allow 5409", False),
-        ({"firewall": "firewalld"}, "firewalld blocks", "firewall-cmd --permanent --add-port=5409/tcp", False),
         ({"listener": LISTENER}, "port 5409 is used by nginx", "--port", True),
         ({"user": "1000"}, "no root rights", "HASHELL_SSH_USER=root", True),
         ({"has_systemd": False}, "systemd is missing", "apt-get install systemd", True),

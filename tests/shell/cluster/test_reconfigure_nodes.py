@@ -13,6 +13,8 @@ from hashell.cluster.reconfigure.record import Before, ReconfigureRecord
 from hashell.cluster.service import Service
 from hashell.errors import Refused
 from hashelld.config.file import DEFAULT_PATH
+from hashelld.config.values import NodeEntry
+from hashelld.model.ids import NodeId
 from tests.shell.cluster.ssh.logins import FISH, TCSH, Login
 
 
@@ -101,7 +103,7 @@ def test_a_question_that_ssh_has_lost_is_not_answered_with_no(tmp_path: Path) ->
         nodes.stuck,
         lambda: nodes.edited(SOCKETS),
         lambda: nodes.check({"node2": TOML}),
-        lambda: nodes.ports({"node2": 5405}),
+        lambda: nodes.ports([NodeEntry(name=NodeId("node2"), addresses=("10.0.0.2",), port=5405)], ["node2"]),
     ):
         with pytest.raises(Refused, match="node2 cannot be examined: Connection to node2 port 22 timed out"):
             question()

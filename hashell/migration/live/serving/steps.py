@@ -142,9 +142,9 @@ class Handover:
         self._save()
         self._stop_hashelld()
         steps = Steps(self._session, plan)
-        if is_same_cluster(steps.ask(plan.own_member)[0].config, plan.toml):  # From an earlier import.
+        if is_same_cluster(steps.ask(plan.own_member).config, plan.toml):  # From an earlier import.
             edit_config(self._session, plan.folder / CONFIG_NAME, plan.toml)
-        set_up(steps, plan, {member.name: steps.ask(member)[0] for member in plan.members}, progress)
+        set_up(steps, plan, {member.name: steps.ask(member) for member in plan.members}, progress)
         self._set_stores_aside()  # An earlier configuration would bring back the right to act.
         self._has_new_stores = True
         for member in plan.members:

@@ -99,7 +99,7 @@ def test_the_facts_of_a_machine_do_not_depend_on_the_shell_of_the_login(name: st
     login.become_ops(has_sudo=True)
     login.install("systemctl", "exit 3")
     before_ms = time.time() * 1000
-    facts = Steps(shell_with(login).session, plan_in(tmp_path)).ask(MEMBERS[1])[0]
+    facts = Steps(shell_with(login).session, plan_in(tmp_path)).ask(MEMBERS[1])
     assert (facts.user, facts.has_systemd) == ("0", True)
     assert before_ms <= facts.time_ms <= time.time() * 1000
 
@@ -122,7 +122,7 @@ def test_all_steps_of_init_have_the_programs_of_the_environment(tmp_path: Path) 
     login.install("hashell", 'echo "$PATH" >>"$HOME/paths"; echo "hashell 1"')
     login.install("systemctl", "exit 3")
     steps = Steps(shell_with(login).session, plan_in(tmp_path))
-    facts = steps.ask(MEMBERS[1])[0]
+    facts = steps.ask(MEMBERS[1])
     assert login.runner.run("node2", INSTALLED_VERSION).out == "hashell 1\n"
     steps.join(MEMBERS[1], "token")
     assert facts.version == "hashell 1"

@@ -1,0 +1,1 @@
+"""The trial of the port, and the rules of firewalld and ufw."""
