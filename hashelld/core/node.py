@@ -578,6 +578,7 @@ class Node:
             slow_write_ms=self.machines.slowness.write_ms,
             narrow=tuple(sorted(map(mark_of, state.membership.narrow))),
             networks_serial=self.machines.own_check.networks_serial,
+            misses_messages=self.machines.claim.is_for_messages,
         )
         if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content

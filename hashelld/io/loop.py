@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import signal
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Set
 from typing import Literal, Protocol
 
 import zmq
@@ -104,6 +104,7 @@ class Loop:
         self._memory_returned_ms = self._clock.now()
         self._agents = world.processes.fileno()
         self._poller = zmq.Poller()
+        self._answered: Set[Opened] = frozenset()
         for source in (
             world.inbox.fileno(),
             self._agents,
@@ -149,9 +150,18 @@ class Loop:
         if self._world.failure:
             self._on_event(StoreFailed(self._world.failure))
         while self._world.exit is None:
+            self._follow_answers()
             self._turn(frozenset(source for source, _ in self._poller.poll(self._timeout())))
         self._world.note("io.exit", code=self._world.exit.code, reason=self._world.exit.reason)
         return self._world.exit.code
+
+    def _follow_answers(self) -> None:
+        """Only the connections on which peers send are polled. Each one costs time in every turn."""
+        answered = self._world.peers.answered.keys()
+        if answered != self._answered:
+            for opened in self._answered ^ answered:
+                self._poller.register(opened, zmq.POLLIN if opened in answered else 0)
+            self._answered = answered
 
     def _timeout(self) -> int:
         if self._backlog:
@@ -204,7 +214,7 @@ class Loop:
         yield from self._share_of("agents")
         if world.pings.fileno() in ready:
             yield from world.pings.on_ready()
-        if world.peers.socket in ready:
+        if world.peers.socket in ready or not self._answered.isdisjoint(ready):
             self._backlog.setdefault("peers", self._messages())
         yield from self._share_of("peers")
         if world.peers.monitor in ready:

@@ -1,4 +1,7 @@
-"""ZeroMQ sockets between nodes: one ROUTER that receives from all peers, one DEALER for each link, all with CURVE."""
+"""ZeroMQ sockets between nodes: one ROUTER that receives from all peers, one DEALER for each link, all with CURVE.
+
+A node that cannot connect to a peer, as when that has a firewall, sends over the connections that the peer has made.
+"""
 
 from __future__ import annotations
 
@@ -154,6 +157,8 @@ class _Link:
         self._socket, self._monitor = self._connect()
         self.rejected = 0
         """How many times in a row the peer has closed the connection during the handshake."""
+        self.answered: Opened | None = None
+        """The socket, once the peer has sent on it."""
 
     def send(self, frames: list[bytes], key: int) -> bool:
         """Send the frames. Returns False if there is no established connection."""
@@ -172,7 +177,7 @@ class _Link:
 
     def _reconnect(self, key: int) -> None:
         self.close(0)
-        self._key, self._used = key, ""
+        self._key, self._used, self.answered = key, "", None
         self._socket, self._monitor = self._connect()
 
     def close(self, linger_ms: int) -> None:
@@ -182,6 +187,8 @@ class _Link:
     def watch(self, lacks_handles: Callable[[], bool]) -> None:
         """Read what has happened to the connection, and make a new one if its source is wrong."""
         self._read_events()
+        if self._used and int(self._socket.get(zmq.EVENTS)) & zmq.POLLIN:
+            self.answered = self._socket
         if self._used and is_same(self._used, self.source):
             return
         bound = self.source if self._bound == self.source or self._needs_bind() else ""
@@ -218,10 +225,10 @@ class _Link:
     def _connect(self) -> tuple[Opened, Opened]:
         """A socket and its monitor. The monitor comes first, or it would miss a connection that is made at once."""
         opened = self._context.socket(zmq.DEALER)
-        opened.set(zmq.ROUTING_ID, self._config.node.encode() + _LINK_MARK + str(self._link).encode())
+        opened.set(zmq.ROUTING_ID, _routing_id(self._config.node, self._link))
         _harden(opened, self._config)
         opened.set(zmq.SNDHWM, PEER_SEND_QUEUE_MAX)
-        opened.set(zmq.RCVHWM, 1)
+        opened.set(zmq.RCVHWM, PEER_RECEIVE_QUEUE_MAX)
         opened.set(zmq.IMMEDIATE, 1)
         opened.set(zmq.RECONNECT_IVL, _paced(RECONNECT_MS, self._config))
         opened.set(zmq.CONNECT_TIMEOUT, connect_ms(self._config.warntime_ms))
@@ -273,7 +280,8 @@ class PeerSockets:
         router = self._context.socket(zmq.ROUTER)
         _harden(router, self._config)
         router.set(zmq.RCVHWM, PEER_RECEIVE_QUEUE_MAX)
-        router.set(zmq.SNDHWM, 1)
+        router.set(zmq.SNDHWM, PEER_SEND_QUEUE_MAX)
+        router.set(zmq.ROUTER_MANDATORY, 1)
         # Only the peer sends on these connections. A stateful firewall that is switched on here knows nothing of them,
         # and rejects the peer's packets until it has seen one leave. The kernel's probes are such packets.
         router.set(zmq.TCP_KEEPALIVE, 1)
@@ -366,8 +374,11 @@ class PeerSockets:
         """Is this node in hashelld.toml?"""
         return peer in self._links
 
-    def send(self, envelope: Envelope, links: list[int], key: int) -> None:
-        """Send the message over the first of these links that is up. `key` is the index of the peer's active key."""
+    def send(self, envelope: Envelope, links: list[int], key: int, *, may_answer: bool = False) -> None:
+        """Send the message over the first of these links that is up. `key` is the index of the peer's active key.
+
+        With `may_answer`, the peer's own connections are the last resort.
+        """
         try:
             frames = _cut(encode_envelope(envelope))
         except ProtocolError:
@@ -375,17 +386,39 @@ class PeerSockets:
             return
         ways = self._links[envelope.receiver]
         missing = self._sources.missing
-        if not any(ways[link].source not in missing and ways[link].send(frames, key) for link in links):
+        if any(ways[link].source not in missing and ways[link].send(frames, key) for link in links):
+            return
+        back = dict.fromkeys((*links, *range(len(self._config.own.addresses)))) if may_answer else ()
+        if not any(self._answer(_routing_id(envelope.receiver, link), frames) for link in back):
             self.unsent += 1
+
+    def _answer(self, routing_id: bytes, frames: list[bytes]) -> bool:
+        try:
+            self._router.send_multipart([routing_id, *frames], zmq.NOBLOCK)
+        except zmq.ZMQError:  # There is no such connection, or its queue is full.
+            return False
+        return True
+
+    @property
+    def answered(self) -> dict[Opened, NodeId]:
+        """For the poller: the connections of this node on which peers send. `watch` finds them."""
+        return {link.answered: peer for peer, links in self._links.items() for link in links if link.answered}
 
     def receive(self) -> Iterator[Envelope]:
         """Yield the authentic messages that have arrived, a limited number at a time."""
+        yield from self._receive(self._router, [])
+        for opened, peer in self.answered.items():
+            yield from self._receive(opened, [_routing_id(peer, 0)])
+
+    def _receive(self, opened: Opened, sender: list[bytes]) -> Iterator[Envelope]:
         for _ in range(MESSAGES_PER_TURN_MAX):
+            if opened.closed:
+                return
             try:
-                frames = self._router.recv_multipart(zmq.NOBLOCK)
+                frames = opened.recv_multipart(zmq.NOBLOCK)
             except zmq.Again:
                 return
-            envelope = _joined(frames)
+            envelope = _joined([*sender, *frames])
             if envelope is None:
                 self.dropped += 1
             else:
@@ -422,6 +455,10 @@ def _close(opened: Opened, monitor: Opened, linger_ms: int = 0) -> None:
     opened.disable_monitor()
     monitor.close()
     opened.close(linger=linger_ms)
+
+
+def _routing_id(node: NodeId, link: int) -> bytes:
+    return node.encode() + _LINK_MARK + str(link).encode()
 
 
 def _cut(data: bytes) -> list[bytes]:

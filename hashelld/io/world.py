@@ -97,6 +97,7 @@ from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import LogIs
 from hashelld.wire.drops import Dropped
+from hashelld.wire.features import BOTH_WAYS
 
 
 Draw = Callable[[int, int], int]
@@ -462,7 +463,8 @@ class World:
             return
         _, sequence = self.beats.newest_from(receiver)
         envelope = msgspec.structs.replace(effect.envelope, beat=sequence)
-        self.peers.send(envelope, self.beats.links_of(receiver), self.beats.key_of(receiver))
+        links, key = self.beats.links_of(receiver), self.beats.key_of(receiver)
+        self.peers.send(envelope, links, key, may_answer=self.beats.has(receiver, BOTH_WAYS))
 
     def _watched(self, act: Callable[[], None]) -> None:
         """Use the watchdog. If that fails, exit: the other nodes rely on it, so nothing may run without it."""

@@ -55,6 +55,8 @@ WATCHES_NETWORKS: Final = PING_NODES
 # These have no name of their own in heartbeats. Each came in the same release as the feature that stands for it.
 ACKNOWLEDGEMENTS: Final = ADDRESS_AND_PROCESS
 """It takes `Acknowledge`, and says which outages were planned."""
+BOTH_WAYS: Final = WATCHES_NETWORKS
+"""It reads messages on the connections that it has made. An older daemon would let them pile up there."""
 LARGE_COMMITS: Final = ADDRESS_AND_PROCESS
 """It takes more than `OLDER_REQUEST_BYTES`. An older daemon would end the connection."""
 TRACKING_AGENTS: Final = CHOSEN_FENCING

@@ -58,6 +58,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """The peers to which all its links lose large packets, written as in `unread`."""
     networks_serial: Number = 0
     """That of its newest `SelfCheck`."""
+    misses_messages: bool = False
+    """It is about to fence the other node of its pair, whose heartbeats arrive, but whose messages do not."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""

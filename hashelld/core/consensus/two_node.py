@@ -102,6 +102,11 @@ class TwoNodeClaim:
         return state.membership.presence(peer) is Presence.LOST or self._is_off(peer) or bool(self._loss(peer))
 
     @property
+    def is_for_messages(self) -> bool:
+        """Has a claim begun because the peer's messages stand still? Then the peer has to begin its own at once."""
+        return self._is_begun and self.peer in self._state.membership.still
+
+    @property
     def freezes(self) -> bool:
         """Do resources here keep running, whatever no-quorum-policy says? Not if ping nodes are lost, too."""
         return self.is_possible and not (self._is_in_doubt() and self._reach is Reach.NO)

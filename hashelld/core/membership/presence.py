@@ -461,6 +461,12 @@ class Membership:
         elif peer.is_still or (peer.expected_ms is not None and now >= self._still_ms(peer)):
             peer.stalls += not peer.is_still
             after, peer.is_still = Presence.LOST, True
+        elif (
+            peer.content is not None
+            and peer.content.misses_messages
+            and self._settings.node not in self._settings.remotes
+        ):
+            after = Presence.LOST
         elif peer.presence is Presence.SILENT and peer.heard_ms <= peer.since_ms and not is_new:
             return []  # Still waiting for the first fresh beat after a gap.
         else:

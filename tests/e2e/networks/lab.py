@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import signal
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
 from tests.labs.hosts.faulty import FaultyNetwork, Wiring
 from tests.labs.hosts.netns import FLOATING, command, file_of
+from tests.labs.hosts.pair import Pair
 from tests.labs.hosts.rack import Rack
 from tests.labs.loopback import CALM, ROOT
 from tests.labs.waiting import stays, wait_until
@@ -38,6 +41,13 @@ class Lab:
 
     def log(self, name: str) -> str:
         return self.network[name].path("/var/lib/hashell/log").read_text()
+
+    def restart_daemon(self, name: str) -> None:
+        """Kill it, and start another one. The address stays."""
+        pid = Pair(self.network).daemon_pid(name)
+        os.kill(pid, signal.SIGKILL)
+        wait_until(lambda: not Path(f"/proc/{pid}/fd/0").exists(), LIMIT_S, "the daemon has ended")
+        self.network[name].start_daemon()
 
     def is_served(self, ip: str = FLOATING) -> bool:
         """Does the client get an answer?"""

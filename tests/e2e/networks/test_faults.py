@@ -9,6 +9,7 @@ import pytest
 from tests.e2e.networks.lab import LIMIT_S, THREE, running
 from tests.labs.hosts.faulty import Wiring
 from tests.labs.hosts.netns import CLIENT
+from tests.labs.loopback import CALM, PATIENT
 from tests.labs.waiting import wait_until
 
 
@@ -88,3 +89,13 @@ def test_a_loose_cable_moves_the_address_and_a_switch_that_restarts_does_not(tmp
         wait_until(lambda: not lab.network.holders(), LIMIT_S, "no node has a link")
         lab.await_served_by("node1", "node2")
         assert lab.rack.fenced == []
+
+
+def test_daemons_restart_and_rejoin_although_one_has_a_firewall(tmp_path: Path) -> None:
+    """No connection to node2 can be made any more, so the messages for it take those that it has made."""
+    with running(tmp_path, Wiring(), timers={**CALM, **PATIENT}) as lab:
+        lab.network.switch_on_firewall("node2")
+        for host in lab.network.hosts.values():
+            lab.restart_daemon(host.name)
+            lab.nothing_happens(10.0)
+            host.shell("node", "attribute", host.name, "set", "restarted", "yes").ok()

@@ -7,6 +7,7 @@ import pytest
 from hashelld.config.timers import OFFERED_TIMERS, TIMER_KEYS
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis
+from tests.sim.machines.network import MESSAGES, PLANES
 from tests.sim.scenarios.steps import finish, say, settled, shots
 from tests.sim.world import SimWorld
 
@@ -22,13 +23,16 @@ def pair_with(timers: str) -> SimWorld:
 @pytest.mark.parametrize("timers", ["lan", "standard", "vm", "cloud"])
 @pytest.mark.parametrize("protected", ["n1", "n2"])
 @pytest.mark.parametrize("is_deaf", [True, False])
-def test_the_delay_decides_whichever_node_hears_nothing(timers: str, protected: str, *, is_deaf: bool) -> None:
+@pytest.mark.parametrize("planes", [PLANES, (MESSAGES,)], ids="+".join)
+def test_the_delay_decides_whichever_node_hears_nothing(
+    timers: str, protected: str, planes: tuple[str, ...], *, is_deaf: bool
+) -> None:
     world, other = pair_with(timers), "n2" if protected == "n1" else "n1"
     world.boots_fenced = False
     say(world, f"resource param fencing set pcmk_delay_base {protected}:1500ms --force")
     world.run(2_000)
-    world.cut_way(*((other, protected) if is_deaf else (protected, other)))
-    world.run(3 * world.deadtime_ms + 2_000)
+    world.cut_way(*((other, protected) if is_deaf else (protected, other)), planes)
+    world.run(12 * world.deadtime_ms + 2_000)
     assert shots(world) == [(protected, other)]
     finish(world, within_ms=300_000)
 
