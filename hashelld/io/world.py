@@ -337,7 +337,6 @@ class World:
         return failed
 
     def _do(self, effect: Effect) -> None:  # noqa: C901, PLR0912, PLR0915 - one case for each effect
-        folder, counter = self._state_folder, self.stored.incarnation.counter
         match effect:
             case Send():
                 self._send(effect)
@@ -347,15 +346,8 @@ class World:
                 self.store.write(effect)
             case Record() | KeepTokens():
                 self.store.keep(effect)
-            case KeepStarted():
-                write = partial(keep_started, folder, effect.resource, effect.record)
-                self._keep("io.started-unnoted", write, effect.resource)
-            case KeepDevices():
-                self._keep("io.devices-unnoted", partial(keep_devices, folder, effect.started))
-            case KeepAttributes():
-                self._keep("io.attributes-unnoted", partial(keep_attributes, folder, counter, effect.kept))
-            case KeepLeases():
-                self._keep("io.leases-unnoted", partial(keep_leases, folder, counter, effect.leases, self._life))
+            case KeepStarted() | KeepDevices() | KeepAttributes() | KeepLeases():
+                self._keep_for_next(effect)
             case RunAgent():
                 self._run_agent(effect)
             case KillAgent():
@@ -397,6 +389,19 @@ class World:
                 self._watched(self.watchdog.end)
             case Exit():
                 self.exit = effect
+
+    def _keep_for_next(self, effect: KeepStarted | KeepDevices | KeepAttributes | KeepLeases) -> None:
+        folder, counter = self._state_folder, self.stored.incarnation.counter
+        match effect:
+            case KeepStarted():
+                write = partial(keep_started, folder, effect.resource, effect.record)
+                self._keep("io.started-unnoted", write, effect.resource)
+            case KeepDevices():
+                self._keep("io.devices-unnoted", partial(keep_devices, folder, effect.started))
+            case KeepAttributes():
+                self._keep("io.attributes-unnoted", partial(keep_attributes, folder, counter, effect.kept))
+            case KeepLeases():
+                self._keep("io.leases-unnoted", partial(keep_leases, folder, counter, effect.leases, self._life))
 
     def _cut_off(self, until_ms: Millis) -> None:
         if self._cut_off_until_ms != FALL_SILENT.until_ms:

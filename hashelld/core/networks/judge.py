@@ -26,6 +26,8 @@ from hashelld.wire.self_check import Network, Reached
 
 ROUND_MS: Final[Millis] = 200
 """A witness has so long for its answer. While something is in doubt, this is the pace of the requests."""
+_CALM_MS: Final[Millis] = 1_000
+"""The pace at rest, unless `deadtime` is short. A gateway has other work."""
 ARPS_PER_ROUND: Final = 2
 """Switches that inspect ARP shut a port at about 15 packets a second."""
 DROPS: Final = 3
@@ -71,7 +73,7 @@ class Judge:
         self._fault, self._since_ms = (inherited.why, inherited.since_ms) if inherited else ("", 0)
         self.due_ms = self._ask_ms = self._bad_ms = self._now = now
         self._silent_wall_ms = self._wall_offset_ms = 0
-        self._calm_ms = 1_000 if deadtime_ms >= 2_000 else 2 * ROUND_MS
+        self._calm_ms = _CALM_MS if deadtime_ms >= 2 * _CALM_MS else 2 * ROUND_MS
         self._patience = max(deadtime_ms - ROUND_MS, self._calm_ms + 4 * ROUND_MS) // ROUND_MS
         """In rounds. A peer has noticed a dead witness by then, whenever it asks."""
         self.peers: Sequence[Network] = ()

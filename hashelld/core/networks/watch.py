@@ -56,7 +56,7 @@ class NetworkWatch:
     def ask(self) -> None:
         """Tell the world what is new."""
         addresses, cib = self._own.addresses, self._state.log.cib
-        if addresses is None:
+        if addresses is None or self._state.is_marked_arbiter(self._state.node):
             return
         if addresses is not self._basis[0] or cib is not self._basis[1]:
             self._basis, self._watched = (addresses, cib), _watched(addresses, cib)

@@ -20,13 +20,14 @@ _REQUEST, _REPLY = 1, 2
 _ALL_NODES: Final = socket.inet_pton(socket.AF_INET6, "ff02::1")
 _ALL_NODES_ETHERNET: Final = bytes.fromhex("333300000001")
 _ICMPV6: Final = 58
-_ADVERTISEMENT: Final = 136
+_SOLICITATION, _ADVERTISEMENT = 135, 136
+_SOLICITED_NODES: Final = socket.inet_pton(socket.AF_INET6, "ff02::1:ff00:0")[:13]
 _ROUTER: Final = 0x80000000
 """Without this flag, the neighbours stop using the address as their gateway."""
 _OVERRIDE: Final = 0x20000000
 """The neighbours replace the hardware address that they know."""
-_TARGET_HARDWARE: Final = b"\x02\x01"
-"""The option with the hardware address: its type, and its length in units of 8 bytes."""
+_SOURCE_HARDWARE, _TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
+"""The options with a hardware address: their type, and their length in units of 8 bytes."""
 
 
 def announce(address: str, interface: str) -> bool:
@@ -79,6 +80,13 @@ def advertisement(hardware: bytes, address: bytes, *, is_router: bool = False) -
     packet = struct.pack("!IHBB", 6 << 28, length, _ICMPV6, 255) + address + _ALL_NODES
     ethernet = _ALL_NODES_ETHERNET + hardware + _ETHERTYPE_IPV6.to_bytes(2)
     return ethernet + packet + head + _checksum(covered).to_bytes(2) + body
+
+
+def solicitation(link: netlink.Link, ip: netlink.Ip) -> tuple[bytes, tuple[str, int, int, int]]:
+    """The ICMPv6 message that asks who has an IPv6 address, and where to send it with a hop limit of 255."""
+    group = socket.inet_ntop(socket.AF_INET6, _SOLICITED_NODES + ip.packed[13:])
+    message = bytes((_SOLICITATION,)) + bytes(7) + ip.packed + _SOURCE_HARDWARE + link.hardware
+    return message, (group, 0, 0, link.index)
 
 
 def _checksum(data: bytes) -> int:

@@ -17,7 +17,7 @@ from ipaddress import ip_address, ip_network
 from typing import Final, NamedTuple
 
 from hashelld.io.addresses import netlink
-from hashelld.io.addresses.announce import ETHERTYPE_ARP, probe
+from hashelld.io.addresses.announce import ETHERTYPE_ARP, probe, solicitation
 from hashelld.io.addresses.netlink import Ip, Link
 from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis
@@ -32,9 +32,8 @@ _LOOK_MS: Final[Millis] = 20
 _ROUNDS: Final = 2
 _READS_PER_TURN_MAX: Final = 1_000
 _PACKET_BYTES: Final = 256
-_SOLICITATION, _ADVERTISEMENT, _OVERRIDE, _HOPS = 135, 136, 0x20, 255
-_SOURCE_HARDWARE, _TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
-_SOLICITED_NODES: Final = socket.inet_pton(socket.AF_INET6, "ff02::1:ff00:0")[:13]
+_ADVERTISEMENT, _OVERRIDE, _HOPS = 136, 0x20, 255
+_TARGET_HARDWARE: Final = b"\x02\x01"
 _ICMP6_FILTER: Final = 1
 
 
@@ -172,10 +171,8 @@ def _send(raw: socket.socket, question: Question) -> None:
     with suppress(OSError):
         if ip.version == 4:
             raw.sendto(probe(link.hardware, ip.packed), (link.name, ETHERTYPE_ARP))
-            return
-        group = socket.inet_ntop(socket.AF_INET6, _SOLICITED_NODES + ip.packed[13:])
-        solicitation = bytes((_SOLICITATION,)) + bytes(7) + ip.packed + _SOURCE_HARDWARE + link.hardware
-        raw.sendto(solicitation, (group, 0, 0, link.index))
+        else:
+            raw.sendto(*solicitation(link, ip))
 
 
 def _listen(sockets: dict[int, socket.socket], heard: dict[tuple[bytes, str], set[str]], own: set[str]) -> None:

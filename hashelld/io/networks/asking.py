@@ -8,14 +8,13 @@ from __future__ import annotations
 
 import os
 import socket
-import struct
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, Final
 
 from hashelld.core.networks.judge import Requests
-from hashelld.io.addresses.announce import ETHERTYPE_ARP, frame
+from hashelld.io.addresses.announce import ETHERTYPE_ARP, frame, solicitation
 from hashelld.io.addresses.netlink import Link
 from hashelld.io.pinging import number_of, packet, take_only
 from hashelld.wire.self_check import Reached
@@ -24,13 +23,11 @@ from hashelld.wire.self_check import Reached
 _ARP_REQUEST, _ARP_REPLY = 1, b"\x00\x02"
 _ECHO: Final = {4: 8, 6: 128}
 _ECHO_REPLY: Final = {4: 0, 6: 129}
-_SOLICITATION, _ADVERTISEMENT = 135, 136
-_SOLICITED_NODE: Final = IPv6Address("ff02::1:ff00:0").packed[:13]
-_SOURCE_HARDWARE: Final = b"\x01\x01"
+_ADVERTISEMENT, _IS_SOLICITED = 136, 0x40
 _HOPS: Final = 255
 """Neighbour discovery takes no packet with another limit."""
 _READS_PER_TURN_MAX: Final = 1_000
-_BYTES: Final = 128
+_BYTES, _ARP_BYTES = 128, 42
 
 
 class Asker:
@@ -39,6 +36,8 @@ class Asker:
     def __init__(self, link: Link, source_for: Callable[[IPv4Address], IPv4Address | None]) -> None:
         self.link = link
         self._source_for = source_for
+        self.overheard: IPv4Address | None = None
+        """The host of this network that has asked for an address last."""
         self._token = os.urandom(8)
         self._number = 0
         self._sockets: dict[int, socket.socket] = {}
@@ -55,8 +54,7 @@ class Asker:
                 asked = frame(self.link.hardware, source.packed, _ARP_REQUEST)[:-4] + ip.packed
                 self._send(ETHERTYPE_ARP, asked, (self.link.name, ETHERTYPE_ARP))
             else:
-                asked = struct.pack("!B7x", _SOLICITATION) + ip.packed + _SOURCE_HARDWARE + self.link.hardware
-                self._send(6, asked, self._destination(IPv6Address(_SOLICITED_NODE + ip.packed[13:])))
+                self._send(6, *solicitation(self.link, ip))
 
     def answers(self) -> dict[str, Reached]:
         """How each host has answered since the last call."""
@@ -75,12 +73,21 @@ class Asker:
             for data, sender in _arrived(opened):
                 message = data[(data[0] & 0x0F) * 4 :] if kind == 4 else data
                 if kind == ETHERTYPE_ARP:
-                    if data[20:22] == _ARP_REPLY and len(data) >= 32 and sender[2] == socket.PACKET_HOST:
-                        yield str(IPv4Address(data[28:32])), Reached.BY_ARP
+                    yield from self._on_arp(data, meant_for=sender[2])
                 elif number_of(message, _ECHO_REPLY[kind], self._token) is not None:
                     yield str(ip_address(sender[0].partition("%")[0])), Reached.BY_PING
-                elif kind == 6 and len(data) >= 24 and data[0] == _ADVERTISEMENT and data[4] & 0x40:  # Solicited.
+                elif kind == 6 and len(data) >= 24 and data[0] == _ADVERTISEMENT and data[4] & _IS_SOLICITED:
                     yield str(IPv6Address(data[8:24])), Reached.BY_ARP
+
+    def _on_arp(self, data: bytes, meant_for: int) -> Iterator[tuple[str, Reached]]:
+        """A request proves only one direction. But its sender can be asked."""
+        if len(data) < _ARP_BYTES:
+            return
+        host = IPv4Address(data[28:32])
+        if data[20:22] == _ARP_REPLY and meant_for == socket.PACKET_HOST:
+            yield str(host), Reached.BY_ARP
+        elif meant_for == socket.PACKET_BROADCAST and self._source_for(host) is not None:
+            self.overheard = host
 
     def _destination(self, ip: IPv4Address | IPv6Address) -> tuple[Any, ...]:
         return (str(ip), 0) if ip.version == 4 else (str(ip), 0, 0, self.link.index)

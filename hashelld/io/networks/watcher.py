@@ -29,6 +29,8 @@ from hashelld.model.ids import Millis
 
 _LOOK_MS: Final[Millis] = 1_000
 """The least time between two readings of addresses, routes or neighbours. It only sets a pace."""
+_RETRY_MS: Final[Millis] = 10_000
+"""The pause after an error. It only sets a pace."""
 _LOOK_FACTOR: Final = 100
 """A pause is so many times longer than the processor time of the reading before it."""
 
@@ -41,6 +43,7 @@ class Watcher:
         self._is_needed = any(not ip_address(one).is_loopback for peer in config.peers for one in peer.addresses)
         self._asked: SimpleQueue[WatchNetworks | None] = SimpleQueue()
         self._lock = threading.Lock()
+        self._told: NetworksSeen | None = None
         self._is_started = self._is_closed = False
 
     def watch(self, asked: WatchNetworks) -> None:
@@ -61,22 +64,32 @@ class Watcher:
 
     def _run(self) -> None:
         follow_loop()
-        networks, told, wait_ms = _Networks(self._config, self._clock), None, None
+        networks = _Networks(self._config, self._clock)
+        try:
+            self._work(networks)
+        finally:  # After a bug, the peers must not go on trusting the last report.
+            networks.close()
+            self._tell(NetworksSeen())
+
+    def _work(self, networks: _Networks) -> None:
+        wait_ms = None
         while True:
             with suppress(Empty):
                 if (asked := self._asked.get(timeout=None if wait_ms is None else wait_ms / 1000)) is None:
-                    break
+                    return
                 networks.ask(asked)
             try:
                 wait_ms = networks.turn()
             except OSError:  # Without rights or a free handle, silence says nothing of the network.
                 networks.close()
-                wait_ms = 10 * _LOOK_MS
-            with self._lock:
-                if not self._is_closed and (seen := networks.seen()) != told:
-                    told = seen
-                    self._report(seen)
-        networks.close()
+                wait_ms = _RETRY_MS
+            self._tell(networks.seen())
+
+    def _tell(self, seen: NetworksSeen) -> None:
+        with self._lock:
+            if not self._is_closed and seen != self._told:
+                self._told = seen
+                self._report(seen)
 
 
 class _Networks:
@@ -117,7 +130,7 @@ class _Networks:
             if now >= judge.due_ms:
                 judge.on_round(now, asker.answers())
                 if judge.needs_neighbours:
-                    self._tell_neighbours(now, judge, asker.link)
+                    self._tell_neighbours(now, judge, asker)
                 asker.send(judge.take_requests(now, self._clock.wall_ms()))
         due_ms = min((judge.due_ms for judge, _ in self._watched.values()), default=now + _LOOK_MS)
         return max(0, due_ms - self._clock.now())
@@ -183,11 +196,11 @@ class _Networks:
         assert self._layout is not None
         return self._layout.source_for(index, host)
 
-    def _tell_neighbours(self, now: Millis, judge: Judge, link: Link) -> None:
+    def _tell_neighbours(self, now: Millis, judge: Judge, asker: Asker) -> None:
         assert self._layout is not None
-        own = []
+        link, own = asker.link, []
         if now >= self._neighbours_ms.get(link.name, 0):
-            own = netlink.neighbours(link.index)
+            own, asker.overheard = [*filter(None, [asker.overheard]), *netlink.neighbours(link.index)], None
             self._neighbours_ms[link.name] = now + _LOOK_MS
         told = (ip_address(one) for peer in judge.peers for one in peer.neighbours if is_address(one))
         judge.on_neighbours(self._layout.ways(link, own), self._layout.ways(link, told))

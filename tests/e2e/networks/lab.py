@@ -64,14 +64,14 @@ class Lab:
     def nothing_happens(self, span_s: float = QUIET_S) -> None:
         stays(lambda: self.network.holders() == ["node1"] and not self.rack.fenced, span_s, "node1 keeps the address")
 
+    def reached(self) -> list[dict[str, int]]:
+        """The witnesses that answer each node."""
+        checks = self.network["node1"].status().get("status", {}).get("setup", {}).get("checks", {})
+        return [network.get("reached", {}) for check in checks.values() for network in check.get("networks", ())]
+
     def await_witnesses(self) -> None:
-        """Every node has asked its witnesses."""
-
-        def has_asked() -> bool:
-            checks = self.network["node1"].status().get("status", {}).get("setup", {}).get("checks", {})
-            return sum(check.get("networks_serial", 0) > 1 for check in checks.values()) == len(self.network.hosts)
-
-        wait_until(has_asked, LIMIT_S, "all nodes have asked their witnesses", 0.2)
+        everyone = len(self.network.hosts)
+        wait_until(lambda: sum(map(bool, self.reached())) == everyone, LIMIT_S, "a witness answers each node", 0.2)
 
 
 @contextmanager

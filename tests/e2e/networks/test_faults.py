@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from hashelld.wire.self_check import Reached
 from tests.e2e.networks.lab import LIMIT_S, THREE, running
 from tests.labs.hosts.faulty import Wiring
-from tests.labs.hosts.netns import CLIENT
+from tests.labs.hosts.netns import CLIENT, command, ip
 from tests.labs.loopback import CALM, PATIENT
 from tests.labs.waiting import wait_until
 
@@ -70,11 +71,11 @@ def test_without_a_gateway_the_peers_and_the_client_are_witnesses(tmp_path: Path
 @pytest.mark.needs("heartbeat:IPaddr2")
 def test_the_command_that_readiness_names_makes_the_network_watched(tmp_path: Path) -> None:
     with running(tmp_path, BARE, agent="ocf:heartbeat:IPaddr2") as lab:
-        command = "resource meta vip set ping-nodes"
-        wait_until(lambda: f"{command} ADDRESS" in lab.say("readiness"), LIMIT_S, "readiness has the note", 0.3)
+        mend = "resource meta vip set ping-nodes"
+        wait_until(lambda: f"{mend} ADDRESS" in lab.say("readiness"), LIMIT_S, "readiness has the note", 0.3)
         lab.network["node2"].shell("readiness").ok()
-        lab.network["node2"].shell(*command.split(), CLIENT).ok()
-        wait_until(lambda: command not in lab.say("readiness"), LIMIT_S, "the note is gone", 0.3)
+        lab.network["node2"].shell(*mend.split(), CLIENT).ok()
+        wait_until(lambda: mend not in lab.say("readiness"), LIMIT_S, "the note is gone", 0.3)
         lab.network.put_in_wrong_vlan("node1")
         lab.await_served_by("node2")
 
@@ -99,3 +100,26 @@ def test_daemons_restart_and_rejoin_although_one_has_a_firewall(tmp_path: Path) 
             lab.restart_daemon(host.name)
             lab.nothing_happens(10.0)
             host.shell("node", "attribute", host.name, "set", "restarted", "yes").ok()
+
+
+def test_a_client_that_comes_after_the_fault_is_a_witness_too(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2, has_gateway=False)) as lab:
+        lab.await_witnesses()
+        lab.network.put_in_wrong_vlan("node1")
+        for namespace in (lab.network.client, *(host.namespace for host in lab.network.hosts.values())):
+            ip(namespace, "neighbour flush all")
+        lab.nothing_happens()
+        wait_until(lab.is_served, LIMIT_S, "the client is served")
+        assert lab.network.holders() == ["node2"]
+
+
+def test_an_ipv6_gateway_that_answers_no_ping_is_a_witness(tmp_path: Path) -> None:
+    with running(tmp_path, BARE) as lab:
+        client = lab.network.client
+        ip(client, "address add fe80::1/64 dev eth0 nodad")
+        command("ip", "netns", "exec", client, "sh", "-c", "echo 1 >/proc/sys/net/ipv6/icmp/echo_ignore_all")
+        for host in lab.network.hosts.values():
+            ip(host.namespace, "-6 route add default via fe80::1 dev eth1")
+        wait_until(lambda: lab.reached() == [{"fe80::1": Reached.BY_ARP}] * 2, LIMIT_S, "both nodes reach it", 0.2)
+        lab.network.put_in_wrong_vlan("node1")
+        lab.await_served_by("node2")
