@@ -20,6 +20,7 @@ from hashell.migration.notices import Messages
 from hashelld.cib.properties import FENCING, properties
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order
+from hashelld.model.cut_off import PING_NODES
 from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Clone, Primitive
@@ -166,7 +167,7 @@ _META: Final = {
     "target-role": "keepalived always holds the address somewhere",
     "migration-threshold": "",
     "failure-timeout": "",
-    "ping-nodes": "",
+    PING_NODES: "",
 }
 
 

@@ -15,11 +15,11 @@ from hashell.migration.links.settle import Settled
 from hashell.migration.objects import with_meta
 from hashelld.cib.document import Object
 from hashelld.model.address import is_address
+from hashelld.model.cut_off import AUTO, PING_NODES
 from hashelld.model.floating import ADDRESS, WATCH_LINK
 from hashelld.model.resource import Primitive
 
 
-PING_NODES, AUTO = "ping-nodes", "auto"
 _SOURCES: Final = ("unicast_src_ip", "vrrp_unicast_bind", "mcast_src_ip")
 
 
