@@ -100,7 +100,7 @@ class Successors:
         peers' beats, or the vote of the quorum disk, may be older than the loss. None: the DC may act.
         """
         state = self._state
-        if self._waits_for_disk(lost_ms):
+        if self._waits_for_disk(lost_ms) or now < self.awaited_until_ms(lost_ms):
             return WAIT
         peers = (peer for peer in state.membership.heard if peer != target and not state.is_remote(peer))
         hearing = {peer for peer in peers if target in self._said_heard(peer)}
@@ -112,6 +112,11 @@ class Successors:
         side, tail = frozenset({target, *hearing}), state.log.tail
         was_quorum = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
         return self._better_one(now, lost_ms) if was_quorum or is_quorum(state.electorate, side) else None
+
+    def awaited_until_ms(self, lost_ms: Millis) -> Millis:
+        """A node that was lost with all others gets `deadtime` after the first is back: ports return one by one."""
+        state, back_ms = self._state, self._state.membership.reconnected_ms
+        return 0 if back_ms is None or back_ms < lost_ms else back_ms + state.settings.deadtime_ms
 
     def of_arbiter(self, is_joined: Callable[[NodeId], bool]) -> NodeId | None:
         """The voter to which an arbiter hands over. It hears all that this one hears, or it would lose a healthy node.

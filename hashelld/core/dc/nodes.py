@@ -386,7 +386,8 @@ class ClusterNodes:
             elif state.membership.presence(node) is Presence.NEVER and not self.is_lost(now, node):
                 moments.append(self._awaits_ms + state.settings.initdead_ms)
             elif self.is_unaccounted(now, node) and node not in self._confirming:
-                moments += [self.takeover_ms(node), self._recheck_ms(node)]
+                awaited_ms = self.successors.awaited_until_ms(self.lost_since_ms(node))
+                moments += [self.takeover_ms(node), self._recheck_ms(node), awaited_ms]
         return min((m for m in moments if m > now), default=None)
 
     # -- acknowledged entries

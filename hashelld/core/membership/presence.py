@@ -148,6 +148,8 @@ class Membership:
         """The peers to which all links lose large packets."""
         self.is_isolated = False
         """See `NetworksSeen`."""
+        self.reconnected_ms: Millis | None = None
+        """When the network last came back: a lost peer was heard again, while no other one was."""
         self.silences = Silences(settings)
         self._quorate_dc_ms: Millis | None = None
         self._is_dc = False
@@ -479,6 +481,8 @@ class Membership:
         self, now: Millis, name: NodeId, peer: _Peer, after: Presence, *, is_new: bool = False
     ) -> list[PresenceChanged]:
         before, peer.presence = peer.presence, after
+        if before is Presence.LOST and after in _HEARD and not (self.heard or is_new):
+            self.reconnected_ms = now
         self.heard = self.heard | {name} if after in _HEARD else self.heard - {name}
         if after is Presence.LOST:
             self.foreign -= {name}

@@ -7,8 +7,6 @@ The witnesses have ranks: ping nodes, gateways, the peers' addresses, and recent
 rank that answers this node or a peer decides, and the ranks below it are not asked. At rest that is one ping a second.
 All nodes ask at the same moments of the wall clock, so that those behind one dead switch give their verdicts together.
 
-A link has also failed if it keeps dropping, and that of a peer does not.
-
 Silence is counted in rounds of requests, not in time: a pause of this machine is none.
 """
 
@@ -17,6 +15,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from hashelld.core.networks.drops import Drops
 from hashelld.core.networks.witness import MISSES, Way, Witness
 from hashelld.model.cut_off import CutOffFrom
 from hashelld.model.ids import Millis
@@ -30,13 +29,8 @@ _CALM_MS: Final[Millis] = 1_000
 """The pace at rest, unless `deadtime` is short. A gateway has other work."""
 ARPS_PER_ROUND: Final = 2
 """Switches that inspect ARP shut a port at about 15 packets a second."""
-DROPS: Final = 3
-DROPS_WITHIN_MS: Final[Millis] = 60_000
-"""A link that drops so often in this time has failed, until it has been steady for as long."""
-_ONE_DROP_MS: Final[Millis] = 2_000
-"""A plug that bounces, or a driver that resets its device, loses the carrier several times in a row."""
 _DROP_ROUNDS: Final = 5
-"""A silence of the first witnesses for so long is a drop, too."""
+"""A silence for so long is a drop, too: that of the first ping nodes or gateways, or one that a peer does not share."""
 _CONFIRMING_ROUNDS: Final = 3
 """So many requests are sent after a peer has said that it is answered: the witness may just have returned."""
 _HEAD_START_ROUNDS: Final = 6
@@ -71,7 +65,7 @@ class Judge:
     def __init__(self, segment: Segment, deadtime_ms: Millis, now: Millis, inherited: CutOffFrom | None = None) -> None:
         self.segment = segment
         self._fault, self._since_ms = (inherited.why, inherited.since_ms) if inherited else ("", 0)
-        self.due_ms = self._ask_ms = self._bad_ms = self._now = now
+        self.due_ms = self._ask_ms = self._bad_ms = now
         self._silent_wall_ms = self._wall_offset_ms = 0
         self._calm_ms = _CALM_MS if deadtime_ms >= 2 * _CALM_MS else 2 * ROUND_MS
         self._patience = max(deadtime_ms - ROUND_MS, self._calm_ms + 4 * ROUND_MS) // ROUND_MS
@@ -84,15 +78,20 @@ class Judge:
         self._neighbours: tuple[Way, ...] = ()
         self._adopted: tuple[Way, ...] = ()
         self._witnesses: dict[Way, Witness] = {}
-        self._ranks: list[list[Witness]] = []
         """Those that are asked."""
+        self._ranks: list[list[Witness]] = []
         self._asked = Requests()
         self._arp_queue: list[Witness] = []
         self._missed: list[Witness] = []
-        self._silence = self._counted = self._confirmed = self._first_silence = 0
-        self._drops: list[Millis] = []
-        self._shaken_ms: Millis | None = None
-        self._is_dropping = False
+        """Those that answer a peer, but not this node."""
+        self._silence = 0
+        """The rounds in a row in which this node was not in its network."""
+        self._counted = self._confirmed = 0
+        """Those of them that count towards a verdict, and those in which a peer was answered."""
+        self._first_silence = 0
+        """The rounds in a row in which the first ping nodes or gateways were silent."""
+        self.drops = Drops()
+        self._is_drop_counted = False
 
     @property
     def verdict(self) -> CutOffFrom | None:
@@ -115,20 +114,11 @@ class Judge:
         if self._asked == Requests():
             self.due_ms = self._ask_ms = now
 
-    def on_drop(self, now: Millis) -> None:
-        """The interface has lost its carrier."""
-        self._shaken_ms = now
-        if self._drops and now < self._drops[-1] + _ONE_DROP_MS:
-            return
-        self._drops = [*(at_ms for at_ms in self._drops if now < at_ms + DROPS_WITHIN_MS), now]
-        if len(self._drops) >= DROPS and any(one.is_steady for one in self.peers):
-            self._is_dropping = True
-
     def on_round(self, now: Millis, answers: Mapping[str, Reached]) -> None:
         """Take the answers that have come since the last requests were sent."""
-        self._now, asked, self._asked = now, self._asked, Requests()
+        asked, self._asked = self._asked, Requests()
         if not self.has_carrier:
-            self._shaken_ms = now
+            self.drops.on_faltered(now)
         for way, witness in self._witnesses.items():
             if way.address in asked.pings or way.address in asked.arps:
                 witness.on_round(now, answers.get(way.address, Reached.NOT), was_arped=way.address in asked.arps)
@@ -141,7 +131,7 @@ class Judge:
 
     def take_requests(self, now: Millis, wall_ms: int) -> Requests:
         """Nothing, between two rounds at rest."""
-        self._wall_offset_ms, asked = wall_ms - now, [one for rank in self._ranks for one in rank]
+        self._wall_offset_ms, asked = wall_ms - now, [*self._witnesses.values()]
         is_open = bool(self._missed and not self._fault) or 0 < self._silence <= self._patience
         if now >= self._ask_ms or is_open or 0 < self._first_silence < _DROP_ROUNDS or _is_in_doubt(asked):
             # Those that have waited longest come first.
@@ -160,11 +150,11 @@ class Judge:
         outside = (self._witnesses.get(way) for way in (*self.segment.ping_nodes, *self.segment.gateways))
         if not any(one is not None and one.expected for one in outside):
             return None
-        return not any(one.is_fine and not one.is_in_doubt for rank in self._ranks for one in rank)
+        return not any(one.is_fine and not one.is_in_doubt for one in self._witnesses.values())
 
     def report(self) -> Network:
         """For the peers, and for people."""
-        segment, asked = self.segment, [one for rank in self._ranks for one in rank]
+        segment, asked = self.segment, [*self._witnesses.values()]
         outside = [one for one in asked if one.way in segment.ping_nodes or one.way in segment.gateways]
         has_outside = any(one.reached or one.expected or one.is_in_doubt for one in outside)
         return Network(
@@ -172,7 +162,7 @@ class Judge:
             resources=segment.resources[:_RESOURCES_TOLD],
             reached={one.way.address: one.reached for one in asked if one.reached},
             neighbours=tuple(way.address for way in self._neighbours),
-            is_steady=self._shaken_ms is None or self._now >= self._shaken_ms + DROPS_WITHIN_MS,
+            is_steady=self.drops.is_steady,
             is_watched=has_outside or bool(self._fault) or segment.has_all_links or len(segment.peers) > 1,
         )
 
@@ -182,15 +172,12 @@ class Judge:
         usual = [ways for ways in (segment.ping_nodes, segment.gateways, segment.peers) if ways]
         known = {way.address for ways in usual for way in ways}
         others = [way for way in dict.fromkeys((*self._neighbours, *self._adopted)) if way.address not in known]
-        before, self._witnesses = self._witnesses, {}
-        for way in (way for ways in usual for way in ways):
-            self._witnesses[way] = before.get(way) or Witness(way)
-        for way in others:  # There was no time to see how they answer.
-            expected = Reached.BY_PING if was_pinged and way.has_ping else Reached.NOT
-            self._witnesses[way] = before.get(way) or Witness(way, expected)
-        self._ranks, self._missed = [], []
+        before, self._witnesses, self._ranks, self._missed = self._witnesses, {}, [], []
         for ways in (*usual, others) if usual or self._fault else ():
-            rank = [self._witnesses[way] for way in ways]
+            # There was no time to see how a neighbour answers.
+            expected = Reached.BY_PING if ways is others and was_pinged else Reached.NOT
+            rank = [before.get(way) or Witness(way, expected if way.has_ping else Reached.NOT) for way in ways]
+            self._witnesses |= {one.way: one for one in rank}
             self._ranks.append(rank)
             missed = [one for one in rank if one.is_missed(self._reached_by_peers(one))]
             is_lenient = ways is others and not self._fault  # Many clients answer no ping.
@@ -223,12 +210,14 @@ class Judge:
         is_silent = any(one.expected for one in first) and not any(one.is_fine for one in first)
         self._first_silence = max(self._first_silence + 1, MISSES) if is_silent else 0
         if self._first_silence == MISSES:
-            self._shaken_ms = now
-        if self._first_silence == _DROP_ROUNDS and self.has_carrier:
-            self.on_drop(now)
+            self.drops.on_faltered(now)
+        is_drop = max(self._first_silence, self._silence if self._missed else 0) >= _DROP_ROUNDS
+        if is_drop and self.has_carrier and not self._is_drop_counted:
+            self.drops.on_drop(now)
+        self._is_drop_counted = is_drop or (self._is_drop_counted and bool(self._silence or self._first_silence))
 
     def _give_verdict(self, now: Millis, *, is_fine: bool) -> None:
-        self._is_dropping = self._is_dropping and now < self._drops[-1] + DROPS_WITHIN_MS
+        self.drops.on_time(now, has_steady_peer=any(one.is_steady for one in self.peers))
         if not is_fine:
             self._bad_ms = now
         is_silent = self._missed and self._counted >= self._patience and self._confirmed > _CONFIRMING_ROUNDS
@@ -236,7 +225,7 @@ class Judge:
             silent = listed([one.way.address for one in self._missed], "or")
             self._fault, self._since_ms = f"{self.segment.interface} does not reach {silent}", self._silent_wall_ms
         is_back = now >= self._bad_ms + self._patience * ROUND_MS
-        if self._is_dropping and (is_back or not self._since_ms):
+        if self.drops.has_failed and (is_back or not self._since_ms):
             self._fault, self._since_ms = f"the link of {self.segment.interface} keeps dropping", 0
         elif is_back:
             self._fault, self._since_ms = "", 0

@@ -161,7 +161,7 @@ class _Networks:
             self._is_outdated = True
             for judge, asker in self._watched.values():
                 if judge.has_carrier and asker.link.index in changes.broken:
-                    judge.on_drop(now)
+                    judge.drops.on_drop(now)
                 if not judge.has_carrier or asker.link.index in changes.broken:
                     link = netlink.link(asker.link.index)
                     judge.has_carrier = link is not None and not link.flaw

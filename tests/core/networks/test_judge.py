@@ -122,9 +122,8 @@ def test_a_new_daemon_keeps_the_verdict_until_it_knows_better(is_repaired):
     assert wire.run(9_000).judges["n1"].verdict == (None if is_repaired else verdict)
 
 
-@pytest.mark.parametrize(
-    ("layout", "way"), [*((one, "drop_carrier") for one in LAYOUTS), ("gateway", "silence"), ("ping node", "silence")]
-)
+@layouts
+@pytest.mark.parametrize("way", ["drop_carrier", "silence"])
 def test_a_link_has_failed_at_its_third_drop_until_it_is_steady_for_a_minute(layout, way):
     wire = LAYOUTS[layout]().run(3_000)
     for expected in ([], [], ["n1"], ["n1"]):
@@ -195,3 +194,13 @@ def test_a_node_is_isolated_only_if_it_has_just_lost_everything():
     wire.silent.add(CLIENT)
     assert wire.run(3_000).judges["n1"].is_isolated
     assert wire.run(60_000).judges["n1"].is_isolated is None
+
+
+def test_drops_count_although_they_keep_the_reports_of_the_peers_away():
+    wire = Wire(has_links=False).run(3_000)
+    for _ in range(3):
+        wire.is_unheard = True
+        wire.silence("n1", for_ms=2_000)
+        wire.is_unheard = False
+        wire.run(3_000)
+    assert wire.cut_off() == ["n1"]

@@ -41,6 +41,8 @@ class Wire:
         self.neighbours = {"n1": [Way(CLIENT)]}
         self.is_stalled = False
         """The reports do not arrive, but heartbeats tell that there are newer ones."""
+        self.is_unheard = False
+        """The heartbeats are late, so no report counts."""
         self.random = Random(seed)
         self.requests: list[tuple[Millis, str, Requests]] = []
         self.verdicts: dict[str, Millis] = {}
@@ -72,6 +74,7 @@ class Wire:
             self._told = self._told if self.is_stalled else reports
             for name, judge in self.judges.items():
                 judge.peers = [one for peer, one in self._told.items() if peer != name and one == reports[peer]]
+                judge.peers = [] if self.is_unheard else judge.peers
                 judge.is_told_by_all = len(judge.peers) == len(self.names) - 1
                 if self.now >= judge.due_ms:
                     self._turn(name, judge)
@@ -80,7 +83,7 @@ class Wire:
 
     def drop_carrier(self, *names: str, for_ms: Millis) -> None:
         for name in names:
-            self.judges[name].on_drop(self.now)
+            self.judges[name].drops.on_drop(self.now)
             self.judges[name].has_carrier = False
         self.silence(*names, for_ms=for_ms)
         for name in names:

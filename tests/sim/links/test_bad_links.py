@@ -70,3 +70,17 @@ def test_every_set_of_bad_links_comes_to_rest(case: Case) -> None:
 @pytest.mark.parametrize("seed", tiered(range(10)))
 def test_links_that_fail_in_one_direction_or_for_one_plane_come_to_rest(seed: int) -> None:
     play(drawn(seed))
+
+
+@pytest.mark.parametrize("last", ["n1", "n2", "n3"])
+@pytest.mark.parametrize(("later_ms", "is_fenced"), [(400, False), (60_000, True)])
+def test_the_last_port_of_a_switch_that_restarts_gets_deadtime(last: str, later_ms: int, *, is_fenced: bool) -> None:
+    world = settled(3)
+    world.partition(*([name] for name in world.names))
+    world.run(10_000)
+    world.heal()
+    world.isolate(last)
+    world.run(min(later_ms, 2_000))
+    assert [target for _, target in shots(world)] == [last] * is_fenced
+    finish(world)
+    assert len(shots(world)) == is_fenced

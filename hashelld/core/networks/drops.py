@@ -1,0 +1,47 @@
+"""Counts how often a link drops. One that keeps dropping has failed, unless those of all peers drop, too."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashelld.model.ids import Millis
+
+
+DROPS: Final = 3
+DROPS_WITHIN_MS: Final[Millis] = 60_000
+"""A link that drops so often in this time has failed, until it has not dropped for as long."""
+_ONE_DROP_MS: Final[Millis] = 2_000
+"""A plug that bounces, or a driver that resets its device, loses the carrier several times in a row."""
+_COMPARED_MS: Final[Millis] = 5_000
+"""So long after a drop, the peers' links are compared. The drop itself may keep their reports away."""
+
+
+class Drops:
+    """The recent past of one link."""
+
+    def __init__(self) -> None:
+        self.has_failed = False
+        self.is_steady = True
+        """It has not even faltered for `DROPS_WITHIN_MS`. This is stricter, so that chance does not single out a node."""
+        self._drops: list[Millis] = []
+        self._faltered_ms: Millis = 0
+
+    def on_faltered(self, now: Millis) -> None:
+        """It has lost some packets in a row, or has no carrier."""
+        self.is_steady, self._faltered_ms = False, now
+
+    def on_drop(self, now: Millis) -> None:
+        """It has lost its carrier, or has been silent for a second."""
+        self.on_faltered(now)
+        if not self._drops or now >= self._drops[-1] + _ONE_DROP_MS:
+            self._drops = [*(at_ms for at_ms in self._drops if now < at_ms + DROPS_WITHIN_MS), now]
+
+    def on_time(self, now: Millis, *, has_steady_peer: bool) -> None:
+        """Judge it again."""
+        self.is_steady = self.is_steady or now >= self._faltered_ms + DROPS_WITHIN_MS
+        if len(self._drops) < DROPS and not self.has_failed:
+            return
+        if now >= self._drops[-1] + DROPS_WITHIN_MS:
+            self.has_failed = False
+        elif has_steady_peer and now < self._drops[-1] + _COMPARED_MS:
+            self.has_failed = True
