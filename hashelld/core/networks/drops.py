@@ -22,7 +22,7 @@ class Drops:
     def __init__(self) -> None:
         self.has_failed = False
         self.is_steady = True
-        """It has not even faltered for `DROPS_WITHIN_MS`. This is stricter, so that chance does not single out a node."""
+        """It has not even faltered for `DROPS_WITHIN_MS`. That is stricter, so chance does not single out a node."""
         self._drops: list[Millis] = []
         self._faltered_ms: Millis = 0
 
