@@ -13,7 +13,7 @@ import struct
 from collections.abc import Collection, Generator, Iterator
 from contextlib import ExitStack, suppress
 from functools import cache
-from ipaddress import ip_address, ip_network
+from ipaddress import ip_network
 from typing import Final, NamedTuple
 
 from hashelld.io.addresses import netlink
@@ -61,10 +61,9 @@ def holders(
     asked = {one: Question(one.ip, link) for one in wanted if (link := network.link_of(one))}
     answers = _awaited(ask(set(asked.values()), _ANSWER_MS, gap_ms))
     tests = {question: network.proxy_test(question, one.prefix) for one, question in asked.items() if answers[question]}
-    proxies = _awaited(ask({test for test in tests.values() if test}, _ANSWER_MS, gap_ms))
+    proxies = _awaited(ask(set(tests.values()), _ANSWER_MS, gap_ms))
     for question, test in tests.items():
-        if test is not None:
-            answers[question] -= proxies[test]
+        answers[question] -= proxies[test]
     return {one: tuple(sorted(answers[question])) for one, question in asked.items()}
 
 
@@ -126,8 +125,11 @@ class _Network:
         links = map(self._link, [identity.nic] if identity.nic else [one.index for one in routes])
         return next((one for one in links if one and one.is_ethernet and one.has_arp and not one.flaw), None)
 
-    def proxy_test(self, question: Question, prefix: int | None) -> Question | None:
-        """The question for an address that no other machine has: this one's own, or else that of the network."""
+    def proxy_test(self, question: Question, prefix: int | None) -> Question:
+        """The question for an address that no other machine has: this one's own, or else that of the network.
+
+        For an address that stands alone, or is the first of its network, the network is a guess.
+        """
         ip, link = question
         for one in self._addresses(ip.version):
             if (
@@ -137,9 +139,9 @@ class _Network:
             ):
                 return Question(one.ip, link)
         if prefix is None or prefix > ip.max_prefixlen - 2:
-            return None
-        first = ip_network((ip, prefix), strict=False).network_address
-        return None if first == ip else Question(ip_address(first), link)
+            prefix = ip.max_prefixlen - 8
+        network = ip_network((ip, prefix), strict=False)
+        return Question(network[-1 if network[0] == ip else 0], link)
 
 
 def _awaited(steps: Generator[Millis, None, Answers]) -> Answers:

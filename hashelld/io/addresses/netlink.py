@@ -42,6 +42,7 @@ _SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, _EXTENDED_ACKNOWLEDGEMENT = 270, 10, 11
 _IS_SHORT, _IS_EXTENDED, _EXPLANATION = 0x100, 0x200, 1
 _KIND_MASK: Final = 0x3FFF
 _RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY, _RTA_MULTIPATH = 1, 4, 5, 6, 9
+_RTA_SOURCE, _BY_KERNEL = 7, 2
 _GET_NEIGHBOUR, _NDA_ADDRESS, _NDA_AGES = 30, 1, 3
 _LEARNED: Final = 0x1E
 """The states REACHABLE, STALE, DELAY and PROBE of a neighbour."""
@@ -230,6 +231,17 @@ def gateways(version: int) -> list[Gateway]:
             if _RTA_GATEWAY in parts:
                 found.append(Gateway(ip_address(parts[_RTA_GATEWAY]), index, prefix))
     return list(dict.fromkeys(found))
+
+
+def is_source_of_route(ip: Ip, link: Link) -> bool:
+    """Has somebody added a route with this source, which the kernel would remove with the address?"""
+    routes = _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(ip.version), 0, 0, 0, 0, 0, 0, 0, 0))
+    for _, body in islice(routes, _ROUTES_READ):
+        table, protocol = _ROUTE.unpack_from(body)[4:6]
+        is_added = protocol != _BY_KERNEL and (table == _MAIN_TABLE or link.is_in_vrf)
+        if is_added and _attributes(body, _ROUTE.size).get(_RTA_SOURCE) == ip.packed:
+            return True
+    return False
 
 
 def neighbours(index: int) -> list[Ip]:

@@ -291,18 +291,22 @@ class Operation:
         yield from self._hold(Held(wanted, address), link, 0 if is_probe else refreshes)
 
     def _make_way(self, wanted: Floating, address: Assigned, link: Link) -> None:
-        """Go behind an own address that came later. The address is away for too short a time to break a connection."""
+        """Go behind an own address that came later. The address is away for too short a time to break a connection.
+
+        The kernel goes on promoting, or it would remove this address with that one, which may not stay.
+        """
         if self._restore is None or address.ip.version == 6:
             return
         if (address.ip, address.index) not in ahead_of_own(self._floating, address):
             return
+        if netlink.is_source_of_route(address.ip, link):
+            return
         again, _ = place(wanted, Record(self._records, wanted.identity).places, needs_link=False)
-        with ExitStack() as undo:
-            if not _keep_secondaries(link, undo):
-                self._say(f"WARNING: {address.ip} is the source of this node's connections: set promote_secondaries")
-                return
-            netlink.delete(address)
-            _add(again, link, wanted)
+        if not _keep_secondaries(link):
+            self._say(f"WARNING: {address.ip} is the source of this node's connections: set promote_secondaries")
+            return
+        netlink.delete(address)
+        _add(again, link, wanted)
         self._say(f"INFO: moved {address.ip}/{address.prefix} behind this node's own address on {link.name}")
 
     def _await_link(self, address: Assigned, link: Link) -> Steps:
@@ -548,16 +552,17 @@ def _repeat(held: Held, times: int) -> Steps:
             announce_on(link, held.address.ip)
 
 
-def _keep_secondaries(link: Link, undo: ExitStack) -> bool:
+def _keep_secondaries(link: Link, undo: ExitStack | None = None) -> bool:
     """With the first IPv4 address of a network, the kernel removes all others, unless it is told to promote one.
 
-    False if it cannot be told.
+    False if it cannot be told. Without `undo`, the setting stays.
     """
     setting = Path(f"/proc/sys/net/ipv4/conf/{link.name}/promote_secondaries")
     with suppress(OSError):  # In a container, the setting may be read-only.
         if text_in(setting).strip() == "0":
             setting.write_text("1")
-            undo.callback(_restore, setting)
+            if undo is not None:
+                undo.callback(_restore, setting)
         return True
     with suppress(OSError):
         return text_in("/proc/sys/net/ipv4/conf/all/promote_secondaries").strip() != "0"

@@ -72,7 +72,7 @@ class Worker:
         self._unchanged: set[str] = set()
         """The resources that were monitored since the last change of an address."""
         self._ahead: set[ResourceId] = set()
-        """Those whose monitors were called for standing before the node's own address. Each is called only once."""
+        """Those whose monitors were called for standing before the node's own address. Each is called once for it."""
 
     def ask(self, wish: Task | tuple[ResourceId, Sign | None] | None) -> None:
         """Begin a task, replace the watch of a resource, or (None) end the thread."""
@@ -107,7 +107,7 @@ class Worker:
     def _take(self, wish: Task | tuple[ResourceId, Sign | None]) -> None:
         if isinstance(wish, Task):
             if (operation := wish.operation) is not None and operation.name == "monitor":
-                operation.is_routine = operation.resource in self._unchanged and operation.resource not in self._ahead
+                operation.is_routine = operation.resource in self._unchanged
                 self._unchanged.add(operation.resource)
             self._step(wish)
             return
@@ -152,6 +152,8 @@ class Worker:
             for resource, (sign, ip) in list(self._watched.items()):
                 if changes.is_incomplete or ip in changes.removed or sign.index in changes.broken:
                     self._look_at(resource)
+        if any(ip not in self._floating for ip in changes.removed):  # The next own address is a new reason.
+            self._ahead.clear()
         if changes.removed or changes.has_gains or changes.is_incomplete:
             self._unchanged.clear()
             self._compare_soon()
@@ -187,6 +189,7 @@ class Worker:
                 self._ahead.discard(resource)
             elif resource not in self._ahead:
                 self._ahead.add(resource)
+                self._unchanged.discard(resource)
                 del self._watched[resource]
                 self._tell(SignGone(resource, sign, f"{ip} stands before this node's own address"))
 

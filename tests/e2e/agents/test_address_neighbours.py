@@ -90,6 +90,10 @@ def source(host: Host, to: str = "10.211.56.3") -> str:
     return json.loads(ip(host.namespace, f"-json route get {to}"))[0]["prefsrc"]
 
 
+def after_own(host: Host) -> str:
+    return ip(host.namespace, "-4 -brief address show eth1").partition(f" {OWN}/")[2]
+
+
 def test_addresses_wait_for_the_own_ones_although_they_need_no_route(node1: Host):
     stops = log(node1).count("operation=stop")
     ip(node1.namespace, "address flush dev eth1 scope global")
@@ -121,6 +125,33 @@ def test_addresses_make_way_for_an_own_one_that_comes_after_them(node1: Host):
     wait_until(lambda: source(node1) == OWN, LIMIT_S, "the own address is the source", 0.1)
     await_all(node1)
     assert ("eth1:b" in ip(node1.namespace, "address show"), log(node1).count("operation=stop")) == (True, stops)
+
+
+def test_an_address_that_has_made_way_outlasts_the_later_one(node1: Host):
+    promote = "echo {} >/proc/sys/net/ipv4/conf/eth1/promote_secondaries"
+    node1.run("sh", "-c", promote.format(1)).ok()
+    ip(node1.namespace, f"address delete {OWN}/24 dev eth1")
+    node1.run("sh", "-c", promote.format(0)).ok()
+    ip(node1.namespace, "address add 10.211.56.9/24 dev eth1")
+    wait_until(lambda: source(node1) == "10.211.56.9", LIMIT_S, "the later address is the source", 0.1)
+    await_all(node1)
+    ip(node1.namespace, "address delete 10.211.56.9/24 dev eth1")
+    has_stayed = node1.has(FIRST) and node1.has(SECOND)
+    ip(node1.namespace, f"address add {OWN}/24 dev eth1")
+    wait_until(lambda: source(node1) == OWN, LIMIT_S, "the own address is the source", 0.1)
+    assert has_stayed
+
+
+def test_an_address_that_a_route_names_as_its_source_keeps_its_place_and_the_route(node1: Host):
+    node1.run("sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/eth1/promote_secondaries").ok()
+    ip(node1.namespace, f"address delete {OWN}/24 dev eth1")
+    ip(node1.namespace, f"route add 10.211.99.0/24 via 10.211.56.3 src {FIRST}")
+    ip(node1.namespace, f"address add {OWN}/24 dev eth1")
+    wait_until(lambda: SECOND in after_own(node1), LIMIT_S, "the other address has made way", 0.1)
+    assert FIRST in ip(node1.namespace, "route show 10.211.99.0/24")
+    ip(node1.namespace, "route delete 10.211.99.0/24")
+    node1.shell("--wait", "resource", "restart", "web").ok()
+    assert source(node1) == OWN
 
 
 def adding(address: str, more: str = "") -> tuple[str, ...]:
@@ -171,16 +202,26 @@ for _ in range(100):
 """
 
 
-def test_a_router_that_answers_for_every_address_has_none(network: Network, node1: Host):
+@pytest.mark.parametrize(
+    ("address", "more"),
+    [("10.211.56.31", ""), ("10.211.66.31", "nic=eth1"), ("10.211.66.0", "nic=eth1 cidr_netmask=32")],
+)
+def test_a_router_that_answers_for_every_address_has_none(network: Network, node1: Host, address: str, more: str):
     words = ["ip", "netns", "exec", network.client, sys.executable, "-c", ANSWERS_ALL]
     with subprocess.Popen(words, stdout=subprocess.PIPE) as proxy:
         try:
             assert proxy.stdout is not None
             proxy.stdout.readline()
-            ran = node1.shell("--dry-run", *adding("10.211.56.31")).ok()
+            ran = node1.shell("--dry-run", *adding(address, more)).ok()
         finally:
             proxy.kill()
     assert STRANGER not in ran.out + ran.err
+
+
+def test_a_machine_with_addresses_outside_of_the_network_is_no_proxy(network: Network, node1: Host):
+    for host in (30, 31):
+        ip(network.client, f"address add 10.211.66.{host}/32 dev eth1")
+    assert STRANGER in node1.shell(*adding("10.211.66.31", "nic=eth1 cidr_netmask=32")).err
 
 
 def test_a_user_without_raw_sockets_adds_an_address(node1: Host):
