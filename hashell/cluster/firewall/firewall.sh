@@ -6,6 +6,7 @@
 say began "$(date +%s.%N)"
 trap 'say ended "$(date +%s.%N)"' EXIT
 if [ -n "$task" ]; then
+    say task
     for python in "$python" python3 python3.14 python3.13 python3.12 python3.11; do
         command -v "$python" >/dev/null || continue
         say python

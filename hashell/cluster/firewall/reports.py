@@ -26,6 +26,7 @@ class FirewallReport(msgspec.Struct, frozen=True, kw_only=True):
     untried: str = ""
     """Why it took no part in the trial, as the rest of a sentence about the machine."""
     lacks_python: bool = False
+    """It was to take part, but has no Python that can run the trial."""
     certain_s: tuple[float, float] = (0.0, 0.0)
     """Between these times of the machine that has asked, it was certainly listening and sending."""
     lasted_ms: int = 0
@@ -47,7 +48,7 @@ def report_in(answer: Answer, asked_s: tuple[float, float] = (0.0, 0.0)) -> Fire
     began_ms, checked_ms, ended_ms = (time_ms_in(answer.text(name)) for name in ("began", "checked", "ended"))
     report = FirewallReport(
         untried="could not run the trial" if answer.has("python") else "has no Python",
-        lacks_python=not answer.has("python"),
+        lacks_python=answer.has("task") and not answer.has("tried"),
         lasted_ms=checked_ms - began_ms,
         firewalls=_firewalls(answer),
         interfaces=tuple(_ADDRESS.findall(answer.text("interfaces"))),

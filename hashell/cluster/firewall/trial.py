@@ -190,6 +190,8 @@ class _Sender:
         data = self._datagrams.recv(_DATAGRAM_BYTES)
         if data == self._data:
             self._answered, self.is_done = data, bool(self.result.get("is_connected"))
+            if self._stream is None:  # The other machine has begun later, and has refused the connection.
+                self._connect_at_s = 0.0
 
 
 def _socket_for(address: str, kind: int, protocol: int = 0) -> socket.socket:

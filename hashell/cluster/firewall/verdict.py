@@ -70,10 +70,11 @@ def judge(flows: Sequence[Flow], reports: Mapping[str, FirewallReport]) -> PortV
         why, blocked = _tried(flow, sender, receiver)
         is_late = is_late or why == LATE
         for protocol in PROTOCOLS:
+            present = list(_of_present_rules(flow, protocol, sender, receiver)) if why or protocol in blocked else []
             if protocol in blocked:
-                found += _of_blocked(flow, protocol, sender, receiver)
+                found += present or [_of_blocked(flow, protocol, sender)]
             else:
-                found += _of_permanent_rules(flow, protocol, sender, receiver)
+                found += present or _of_permanent_rules(flow, protocol, sender, receiver)
             if why:
                 node, peer = sorted((flow.sender, flow.receiver), key=lambda one: _rank(one, reports))
                 found.append(_Found(node, f"port {flow.port} was not tried with {{peers}}: {why}", "", peer, protocol))
@@ -111,7 +112,8 @@ def _rank(node: str, reports: Mapping[str, FirewallReport]) -> tuple[bool, bool,
 def _tried(flow: Flow, sender: FirewallReport, receiver: FirewallReport) -> tuple[str, tuple[str, ...]]:
     """Why the trial says nothing of a flow, or else the protocols that are blocked."""
     if sender.tried is None or receiver.tried is None:
-        node, report = (flow.sender, sender) if sender.tried is None else (flow.receiver, receiver)
+        is_senders = sender.tried is None and receiver is not _ABSENT  # A machine without a partner gets no task.
+        node, report = (flow.sender, sender) if is_senders else (flow.receiver, receiver)
         return f"{node} {report.untried}", ()
     sent = _sent(flow, sender)
     if deaf := receiver.tried.deaf.get(flow.address):
@@ -151,21 +153,22 @@ def _closing(
                 yield node, peer, firewall, closed[0], packets[0]
 
 
-def _of_blocked(flow: Flow, protocol: str, sender: FirewallReport, receiver: FirewallReport) -> Iterator[_Found]:
-    """A firewall gets the blame only if its rules explain what the trial has shown."""
-    closing = list(_closing(flow, protocol, sender, receiver, is_permanent=False))
-    for node, peer, firewall, closed, packet in closing:
-        text = f"{firewall.name} blocks {_traffic(packet, closed)}"
-        yield _Found(node, text, firewall.mend(packet), peer, protocol)
+def _of_present_rules(flow: Flow, protocol: str, sender: FirewallReport, receiver: FirewallReport) -> Iterator[_Found]:
+    """They explain what the trial has shown, or stand in for one that was not made."""
+    for node, peer, firewall, closed, packet in _closing(flow, protocol, sender, receiver, is_permanent=False):
+        yield _Found(node, f"{firewall.name} blocks {_traffic(packet, closed)}", firewall.mend(packet), peer, protocol)
+
+
+def _of_blocked(flow: Flow, protocol: str, sender: FirewallReport) -> _Found:
+    """What the trial has shown, if no rule explains it."""
     sent, both = _sent(flow, sender), f"port {flow.port}, TCP and UDP"
-    if not closing and sent.is_kept_in:
+    if sent.is_kept_in:
         text = f"its own firewall blocks port {flow.port} ({{protocols}}) to {{peers}}"
-        yield _Found(flow.sender, text, f"let packets out to {both} (nft list ruleset)", flow.receiver, protocol)
-    elif not closing:
-        error = f": {sent.error}" * bool(sent.error and not sent.is_connected)
-        text = f"port {flow.port} ({{protocols}}) at {flow.address} cannot be reached from {{peers}}{error}"
-        mend = f"open {both}, in its rules (nft list ruleset) and in the network; or check the cable and the routes"
-        yield _Found(flow.receiver, text, mend, flow.sender, protocol)
+        return _Found(flow.sender, text, f"let packets out to {both} (nft list ruleset)", flow.receiver, protocol)
+    error = f": {sent.error}" * bool(sent.error and not sent.is_connected)
+    text = f"port {flow.port} ({{protocols}}) at {flow.address} cannot be reached from {{peers}}{error}"
+    mend = f"open {both}, in its rules (nft list ruleset) and in the network; or check the cable and the routes"
+    return _Found(flow.receiver, text, mend, flow.sender, protocol)
 
 
 def _of_permanent_rules(

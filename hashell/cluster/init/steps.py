@@ -21,7 +21,7 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.daemon_config import key_of_cluster
 from hashell.cluster.firewall.check import check_ports
 from hashell.cluster.firewall.flows import Flow, entries_of, flows_of
-from hashell.cluster.firewall.verdict import PortVerdict
+from hashell.cluster.firewall.verdict import PortFlaw, PortVerdict
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, is_same_cluster
 from hashell.cluster.init.facts import Facts, facts_of, facts_script
@@ -133,6 +133,7 @@ class Steps:
         self._tried: tuple[str, ...] = ()
         """The machines that were examined, and all that took part in the trial of their ports."""
         self._without_python: set[str] = set()
+        self._told: tuple[PortFlaw, ...] = ()
 
     def reach(self, member: Member, *, may_ask: bool) -> str:
         """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible.
@@ -216,7 +217,9 @@ class Steps:
     def _tell(self, verdict: PortVerdict) -> tuple[str, ...]:
         """Show the flaws, and return why the command ends."""
         for flaw in verdict.flaws:
-            self._progress.event(str(flaw))
+            if flaw not in self._told:
+                self._progress.event(str(flaw))
+        self._told = verdict.flaws
         return verdict.objections(is_forced=self._session.options.force)
 
     def _try_ports_with_python(self, installed: str) -> None:

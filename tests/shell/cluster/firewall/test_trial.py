@@ -13,6 +13,7 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.firewall.check import check_ports
 from hashell.cluster.firewall.flows import Flow, Sent, Tried, entries_of, flows_of
 from hashell.cluster.firewall.reports import FirewallReport, report_in
+from hashell.cluster.firewall.ufw import Ufw
 from hashell.cluster.firewall.verdict import PortVerdict, judge
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.runner import read_here
@@ -91,3 +92,24 @@ def test_a_trial_that_was_not_made_is_neither_blocked_nor_fine(there: FirewallRe
     verdict = judge(FLOWS, {"a": report(0, 1, 2, 3)} | ({"b": there} if there else {}))
     assert (verdict.obstacles, verdict.doubted) == ((), {"a", "b"})
     assert [str(flaw) for flaw in verdict.flaws] == [f"a: port 5409 was not tried with b: {why}"]
+
+
+@pytest.mark.parametrize(("here", "there"), ["ab", "ba"])
+def test_a_machine_without_a_partner_does_not_lack_python(here: str, there: str) -> None:
+    check = check_ports(FLOWS, [here], read)
+    untried = [str(flaw) for flaw in check.verdict.flaws if not flaw.mend]
+    assert untried == [f"{here}: port 5409 was not tried with {there}: {there} was not reached by ssh"]
+    assert not check.reports[here].lacks_python
+
+
+def test_a_python_that_is_too_old_counts_as_none() -> None:
+    assert report_in(answer_with(fact("task"), fact("python"), fact("checked", 1))).lacks_python
+
+
+@pytest.mark.parametrize(("is_running", "told"), [(True, "ufw blocks port 5409"), (False, "ufw does not run")])
+def test_without_a_trial_the_rules_tell_whether_the_port_is_closed_now(is_running: bool, told: str) -> None:
+    firewall = Ufw({"/etc/default/ufw": "DEFAULT_INPUT_POLICY=DROP"}, is_running=is_running, is_enabled=True)
+    alone = FirewallReport(firewalls=(firewall,), interfaces=(("eth0", "10.0.0.1"),))
+    verdict = judge(FLOWS, {"a": alone})
+    (flaw,) = (flaw for flaw in verdict.flaws if flaw.mend)
+    assert (flaw.text.startswith(told), flaw.mend, verdict.obstacles) == (True, "ufw allow 5409", ())
