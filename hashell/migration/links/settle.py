@@ -3,6 +3,9 @@
 Each path becomes a link, beside the addresses that the user names. Link N is the Nth address of every node, so a link
 that lacks a node can only follow those that have it. The first link is the one that the user has named, because ssh
 uses a node's first address. No address is made up: a path whose addresses are not known is lost, with a warning.
+
+Without ssh, the same command may be given on each node. It then has to find the same links in the same order, or say
+that it may not.
 """
 
 from __future__ import annotations
@@ -39,7 +42,7 @@ def settle(
 ) -> Settled:
     """Choose the links, and set `link` in each path that has got one."""
     links = _Links(Addresses(nodes, paths, known, floating), paths, account)
-    links.choose(known.own)
+    links.choose(known.own if known.seen.nodes else "")
     return Settled(links.addresses(), links.known.machines)
 
 
@@ -54,8 +57,8 @@ class _Links:
         self._kept: list[Link] = []
         self._surplus: list[Link] = []
 
-    def choose(self, own: str) -> None:
-        """Find all links, keep those that fit, and tell the rest."""
+    def choose(self, logs_in: str) -> None:
+        """Find all links, keep those that fit, and tell the rest. The node `logs_in` uses ssh, if one does."""
         known, whole = self.known, self._of_paths()
         parts = [link for link in self._found if link not in whole]
         named = named_links(known, whole, parts)
@@ -65,13 +68,15 @@ class _Links:
             return
         for part in (part for part in parts if not known.crosses(part)):
             links += [] if _is_in(part, links) else [part]
-        self._keep(links, sorted(known.nodes, key=lambda node: node == own))
+        self._keep(links, logs_in)
         self._assign()
         for at, (path, found) in enumerate(zip(self._paths, self._found, strict=True)):
             is_told = any(_shares_interface(path, other) and other.link == path.link for other in self._paths[:at])
             self._tell_path(path, found, warns=not is_told)
         for link in named:
             self._tell_named(link)
+        if not logs_in:
+            self._tell_private()
 
     def addresses(self) -> dict[str, tuple[str, ...]]:
         """The result."""
@@ -109,9 +114,11 @@ class _Links:
             for entry in (*(one.entry for one in path.written), *([] if path.is_marked else [path.entry])):
                 entry.carry()
 
-    def _keep(self, links: list[Link], nodes: Sequence[str]) -> None:
+    def _keep(self, links: list[Link], logs_in: str) -> None:
         """If there are too many, those give way that only host names have brought, or that share an interface."""
         known = self.known
+        nodes = sorted(known.nodes, key=lambda node: (node == logs_in, node))
+        has_own_order = not logs_in and any(path.interfaces for path in self._paths)
 
         def need(link: Link) -> tuple[bool, bool, bool]:
             paths = [path for path, found in zip(self._paths, self._found, strict=True) if _is_in(found, [link])]
@@ -123,8 +130,10 @@ class _Links:
             return not self._is_whole(link), not is_given, not paths or is_second
 
         def place(link: Link) -> list[int]:
+            """A file that names interfaces may have them in another order on each node. Then the addresses decide."""
             named = [(known.named[node], link.get(node)) for node in nodes]
-            return [-len(link), *(each.index(ip) if ip in each else len(each) for each, ip in named)]
+            last = min(map(int, link.values()), default=0) if has_own_order else 0
+            return [-len(link), *(each.index(ip) if ip in each else len(each) for each, ip in named), last]
 
         ranked = sorted((link for link in links if len(link) > 1 or self._is_whole(link)), key=need)
         self._surplus = ranked[LINKS_MAX:]
@@ -198,6 +207,21 @@ class _Links:
             lacking = listed(node for node in self.known.nodes if node not in link)
             why = _TOO_MANY if link in self._surplus else f"name an address of {lacking} in the same network, too"
             self._account.notice(_WHERE, f"{self._shown(link)} is left out: {why}")
+
+    def _tell_private(self) -> None:
+        """Warn of an address that only this machine has told. One that the other nodes send to is in their files."""
+        known = self.known
+        private = [
+            str(ip)
+            for link in self._kept
+            if not any(path.link == link and path.written for path in self._paths)
+            for node, ip in link.items()
+            if ip in known.held(node) and ip not in (*known.named[node], *known.written[node])
+        ]
+        if private:
+            words = " ".join(f"{node}={','.join(addresses)}" for node, addresses in self.addresses().items())
+            text = f"only this machine knows {listed(private)}, so the other nodes need its token (cluster join)"
+            self._account.notice(_WHERE, f"{text}, or an import with {words}")
 
     def _tell_routed(self, link: Link) -> None:
         if not self._is_local(link):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
@@ -189,6 +190,37 @@ def test_nodes_in_routed_subnets_keep_their_one_link(tmp_path: Path, form: tuple
     seen = by_ssh(usual(1), printed("eth0 10.9.9.2/24")) if has_ssh else Seen()
     text = FILES[form](1).replace("192.0.2.2", "10.9.9.2").replace("_addr: n2", "_addr: 10.9.9.2")
     assert addresses_in(imported(tmp_path, form[0], text, routed, seen).toml) == routed
+
+
+def on_node(folder: Path, at: int, kind: str, text: str, given: Mapping[str, tuple[str, ...]]) -> Imported:
+    seen = Seen(here=networks_in(usual(at)), is_node=True)
+    order = Order(path=str(write(folder, kind, text)), own=f"n{at}", addresses=dict(given), seen=seen)
+    return convert(kind, order, lambda name: HOSTS.get(name, ""))
+
+
+@pytest.mark.parametrize("form", FILES, ids="-".join)
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize(
+    "given",
+    [FIRST, BOTH, BOTH | {"n2": BOTH["n2"][::-1]}, FIRST | {"n2": INNER["n2"]}, FIRST | {"n1": BOTH["n1"]}],
+    ids=["first", "both", "other order", "two networks", "no partner"],
+)
+def test_the_same_command_gives_the_same_links_on_each_node_or_says_how(
+    tmp_path: Path, form: tuple[str, str], count: int, given: Mapping[str, tuple[str, ...]]
+) -> None:
+    texts = [FILES[form](count)] * 2
+    if form in OF_PEER:
+        texts[1] = re.sub(r"\.2$", ".1", texts[0], flags=re.MULTILINE)
+    elif form == ("keepalived", "unicast"):
+        texts[1] = "".join(unicast(net, 2) for net in reversed(range(count)))
+    made = [on_node(tmp_path, at, form[0], text, given) for at, text in enumerate(texts, 1)]
+    advice = [(at, warning) for at, one in enumerate(made) for warning in told(one, "only this machine knows")]
+    assert advice or addresses_in(made[0].toml) == addresses_in(made[1].toml)
+    assert not advice or given not in (FIRST, BOTH)
+    for at, warning in advice:
+        named = {node: tuple(words.split(",")) for node, words in re.findall(r"(n\d)=(\S+)", warning)}
+        again = on_node(tmp_path, 2 - at, form[0], texts[1 - at], named)
+        assert addresses_in(again.toml) == addresses_in(made[at].toml)
 
 
 def test_the_network_of_the_address_is_a_link_beside_the_named_one(tmp_path: Path) -> None:
