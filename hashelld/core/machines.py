@@ -35,6 +35,7 @@ from hashelld.core.self_check.shared import SelfChecks
 from hashelld.core.settings import Settings
 from hashelld.core.slowness import Slowness
 from hashelld.core.state import Draw, NodeState
+from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.takeover.priority_delay import claim_delay_ms
 
@@ -102,6 +103,10 @@ class Machines:
     def _last_node(self, name: str) -> NodeId | None:
         return None if self.role.dc is None else self.role.dc.recorder.last_node(name)
 
-    def _claim_delay_ms(self, now: Millis, peer: NodeId) -> Millis:
-        wall_ms, own = now + self.state.wall_offset_ms, self.lrm.status()
-        return self.stop_all.plans.make(lambda cib: claim_delay_ms(cib, wall_ms, own, peer, self.role.picture))
+    def _claim_delay_ms(self, now: Millis, target: NodeId) -> Millis:
+        """How long the other node of the pair waits before it fences the target, which may be this node."""
+        wall_ms, picture, caller = now + self.state.wall_offset_ms, self.role.picture, self.lrm.status()
+        if target == self.state.node:
+            peer = self.claim.peer or target
+            caller = next((one.status for one in picture if one.node == peer), NodeStatus(node=peer))
+        return self.stop_all.plans.make(lambda cib: claim_delay_ms(cib, wall_ms, caller, target, picture))

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Callable
 
 from hashelld.cib.view import ClusterView
-from hashelld.model.cut_off import cut_off_from
+from hashelld.model.cut_off import CutOffFrom, cut_off_from
 from hashelld.model.ids import NodeId
 from hashelld.policy.history.observation import ban
 from hashelld.policy.state.links import Links
@@ -18,8 +18,8 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 
 
-Bans = dict[str, dict[NodeId, str]]
-"""For each address, the nodes that it has to avoid, with the reasons."""
+Bans = dict[str, dict[NodeId, CutOffFrom]]
+"""For each address, the nodes that it has to avoid."""
 
 
 def wanted_bans(view: ClusterView) -> Bans:
@@ -28,7 +28,7 @@ def wanted_bans(view: ClusterView) -> Bans:
     for node in view.nodes:
         for one in cut_off_from(node.status.attributes) if node.online else ():
             for resource in one.resources:
-                bans.setdefault(resource, {})[node.node] = f"{node.node} is cut off from the network: {one.why}"
+                bans.setdefault(resource, {})[node.node] = one
     return bans
 
 
@@ -41,16 +41,22 @@ def harmless_bans(bans: Bans, place: Callable[[Bans], Situation]) -> Bans:
         if not lost:
             break
         blamed = lost & bans.keys() or situation.cib.derived(Links).reached(lost) & bans.keys() or bans.keys()
-        bans = {name: nodes for name, nodes in bans.items() if name not in blamed}
+        bans = {name: kept for name, nodes in bans.items() if (kept := _eased(nodes) if name in blamed else nodes)}
     return bans
 
 
 def apply_bans(situation: Situation, bans: Bans) -> None:
     """Keep the addresses from these nodes."""
     for item in situation.primitives() if bans else ():
-        for node, reason in bans.get(item.base_id, {}).items():
+        for node, cut in bans.get(item.base_id, {}).items():
             if node in situation.node_by_id:
-                ban(item, situation.node_by_id[node], reason)
+                ban(item, situation.node_by_id[node], f"{node} is cut off from the network: {cut.why}")
+
+
+def _eased(nodes: dict[NodeId, CutOffFrom]) -> dict[NodeId, CutOffFrom]:
+    """Fewer nodes. One whose link works at times is better than one whose link is silent."""
+    silent = {node: cut for node, cut in nodes.items() if cut.since_ms}
+    return silent if len(silent) < len(nodes) else {}
 
 
 def _placed(situation: Situation) -> Counter[tuple[str, Stage]]:

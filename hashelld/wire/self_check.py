@@ -76,6 +76,10 @@ class Network(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The witnesses that answer."""
     neighbours: tuple[str, ...] = ()
     """The hosts that it asks because no other witness answers. The peers ask them, too."""
+    clients: tuple[str, ...] = ()
+    """Those of them that it has heard asking for a floating address."""
+    has_outside: bool = False
+    """A ping node or gateway has answered lately, so the node would notice that it is isolated."""
     is_steady: bool = True
     """Its link has not dropped lately."""
     is_watched: bool = True

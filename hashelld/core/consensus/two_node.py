@@ -37,11 +37,13 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.takeover.devices import leaves_running, levels_for
+from hashelld.takeover.devices import Device, leaves_running, levels_for
 from hashelld.wire import work
 
 
 _SILENT: Final = "claim-ping"
+TIE_WAIT_MS: Final[Millis] = 10_000
+"""On a one-way link, both nodes begin together. If no delay parts them, the one that still hears waits so long."""
 ISOLATED_WAIT_MS: Final[Millis] = 20_000
 """An isolated node waits for the longest fencing delay, and then gives its peer's device so long to cut the power."""
 
@@ -74,6 +76,7 @@ class TwoNodeClaim:
         """
         self._is_isolated = False
         self._yields_until_ms: Millis = 0
+        self._tie_ends_ms: Millis = 0
 
     @property
     def peer(self) -> NodeId | None:
@@ -161,6 +164,7 @@ class TwoNodeClaim:
         state = self._state
         if not self._is_begun:
             self._is_begun = True
+            self._tie_ends_ms = now + TIE_WAIT_MS if self._is_tied(now, peer) else 0
             state.note("claim.begun", Level.DEBUG if clean_stops.has_stopped(state, peer) else None, peer=peer)
         incarnation = state.incarnation_of(peer)
         if self.confirmed is not None:
@@ -203,14 +207,27 @@ class TwoNodeClaim:
                 state.note("claim.isolated", peer=peer)
         elif was_isolated and not self._is_isolated:
             self._yields_until_ms = min(self._yields_until_ms, now + min(now - lost_ms, state.settings.deadtime_ms))
-        return now < self._yields_until_ms
+        return now < max(self._yields_until_ms, self._tie_ends_ms)
+
+    def _is_tied(self, now: Millis, peer: NodeId) -> bool:
+        """Would this node and the peer, whose beats still arrive, switch each other off?"""
+        if not self._state.membership.is_one_way(peer):
+            return False
+        own, its = (
+            self._delay_ms(now, target) + next((one.delay_base_ms for one in self._devices(target)), 0)
+            for target in (self._state.node, peer)
+        )
+        return own == its
 
     def _longest_delay_ms(self, peer: NodeId) -> Millis:
         """Before the fencing of either node. Both nodes get the same result."""
-        cib, caller = self._state.log.cib, self._fencer.agents.caller
-        levels = (level for node in (self._state.node, peer) for level in levels_for(cib, node, caller))
-        of_devices = max((device.delay_max_ms for level in levels for device in level), default=0)
-        return of_devices + properties(cib).priority_fencing_delay_ms
+        devices = (*self._devices(self._state.node), *self._devices(peer))
+        of_devices = max((one.delay_max_ms for one in devices), default=0)
+        return of_devices + properties(self._state.log.cib).priority_fencing_delay_ms
+
+    def _devices(self, target: NodeId) -> list[Device]:
+        levels = levels_for(self._state.log.cib, target, self._fencer.agents.caller)
+        return [device for level in levels for device in level]
 
     def _is_qualified(self, now: Millis, peer: NodeId) -> bool:
         """Do enough ping nodes answer? A node that has lost them, too, may be the one that is cut off."""
@@ -234,7 +251,7 @@ class TwoNodeClaim:
         if peer is None or not self._is_begun or self.confirmed is not None:
             return None
         is_fencing = properties(self._state.log.cib).has_fencing
-        before_fencing = (self._retries.due_ms(peer), self._heard_by_ms, self._yields_until_ms)
+        before_fencing = (self._retries.due_ms(peer), self._heard_by_ms, self._yields_until_ms, self._tie_ends_ms)
         moments = before_fencing if is_fencing else (self._takeover_ms(peer),)
         return min((moment for moment in moments if moment > now), default=None)
 
@@ -245,8 +262,9 @@ class TwoNodeClaim:
         if _SILENT in self._state.notices:
             return work.CONFIRMATION, None
         if properties(self._state.log.cib).has_fencing:
-            is_yielding = self._is_isolated and not self._is_fencing and not self._retries.due_ms(peer)
-            return (work.FENCING_DELAY, self._yields_until_ms) if is_yielding else self._fencer.waiting(peer)
+            until_ms = max(self._yields_until_ms, self._tie_ends_ms)
+            is_yielding = until_ms and not self._is_fencing and not self._retries.due_ms(peer)
+            return (work.FENCING_DELAY, until_ms) if is_yielding else self._fencer.waiting(peer)
         return work.TAKEOVER_DELAY, self._takeover_ms(peer)
 
     def on_confirmed_by_hand(self, peer: NodeId, user: str) -> bool:

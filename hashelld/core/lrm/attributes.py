@@ -11,6 +11,7 @@ from typing import Final
 
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.model.action import Action
+from hashelld.model.cut_off import cut_off_from
 from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.ids import Millis
 from hashelld.wire.attributes import KeptAttributes, Reading
@@ -34,16 +35,16 @@ class Attributes:
 
     def restore(self, kept: KeptAttributes) -> None:
         """Begin with what the last daemon has left."""
-        for name, value in kept.effective.items():
-            self._history.set_attribute(name, value)
         self._private, self._delayed = dict(kept.private), dict(kept.delayed)
+        verdicts = {one.name: self._private.pop(one.name) for one in cut_off_from(kept.private)}
+        for name, value in (kept.effective | verdicts).items():
+            self._history.set_attribute(name, value)
 
     def kept(self, since: int) -> KeptAttributes:
-        """What the next daemon begins with."""
+        """What the next daemon begins with. A verdict on a network is private: an older daemon would never end it."""
         effective = {name: value for name, value in self._effective.items() if name not in _OF_ACCESS}
-        return KeptAttributes(
-            since=since, effective=effective, private=dict(self._private), delayed=dict(self._delayed)
-        )
+        private = self._private | {one.name: effective.pop(one.name) for one in cut_off_from(effective)}
+        return KeptAttributes(since=since, effective=effective, private=private, delayed=dict(self._delayed))
 
     def set(self, now: Millis, name: str, value: str | None, delay_ms: Millis, *, is_private: bool = False) -> None:
         """Set an attribute, or (None) delete it, once no other value was set for so long.

@@ -201,6 +201,13 @@ class Membership:
         """Is the peer connected, in both directions?"""
         return peer in self.heard
 
+    def is_one_way(self, peer: NodeId) -> bool:
+        """Is the peer only lost because it has said that it has lost this node?"""
+        found = self._peers[peer]
+        return found.misses_beats or (
+            found.content is not None and found.content.misses_messages and not found.is_still
+        )
+
     def is_restarting(self, peer: NodeId) -> bool:
         """Is the peer silent, while its daemon may be back in a moment?"""
         return self.presence(peer) is Presence.SILENT and peer not in self.foreign

@@ -23,8 +23,10 @@ class Drops:
         self.has_failed = False
         self.is_steady = True
         """It has not even faltered for `DROPS_WITHIN_MS`. That is stricter, so chance does not single out a node."""
-        self._drops: list[Millis] = []
         self._faltered_ms: Millis = 0
+        self._dropped_ms: Millis | None = None
+        self._counted: list[Millis] = []
+        """The drops that a peer did not share."""
 
     def on_faltered(self, now: Millis) -> None:
         """It has lost some packets in a row, or has no carrier."""
@@ -33,15 +35,15 @@ class Drops:
     def on_drop(self, now: Millis) -> None:
         """It has lost its carrier, or has been silent for a second."""
         self.on_faltered(now)
-        if not self._drops or now >= self._drops[-1] + _ONE_DROP_MS:
-            self._drops = [*(at_ms for at_ms in self._drops if now < at_ms + DROPS_WITHIN_MS), now]
+        if self._dropped_ms is None or now >= self._dropped_ms + _ONE_DROP_MS:
+            self._dropped_ms = now
 
     def on_time(self, now: Millis, *, has_steady_peer: bool) -> None:
-        """Judge it again."""
+        """Judge it again. `has_steady_peer`: one that would have noticed the last drop, had it been its own."""
         self.is_steady = self.is_steady or now >= self._faltered_ms + DROPS_WITHIN_MS
-        if len(self._drops) < DROPS and not self.has_failed:
+        if (dropped_ms := self._dropped_ms) is None:
             return
-        if now >= self._drops[-1] + DROPS_WITHIN_MS:
-            self.has_failed = False
-        elif has_steady_peer and now < self._drops[-1] + _COMPARED_MS:
-            self.has_failed = True
+        if has_steady_peer and now < dropped_ms + _COMPARED_MS and dropped_ms not in self._counted:
+            self._counted = [*(at_ms for at_ms in self._counted if dropped_ms < at_ms + DROPS_WITHIN_MS), dropped_ms]
+            self.has_failed = self.has_failed or len(self._counted) >= DROPS
+        self.has_failed = self.has_failed and now < dropped_ms + DROPS_WITHIN_MS

@@ -76,6 +76,7 @@ class Judge:
         """False: a newer report of a peer is on its way."""
         self.has_carrier = True
         self._neighbours: tuple[Way, ...] = ()
+        self._clients: tuple[Way, ...] = ()
         self._adopted: tuple[Way, ...] = ()
         self._witnesses: dict[Way, Witness] = {}
         """Those that are asked."""
@@ -90,7 +91,9 @@ class Judge:
         """Those of them that count towards a verdict, and those in which a peer was answered."""
         self._first_silence = 0
         """The rounds in a row in which the first ping nodes or gateways were silent."""
-        self.drops = Drops()
+        self._drops = Drops()
+        self._dropped: dict[str, Reached] = {}
+        """The witnesses whose silence was the last drop, and how they had answered."""
         self._is_drop_counted = False
 
     @property
@@ -101,13 +104,30 @@ class Judge:
 
     @property
     def needs_neighbours(self) -> bool:
-        """Do none of the usual witnesses answer? Those that a peer has confirmed are kept."""
-        return self._silence > 0 and not self._missed
+        """Do none of the usual witnesses answer?"""
+        return self._silence > 0
 
-    def on_neighbours(self, own: Sequence[Way], of_peers: Sequence[Way]) -> None:
-        """The hosts with which this node and its peers have talked lately, the newest first."""
-        self._neighbours = tuple(dict.fromkeys((*own, *self._neighbours)))[:_NEIGHBOURS]
-        self._adopted = tuple(dict.fromkeys((*of_peers, *self._adopted)))[:_NEIGHBOURS]
+    @property
+    def needs_table(self) -> bool:
+        """Are the kernel's neighbours of use? They must not displace one that a peer has confirmed."""
+        return not self._missed
+
+    def on_neighbours(
+        self, *, own: Sequence[Way], clients: Sequence[Way], of_peers: Sequence[Way], clients_of_peers: Sequence[Way]
+    ) -> None:
+        """The hosts that this node and its peers have heard from lately, the newest first.
+
+        Those of a peer are only asked for its sake: they may be guests on a peer that is itself cut off. But a client,
+        which has asked for a floating address, is a witness for all nodes.
+        """
+        self._clients = _newest(clients, self._clients)
+        self._neighbours = _newest((*clients, *clients_of_peers, *own), self._neighbours)
+        self._adopted = _newest(of_peers, self._adopted)
+
+    def on_carrier_lost(self, now: Millis) -> None:
+        """It may be back by now."""
+        self._dropped = {}
+        self._drops.on_drop(now)
 
     def hurry(self, now: Millis) -> None:
         """Ask at once, unless an answer is awaited."""
@@ -118,10 +138,13 @@ class Judge:
         """Take the answers that have come since the last requests were sent."""
         asked, self._asked = self._asked, Requests()
         if not self.has_carrier:
-            self.drops.on_faltered(now)
+            self._drops.on_faltered(now)
         for way, witness in self._witnesses.items():
             if way.address in asked.pings or way.address in asked.arps:
                 witness.on_round(now, answers.get(way.address, Reached.NOT), was_arped=way.address in asked.arps)
+            witness.compare(
+                now, max((one.reached.get(way.address, Reached.NOT) for one in self.peers), default=Reached.NOT)
+            )
             if not self._fault:
                 witness.forget_if_due(now)
         is_fine = self._choose_ranks()
@@ -147,24 +170,29 @@ class Judge:
     @property
     def is_isolated(self) -> bool | None:
         """Has a ping node or gateway just stopped answering, and does nothing else answer? None: none has answered."""
-        outside = (self._witnesses.get(way) for way in (*self.segment.ping_nodes, *self.segment.gateways))
-        if not any(one is not None and one.expected for one in outside):
+        if not any(one.expected for one in self._outside):
             return None
         return not any(one.is_fine and not one.is_in_doubt for one in self._witnesses.values())
 
     def report(self) -> Network:
         """For the peers, and for people."""
         segment, asked = self.segment, [*self._witnesses.values()]
-        outside = [one for one in asked if one.way in segment.ping_nodes or one.way in segment.gateways]
-        has_outside = any(one.reached or one.expected or one.is_in_doubt for one in outside)
+        is_seen = any(one.reached or one.expected or one.is_in_doubt for one in self._outside)
         return Network(
             interface=segment.interface,
             resources=segment.resources[:_RESOURCES_TOLD],
             reached={one.way.address: one.reached for one in asked if one.reached},
             neighbours=tuple(way.address for way in self._neighbours),
-            is_steady=self.drops.is_steady,
-            is_watched=has_outside or bool(self._fault) or segment.has_all_links or len(segment.peers) > 1,
+            clients=tuple(way.address for way in self._clients),
+            has_outside=self.is_isolated is not None,
+            is_steady=self._drops.is_steady,
+            is_watched=is_seen or bool(self._fault) or segment.has_all_links or len(segment.peers) > 1,
         )
+
+    @property
+    def _outside(self) -> list[Witness]:
+        ways = (*self.segment.ping_nodes, *self.segment.gateways)
+        return [self._witnesses[way] for way in ways if way in self._witnesses]
 
     def _choose_ranks(self) -> bool:
         """Ask the ranks down to the first that answers. Returns whether this node is in its network."""
@@ -180,10 +208,17 @@ class Judge:
             self._witnesses |= {one.way: one for one in rank}
             self._ranks.append(rank)
             missed = [one for one in rank if one.is_missed(self._reached_by_peers(one))]
-            is_lenient = ways is others and not self._fault  # Many clients answer no ping.
-            if any(one.is_fine or (is_lenient and one.reached and one not in missed) for one in rank):
+            fine = [one for one in rank if one.is_fine]
+            if ways is others:
+                missed = [one for one in missed if one.way in self._neighbours]
+                fine += [
+                    one for one in rank if one.reached and one not in missed and not self._fault
+                ]  # It may ignore pings.
+            elif missed and ways is not segment.peers:  # The wrong VLAN may have a router of its own.
+                fine = [one for one in fine if self._reached_by_peers(one)]
+            if fine:
                 if ways is not others:
-                    self._neighbours = self._adopted = ()
+                    self._neighbours = self._clients = self._adopted = ()
                 return not self._missed
             self._missed = self._missed or missed
         return not any(self._ranks)
@@ -195,6 +230,11 @@ class Judge:
             reached = one.reached.get(witness.way.address, Reached.NOT)
             found = max(found, reached if one.is_steady else min(reached, Reached.BY_ARP))
         return found
+
+    def _has_no_drops(self, peer: Network) -> bool:
+        """A peer that does not ask the witness that has faltered shows nothing."""
+        asks = (peer.reached.get(address, Reached.NOT) >= how for address, how in self._dropped.items())
+        return peer.is_steady and (not self._dropped or any(asks))
 
     def _count(self, now: Millis, *, is_fine: bool) -> None:
         """A round has ended."""
@@ -210,14 +250,15 @@ class Judge:
         is_silent = any(one.expected for one in first) and not any(one.is_fine for one in first)
         self._first_silence = max(self._first_silence + 1, MISSES) if is_silent else 0
         if self._first_silence == MISSES:
-            self.drops.on_faltered(now)
+            self._drops.on_faltered(now)
         is_drop = max(self._first_silence, self._silence if self._missed else 0) >= _DROP_ROUNDS
         if is_drop and self.has_carrier and not self._is_drop_counted:
-            self.drops.on_drop(now)
+            self._dropped = {one.way.address: max(one.expected, Reached.BY_ARP) for one in self._missed or first}
+            self._drops.on_drop(now)
         self._is_drop_counted = is_drop or (self._is_drop_counted and bool(self._silence or self._first_silence))
 
     def _give_verdict(self, now: Millis, *, is_fine: bool) -> None:
-        self.drops.on_time(now, has_steady_peer=any(one.is_steady for one in self.peers))
+        self._drops.on_time(now, has_steady_peer=any(map(self._has_no_drops, self.peers)))
         if not is_fine:
             self._bad_ms = now
         is_silent = self._missed and self._counted >= self._patience and self._confirmed > _CONFIRMING_ROUNDS
@@ -225,10 +266,14 @@ class Judge:
             silent = listed([one.way.address for one in self._missed], "or")
             self._fault, self._since_ms = f"{self.segment.interface} does not reach {silent}", self._silent_wall_ms
         is_back = now >= self._bad_ms + self._patience * ROUND_MS
-        if self.drops.has_failed and (is_back or not self._since_ms):
+        if self._drops.has_failed and (is_back or not self._since_ms):
             self._fault, self._since_ms = f"the link of {self.segment.interface} keeps dropping", 0
         elif is_back:
             self._fault, self._since_ms = "", 0
+
+
+def _newest(new: Sequence[Way], known: Sequence[Way]) -> tuple[Way, ...]:
+    return tuple(dict.fromkeys((*new, *known)))[:_NEIGHBOURS]
 
 
 def _is_in_doubt(witnesses: Sequence[Witness]) -> bool:

@@ -48,7 +48,10 @@ class NetworkWatch:
     def on_seen(self, seen: NetworksSeen) -> None:
         """The world has noticed a change."""
         self._seen, self._changes = seen, None
-        self._state.membership.is_isolated = seen.is_isolated
+        # A peer that cannot be isolated would win whenever the whole switch is silent.
+        checks = filter(None, map(self._report_of, self._state.membership.peers))
+        is_mutual = any(one.has_outside for check in checks for one in check.networks)
+        self._state.membership.is_isolated = seen.is_isolated and is_mutual
         if seen.networks != self._own.networks:
             self._own.networks = seen.networks
             self._own.networks_serial += 1

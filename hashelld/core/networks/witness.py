@@ -12,6 +12,8 @@ MISSES: Final = 2
 """So many requests in a row must stay unanswered before a witness counts as silent."""
 EXPECTED_MS: Final[Millis] = 60_000
 """So long after a witness has stopped answering everybody, nothing more is expected of it."""
+_SHARED_MS: Final[Millis] = 5_000
+"""The same for its answers to pings, if it answers this node and the peers by ARP alone."""
 
 
 class Way(NamedTuple):
@@ -36,6 +38,7 @@ class Witness:
         self.expected = expected
         """How it was reached at best."""
         self._expected_ms: Millis | None = None
+        self._shared_ms: Millis | None = None
         self._has_answered = Reached.NOT
         self._pings = self._arps = 0
         """The requests in a row that had no answer."""
@@ -52,6 +55,15 @@ class Witness:
         """It may be switched off, or have a firewall now."""
         if self._expected_ms is not None and now >= self._expected_ms + EXPECTED_MS:
             self.expected = self.reached
+
+    def compare(self, now: Millis, by_peer: Reached) -> None:
+        """A firewall that stops the pings of all nodes cuts off none."""
+        if {self.reached, by_peer} != {Reached.BY_ARP}:
+            self._shared_ms = None
+        elif self._shared_ms is None:
+            self._shared_ms = now
+        elif now >= self._shared_ms + _SHARED_MS:
+            self.expected = Reached.BY_ARP
 
     @property
     def reached(self) -> Reached:

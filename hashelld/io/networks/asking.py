@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import socket
+from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
@@ -27,6 +28,7 @@ _ADVERTISEMENT, _IS_SOLICITED = 136, 0x40
 _HOPS: Final = 255
 """Neighbour discovery takes no packet with another limit."""
 _READS_PER_TURN_MAX: Final = 1_000
+_OVERHEARD_KEPT: Final = 64
 _BYTES, _ARP_BYTES = 128, 42
 
 
@@ -36,8 +38,8 @@ class Asker:
     def __init__(self, link: Link, source_for: Callable[[IPv4Address], IPv4Address | None]) -> None:
         self.link = link
         self._source_for = source_for
-        self.overheard: IPv4Address | None = None
-        """The host of this network that has asked for an address last."""
+        self.overheard: deque[tuple[IPv4Address, IPv4Address]] = deque(maxlen=_OVERHEARD_KEPT)
+        """Who in this network has asked for which address, the newest first."""
         self._token = os.urandom(8)
         self._number = 0
         self._sockets: dict[int, socket.socket] = {}
@@ -87,7 +89,7 @@ class Asker:
         if data[20:22] == _ARP_REPLY and meant_for == socket.PACKET_HOST:
             yield str(host), Reached.BY_ARP
         elif meant_for == socket.PACKET_BROADCAST and self._source_for(host) is not None:
-            self.overheard = host
+            self.overheard.appendleft((host, IPv4Address(data[38:42])))
 
     def _destination(self, ip: IPv4Address | IPv6Address) -> tuple[Any, ...]:
         return (str(ip), 0) if ip.version == 4 else (str(ip), 0, 0, self.link.index)

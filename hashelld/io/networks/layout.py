@@ -44,7 +44,7 @@ class Layout:
         return found
 
     def segment(self, link: Link, resources: tuple[str, ...], before: Segment | None) -> Segment:
-        """An interface that is down has no routes, so it keeps its gateways."""
+        """A gateway outlasts its route while the interface is down, or while a peer reaches it: DHCP may replace it."""
         config, asked = self._config, self._asked
         own = {one.ip for one in self._own if one.index == link.index}
         of_peers = {entry.name: [*map(ip_address, entry.addresses)] for entry in config.peers}
@@ -56,12 +56,16 @@ class Layout:
         pinged = [*map(ip_address, (*named, *of_cluster))]
         routes = [one for one in self._gateways if one.index == link.index]
         routes = [one for one in routes if not any(one.ip in addresses for addresses in of_peers.values())]
+        versions = {asked.addresses[name].ip.version for name in resources}
+        routes = [one for one in routes if one.ip.version in versions] or routes
         widest = [one.ip for one in routes if one.prefix == min(other.prefix for other in routes)]
+        reached = {address for report in asked.reports for address in report.reached}
+        former = (one.address for one in (before.gateways if before else ()) if link.flaw or one.address in reached)
         return Segment(
             link.name,
             resources,
             ping_nodes=self.ways(link, pinged, are_near=False),
-            gateways=self.ways(link, widest) or (before.gateways if before is not None and link.flaw else ()),
+            gateways=self.ways(link, [*map(ip_address, former), *widest]),
             peers=() if has_all_links else self.ways(link, filter(None, near)),
             has_all_links=has_all_links,
         )

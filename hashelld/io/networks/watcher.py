@@ -6,7 +6,7 @@ import socket
 import threading
 import time
 from _thread import start_new_thread
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
 from ipaddress import IPv4Address, ip_address
@@ -161,7 +161,7 @@ class _Networks:
             self._is_outdated = True
             for judge, asker in self._watched.values():
                 if judge.has_carrier and asker.link.index in changes.broken:
-                    judge.drops.on_drop(now)
+                    judge.on_carrier_lost(now)
                 if not judge.has_carrier or asker.link.index in changes.broken:
                     link = netlink.link(asker.link.index)
                     judge.has_carrier = link is not None and not link.flaw
@@ -198,9 +198,19 @@ class _Networks:
 
     def _tell_neighbours(self, now: Millis, judge: Judge, asker: Asker) -> None:
         assert self._layout is not None
-        link, own = asker.link, []
-        if now >= self._neighbours_ms.get(link.name, 0):
-            own, asker.overheard = [*filter(None, [asker.overheard]), *netlink.neighbours(link.index)], None
-            self._neighbours_ms[link.name] = now + _LOOK_MS
-        told = (ip_address(one) for peer in judge.peers for one in peer.neighbours if is_address(one))
-        judge.on_neighbours(self._layout.ways(link, own), self._layout.ways(link, told))
+        link, ways = asker.link, partial(self._layout.ways, asker.link)
+        floating = {identity.ip for identity in self._asked.addresses.values()}
+        heard, table = [*asker.overheard], []
+        asker.overheard.clear()
+        if judge.needs_table and now >= self._neighbours_ms.get(link.name, 0):
+            table, self._neighbours_ms[link.name] = netlink.neighbours(link.index), now + _LOOK_MS
+        judge.on_neighbours(
+            own=ways([*(host for host, _ in heard), *table]),
+            clients=ways(host for host, wanted in heard if wanted in floating),
+            of_peers=ways(_parsed(peer.neighbours for peer in judge.peers)),
+            clients_of_peers=ways(_parsed(peer.clients for peer in judge.peers)),
+        )
+
+
+def _parsed(lists: Iterable[tuple[str, ...]]) -> list[netlink.Ip]:
+    return [ip_address(one) for addresses in lists for one in addresses if is_address(one)]

@@ -25,6 +25,7 @@ layouts = pytest.mark.parametrize("layout", LAYOUTS)
 @pytest.mark.parametrize("node", ["n1", "n2"])
 def test_only_the_node_with_the_fault_is_cut_off_and_only_until_it_is_repaired(layout, fault, node):
     wire = LAYOUTS[layout]().run(5_050)
+    wire.neighbours = {node: [Way(CLIENT)]}
     getattr(wire, fault).add(node)
     wire.run(120_000)
     assert wire.cut_off() == [*wire.verdicts] == [node]
@@ -204,3 +205,47 @@ def test_drops_count_although_they_keep_the_reports_of_the_peers_away():
         wire.is_unheard = False
         wire.run(3_000)
     assert wire.cut_off() == ["n1"]
+
+
+@pytest.mark.parametrize(("is_client", "expected"), [(False, []), (True, ["n1"])])
+def test_a_host_that_only_the_peer_knows_counts_if_it_asks_for_the_address(is_client, expected):
+    """Otherwise it may be a guest on a peer that is itself cut off."""
+    wire = Wire(has_gateway=False).run(3_000)
+    wire.neighbours = {"n2": [Way(SERVER)]}
+    wire.clients = wire.neighbours if is_client else {}
+    wire.passes = lambda node, host: "n1" not in (node, host)
+    assert wire.run(10_000).cut_off() == expected
+
+
+def test_a_firewall_that_all_nodes_get_one_after_the_other_cuts_off_none_for_long():
+    wire = Wire().run(3_000)
+    wire.filtered.add("n1")
+    assert wire.run(10_000).cut_off() == ["n1"]
+    wire.filtered.add("n2")
+    assert wire.run(15_000).cut_off() == []
+    assert [judge.is_isolated for judge in wire.judges.values()] == [False, False]
+
+
+def test_a_router_of_the_wrong_vlan_does_not_make_up_for_the_gateway():
+    wire = Wire().run(3_000)
+    judge = wire.judges["n1"]
+    judge.segment = judge.segment._replace(gateways=(Way(SERVER), Way(GATEWAY)))
+    wire.passes = lambda node, host: (node == "n1") == (host == SERVER) and host != "n1"
+    assert wire.run(5_000).cut_off() == ["n1"]
+
+
+@pytest.mark.parametrize("peer", ["has no gateway", "never pings", "restarts"])
+def test_a_gateway_that_comes_and_goes_is_no_loose_cable_although_the_peer_does_not_see_it(peer):
+    wire = Wire(has_links=False)
+    if peer == "has no gateway":
+        wire.judges["n2"].segment = wire.judges["n2"].segment._replace(gateways=())
+    wire.filtered |= {"n2"} if peer == "never pings" else set()
+    gone = wire.filtered if peer == "never pings" else wire.silent
+    for number in range(6):
+        wire.run(3_000)
+        gone.add(GATEWAY)
+        wire.run(2_000)
+        gone.remove(GATEWAY)
+        if peer == "restarts" and number == 3:
+            wire.restart("n2")
+    assert wire.run(6_000).verdicts == {}

@@ -39,6 +39,8 @@ class Wire:
         """Those that only speak ARP."""
         self.passes: Callable[[str, str], bool] = lambda _node, _host: True
         self.neighbours = {"n1": [Way(CLIENT)]}
+        self.clients: dict[str, list[Way]] = {}
+        """Those that a node hears asking for the floating address."""
         self.is_stalled = False
         """The reports do not arrive, but heartbeats tell that there are newer ones."""
         self.is_unheard = False
@@ -83,7 +85,7 @@ class Wire:
 
     def drop_carrier(self, *names: str, for_ms: Millis) -> None:
         for name in names:
-            self.judges[name].drops.on_drop(self.now)
+            self.judges[name].on_carrier_lost(self.now)
             self.judges[name].has_carrier = False
         self.silence(*names, for_ms=for_ms)
         for name in names:
@@ -97,8 +99,12 @@ class Wire:
     def _turn(self, name: str, judge: Judge) -> None:
         judge.on_round(self.now, self._answers[name])
         if judge.needs_neighbours:
-            told = [Way(one) for peer in judge.peers for one in peer.neighbours]
-            judge.on_neighbours(self.neighbours.get(name, []), told)
+            judge.on_neighbours(
+                own=self.neighbours.get(name, []) * judge.needs_table,
+                clients=self.clients.get(name, []),
+                of_peers=[Way(one) for peer in judge.peers for one in peer.neighbours],
+                clients_of_peers=[Way(one) for peer in judge.peers for one in peer.clients],
+            )
         asked = judge.take_requests(self.now, WALL_MS + self.now + self._apart_ms * self.names.index(name))
         self.requests.append((self.now, name, asked))
         pinged = [host for host in asked.pings if self._reaches(name, host) and self.filtered.isdisjoint({name, host})]

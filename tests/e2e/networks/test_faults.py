@@ -9,7 +9,7 @@ import pytest
 from hashelld.wire.self_check import Reached
 from tests.e2e.networks.lab import LIMIT_S, THREE, running
 from tests.labs.hosts.faulty import Wiring
-from tests.labs.hosts.netns import CLIENT, command, ip
+from tests.labs.hosts.netns import CLIENT, command, ip, ip_lines
 from tests.labs.loopback import CALM, PATIENT
 from tests.labs.waiting import wait_until
 
@@ -61,9 +61,9 @@ def test_without_a_gateway_the_peers_and_the_client_are_witnesses(tmp_path: Path
         lab.await_witnesses()
         repair = getattr(lab.network, fault)("node2")
         lab.nothing_happens()
-        assert "node2 is cut off" in lab.say("status")
+        assert ("node2 is cut off" in lab.say("status")) == (names == THREE)
         repair()
-        wait_until(lambda: "event=network.back" in lab.log("node2"), LIMIT_S, "node2 is back")
+        wait_until(lambda: "LINK" not in lab.say("status"), LIMIT_S, "node2 is back", 0.3)
         getattr(lab.network, fault)("node1")
         lab.await_served_by("node2", "node3")
 
@@ -122,4 +122,15 @@ def test_an_ipv6_gateway_that_answers_no_ping_is_a_witness(tmp_path: Path) -> No
             ip(host.namespace, "-6 route add default via fe80::1 dev eth1")
         wait_until(lambda: lab.reached() == [{"fe80::1": Reached.BY_ARP}] * 2, LIMIT_S, "both nodes reach it", 0.2)
         lab.network.put_in_wrong_vlan("node1")
+        lab.await_served_by("node2")
+
+
+@pytest.mark.parametrize("route", ["default via 10.99.0.1", "::/0 via fe80::1"])
+def test_a_gateway_that_the_wrong_vlan_offers_changes_nothing(tmp_path: Path, route: str) -> None:
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
+        lab.await_witnesses()
+        switch, first = lab.network.switch, lab.network["node1"]
+        ip_lines(switch, "link add other up type bridge", "address add 10.99.0.1/24 dev other")
+        ip_lines(switch, "address add fe80::1/64 dev other nodad", f"link set {first.port} master other")
+        ip_lines(first.namespace, "address add 10.99.0.2/24 dev eth1", f"route replace {route} dev eth1")
         lab.await_served_by("node2")

@@ -8,7 +8,7 @@ from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.core.consensus.two_node import ISOLATED_WAIT_MS
 from hashelld.core.events import NetworksSeen
-from hashelld.model.cut_off import CutOffFrom
+from hashelld.model.cut_off import CutOffFrom, cut_off_from
 from hashelld.model.incident import OUTAGE
 from hashelld.wire.self_check import Network, Reached
 from tests.sim.machines.network import MESSAGES
@@ -17,7 +17,7 @@ from tests.sim.world import SimWorld
 
 
 pytestmark = pytest.mark.gate
-REACHED = Network(interface="eth1", resources=("vip",), reached={"192.0.2.1": Reached.BY_PING})
+REACHED = Network(interface="eth1", resources=("vip",), reached={"192.0.2.1": Reached.BY_PING}, has_outside=True)
 
 
 def with_address(nodes: int = 2, more: str = "") -> SimWorld:
@@ -33,6 +33,17 @@ def cut_off(world: SimWorld, name: str, ago_ms: int = 0) -> None:
     since_ms = status_of(world, name).wall_ms - ago_ms
     verdict = CutOffFrom("eth1", ("vip",), "eth1 does not reach 192.0.2.1", since_ms)
     world.daemon(name).take(NetworksSeen(cut_off=(verdict,)))
+
+
+def see_gateway(world: SimWorld, *names: str) -> None:
+    for name in names:
+        world.daemon(name).take(NetworksSeen(networks=(REACHED,)))
+    world.run(200)
+
+
+def isolate(world: SimWorld, *names: str) -> None:
+    for name in names:
+        world.daemon(name).take(NetworksSeen(networks=(REACHED,), is_isolated=True))
 
 
 def links_in(world: SimWorld) -> list[tuple[str, str]]:
@@ -120,9 +131,9 @@ def test_a_node_that_has_lost_its_gateway_too_lets_its_peer_win(isolated, winner
     world = with_address()
     world.boots_fenced = False
     say(world, "resource param fencing set pcmk_delay_base n1:30s --force")
+    see_gateway(world, *world.names)
     world.isolate("n1")
-    for name in isolated:
-        world.daemon(name).take(NetworksSeen(is_isolated=True))
+    isolate(world, *isolated)
     world.run(90_000)
     assert shots(world) == [(winner, other(world, winner))]
     finish(world)
@@ -130,7 +141,8 @@ def test_a_node_that_has_lost_its_gateway_too_lets_its_peer_win(isolated, winner
 
 def test_an_isolated_node_takes_over_in_the_end():
     world = with_address()
-    world.daemon("n1").take(NetworksSeen(is_isolated=True))
+    see_gateway(world, *world.names)
+    isolate(world, "n1")
     world.host("n2").power_cut()
     world.run(ISOLATED_WAIT_MS)
     assert shots(world) == []
@@ -140,12 +152,33 @@ def test_an_isolated_node_takes_over_in_the_end():
 
 def test_a_switch_that_is_back_soon_costs_no_fencing():
     world = with_address()
+    see_gateway(world, *world.names)
     world.isolate("n1")
-    for name in world.names:
-        world.daemon(name).take(NetworksSeen(is_isolated=True))
+    isolate(world, *world.names)
     world.run(10_000)
-    for name in world.names:
-        world.daemon(name).take(NetworksSeen())
-    world.run(200)
+    see_gateway(world, *world.names)
     finish(world)
     assert shots(world) == []
+
+
+def test_a_node_does_not_wait_for_a_peer_that_would_never_wait():
+    """That has no gateway, or an older daemon. It would win whenever the whole switch is silent."""
+    world = with_address()
+    world.boots_fenced = False
+    say(world, "resource param fencing set pcmk_delay_base n1:5s --force")
+    see_gateway(world, "n1")
+    world.isolate("n1")
+    isolate(world, "n1")
+    world.run(40_000)
+    assert shots(world) == [("n1", "n2")]
+
+
+def test_a_new_daemon_inherits_the_verdict_but_an_older_one_would_not_show_it():
+    world = with_address()
+    cut_off(world, "n1")
+    world.run(500)
+    assert cut_off_from(world.daemon("n1").node.machines.lrm.transient.kept(0).effective) == []
+    world.host("n1").crash_daemon(restart_after_ms=100)
+    world.run(3_000)
+    assert [one.interface for one in world.daemon("n1").watched_networks.inherited] == ["eth1"]
+    assert (world.active_on("vip"), len(links_in(world))) == (["n2"], 1)

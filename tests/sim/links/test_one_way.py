@@ -8,7 +8,7 @@ from hashelld.config.timers import OFFERED_TIMERS, TIMER_KEYS
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis
 from tests.sim.machines.network import MESSAGES, PLANES
-from tests.sim.scenarios.steps import finish, say, settled, shots
+from tests.sim.scenarios.steps import finish, pair, say, settled, shots
 from tests.sim.world import SimWorld
 
 
@@ -48,3 +48,30 @@ def test_a_short_one_way_loss_costs_nothing(timers: str, phase_ms: Millis) -> No
     world.heal()
     world.run(3 * world.deadtime_ms)
     assert not lost
+
+
+@pytest.mark.parametrize(("planes", "is_dc_deaf"), [(PLANES, True), (PLANES, False), ((MESSAGES,), True)])
+@pytest.mark.parametrize("line", ["pcmk_delay_base 0", "pcmk_delay_base 2s"])
+def test_without_a_delay_that_decides_only_one_node_fences(planes, is_dc_deaf, line) -> None:
+    """If only the DC's messages stand still, no answers come either. That is a cut in both directions."""
+    world = pair_with("lan")
+    world.boots_fenced = False
+    say(world, f"resource param fencing set {line} --force")
+    dc, member = pair(world)
+    world.cut_way(*((member, dc) if is_dc_deaf else (dc, member)), planes)
+    world.run(30_000)
+    assert len(shots(world)) == 1
+
+
+@pytest.mark.parametrize("is_deaf", [True, False])
+def test_priorities_decide_like_a_delay(*, is_deaf: bool) -> None:
+    world = pair_with("lan")
+    world.boots_fenced = False
+    say(world, "configure property priority-fencing-delay=3s --force")
+    say(world, "resource meta alpha set priority 10 --force")
+    world.run(2_000)
+    [favoured] = world.active_on("alpha")
+    other = "n2" if favoured == "n1" else "n1"
+    world.cut_way(*((other, favoured) if is_deaf else (favoured, other)))
+    world.run(30_000)
+    assert shots(world) == [(favoured, other)]
