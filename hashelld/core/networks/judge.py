@@ -12,6 +12,7 @@ Silence is counted in rounds of requests, not in time: a pause of this machine i
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
@@ -31,6 +32,8 @@ ARPS_PER_ROUND: Final = 2
 """Switches that inspect ARP shut a port at about 15 packets a second."""
 _DROP_ROUNDS: Final = 5
 """A silence for so long is a drop, too: that of the first ping nodes or gateways, or one that a peer does not share."""
+_LOSSY_ROUNDS: Final = 9
+"""So is the loss of most requests in so many rounds."""
 _CONFIRMING_ROUNDS: Final = 3
 """So many requests are sent after a peer has said that it is answered: the witness may just have returned."""
 _HEAD_START_ROUNDS: Final = 6
@@ -91,6 +94,8 @@ class Judge:
         """Those of them that count towards a verdict, and those in which a peer was answered."""
         self._first_silence = 0
         """The rounds in a row in which the first ping nodes or gateways were silent."""
+        self._answered: deque[bool] = deque(maxlen=_LOSSY_ROUNDS)
+        """Whether they answered in each of the last rounds."""
         self._drops = Drops()
         self._dropped: dict[str, Reached] = {}
         """The witnesses whose silence was the last drop, and how they had answered."""
@@ -170,9 +175,9 @@ class Judge:
     @property
     def is_isolated(self) -> bool | None:
         """Has a ping node or gateway just stopped answering, and does nothing else answer? None: none has answered."""
-        if not any(one.expected for one in self._outside):
-            return None
-        return not any(one.is_fine and not one.is_in_doubt for one in self._witnesses.values())
+        usual = max((one.expected for one in self._outside), default=Reached.NOT)
+        answers = (one.reached >= usual and not one.is_in_doubt for one in self._witnesses.values())
+        return not any(answers) if usual else None
 
     def report(self) -> Network:
         """For the peers, and for people."""
@@ -246,16 +251,24 @@ class Judge:
             self._confirmed += 1
         elif self.is_told_by_all or is_fine:
             self._confirmed, self._counted = 0, min(self._counted, _HEAD_START_ROUNDS)
+        self._count_drops(now)
+
+    def _count_drops(self, now: Millis) -> None:
         first = self._ranks[0] if self.segment.ping_nodes or self.segment.gateways else []
         is_silent = any(one.expected for one in first) and not any(one.is_fine for one in first)
         self._first_silence = max(self._first_silence + 1, MISSES) if is_silent else 0
         if self._first_silence == MISSES:
             self._drops.on_faltered(now)
         is_drop = max(self._first_silence, self._silence if self._missed else 0) >= _DROP_ROUNDS
+        is_answered = any(one.is_fine and not one.is_in_doubt for one in first)
+        self._answered.append(is_answered or not any(one.expected for one in first))
+        is_drop = is_drop or (is_answered and self._answered.count(False) > _LOSSY_ROUNDS // 2)
         if is_drop and self.has_carrier and not self._is_drop_counted:
             self._dropped = {one.way.address: max(one.expected, Reached.BY_ARP) for one in self._missed or first}
             self._drops.on_drop(now)
         self._is_drop_counted = is_drop or (self._is_drop_counted and bool(self._silence or self._first_silence))
+        if self._is_drop_counted:
+            self._answered.clear()
 
     def _give_verdict(self, now: Millis, *, is_fine: bool) -> None:
         self._drops.on_time(now, has_steady_peer=any(map(self._has_no_drops, self.peers)))

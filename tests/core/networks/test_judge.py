@@ -164,11 +164,12 @@ def test_a_gateway_that_loses_packets_of_all_nodes_cuts_off_none(lost):
     assert wire.run(600_000).verdicts == {}
 
 
-@pytest.mark.parametrize(("lost", "expected"), [(0.05, []), (0.75, ["n1"])])
-def test_heavy_loss_at_one_node_is_a_fault(lost, expected):
-    wire = Wire().run(3_000)
+@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize(("lost", "span_ms", "expected"), [(0.1, 300_000, []), (0.65, 25_000, ["n1"])])
+def test_heavy_loss_at_one_node_is_a_fault(lost, span_ms, expected, seed):
+    wire = Wire(seed=seed).run(3_000)
     wire.passes = lambda node, host: "n1" not in (node, host) or wire.random.random() >= lost
-    assert [*wire.run(60_000).verdicts] == expected
+    assert [*wire.run(span_ms).verdicts] == expected
 
 
 def test_at_rest_a_node_sends_one_ping_a_second_and_in_doubt_ten_arps_at_most():
@@ -249,3 +250,9 @@ def test_a_gateway_that_comes_and_goes_is_no_loose_cable_although_the_peer_does_
         if peer == "restarts" and number == 3:
             wire.restart("n2")
     assert wire.run(6_000).verdicts == {}
+
+
+def test_a_node_whose_firewall_lets_only_arp_through_is_isolated():
+    wire = Wire().run(3_000)
+    wire.filtered.add("n1")
+    assert [judge.is_isolated for judge in wire.run(2_500).judges.values()] == [True, False]
