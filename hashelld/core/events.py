@@ -233,6 +233,8 @@ class LinksHeard(msgspec.Struct, frozen=True):
     """The links of this node, and which peers are silent on each; sent at the start, and when it changes."""
 
     links: tuple[Link, ...]
+    unconnected: tuple[NodeId, ...] = ()
+    """The peers to which no connection can be made, so that messages take theirs."""
 
 
 class WorkEnded(msgspec.Struct, frozen=True):

@@ -284,8 +284,8 @@ class Node:
                 state.membership.key_addresses = dict(peers)
                 for peer, address in state.membership.foreign_keys().items():
                     state.note("peer.foreign-key", peer=peer, address=address)
-            case LinksHeard(links=links):
-                state.membership.on_links(links)
+            case LinksHeard():
+                state.membership.on_links(event.links, event.unconnected)
             case NetworksSeen():
                 machines.networks.on_seen(event)
             case ClockSet(offset_ms=offset_ms):

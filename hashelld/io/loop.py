@@ -44,7 +44,6 @@ from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.io.world import Draw, World
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.drops import ROUTINE, Dropped
-from hashelld.wire.setup import Link
 
 
 Ready = frozenset[Opened | int]
@@ -95,7 +94,7 @@ class Loop:
         self._disk_lost_ms: Millis | None = None
         self._drops: tuple[Dropped, ...] = ()
         self._foreign: tuple[tuple[NodeId, str], ...] = ()
-        self._links: tuple[Link, ...] = ()
+        self._links: LinksHeard | None = None
         self._drops_reported_ms = self._clock.now()
         self._drops_noted_ms = self._clock.now()
         self._are_drops_noted = False
@@ -290,7 +289,7 @@ class Loop:
             self._drops_reported_ms = now
             self._report_drops(now)
             self._report_links(now)
-        elif not self._links:
+        elif self._links is None:
             self._report_links(now)
 
     def _judge_disk(self, now: Millis) -> None:
@@ -312,10 +311,10 @@ class Loop:
             self._step(StopsOverdue())
 
     def _report_links(self, now: Millis) -> None:
-        links = self._world.beats.links(now)
+        links = LinksHeard(self._world.beats.links(now), self._world.peers.unconnected(now))
         if links != self._links:
             self._links = links
-            self._step(LinksHeard(links))
+            self._step(links)
 
     def _report_drops(self, now: Millis) -> None:
         """Report dropped messages to the machine and, less often, to the log."""

@@ -160,6 +160,11 @@ class _Link:
         self.answered: Opened | None = None
         """The socket, once the peer has sent on it."""
 
+    @property
+    def is_connected(self) -> bool:
+        """As of the last `watch`."""
+        return bool(self._used)
+
     def send(self, frames: list[bytes], key: int) -> bool:
         """Send the frames. Returns False if there is no established connection."""
         if key != self._key:
@@ -264,6 +269,8 @@ class PeerSockets:
         self._context = context
         self._config = config
         self._links: dict[NodeId, list[_Link]] = {}
+        self._answering: dict[NodeId, Millis | None] = {}
+        """The peers whose own connections were needed, and since when that is known."""
         self._broken = 0
         self._lacks_handles = lacks_handles
         self._sources = sources or OwnAddresses(config).sources
@@ -389,8 +396,20 @@ class PeerSockets:
         if any(ways[link].source not in missing and ways[link].send(frames, key) for link in links):
             return
         back = dict.fromkeys((*links, *range(len(self._config.own.addresses)))) if may_answer else ()
-        if not any(self._answer(_routing_id(envelope.receiver, link), frames) for link in back):
+        if any(self._answer(_routing_id(envelope.receiver, link), frames) for link in back):
+            self._answering.setdefault(envelope.receiver, None)
+        else:
             self.unsent += 1
+
+    def unconnected(self, now: Millis) -> tuple[NodeId, ...]:
+        """The peers that this node has reached only over their own connections for a while. Call this now and then."""
+        self._answering = {
+            peer: now if since_ms is None else since_ms
+            for peer, since_ms in self._answering.items()
+            if not any(link.is_connected for link in self._links[peer])
+        }
+        patience_ms = _handshake_ms(self._config)
+        return tuple(peer for peer, since_ms in self._answering.items() if now - (since_ms or 0) > patience_ms)
 
     def _answer(self, routing_id: bytes, frames: list[bytes]) -> bool:
         try:

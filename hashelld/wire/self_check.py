@@ -105,6 +105,8 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """For each of its links, the peers that it hears over another link, but not over this one."""
     narrow: tuple[tuple[str, NodeId], ...] = ()
     """Each of its addresses, and each peer, between which only large packets are lost."""
+    unconnected: tuple[NodeId, ...] = ()
+    """The peers that it hears, but cannot connect to."""
     silence: Silence | None = None
     """The longest recent one that came near `deadtime`."""
     unreached_pings: tuple[str, ...] = ()

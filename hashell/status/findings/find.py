@@ -105,6 +105,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     self_checks.arbiters,
     self_checks.cut_off,
     self_checks.links,
+    self_checks.closed_ports,
     self_checks.narrow_links,
     self_checks.sbd_disks,
     self_checks.full_disks,

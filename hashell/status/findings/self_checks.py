@@ -100,6 +100,17 @@ def links(facts: Facts) -> Iterator[Finding]:
                 yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
 
 
+def closed_ports(facts: Facts) -> Iterator[Finding]:
+    """Nodes that are only reached over the connections that they have made. Two of them would not reach each other."""
+    checks = facts.status.checks
+    for peer in sorted({peer for check in checks.values() for peer in check.unconnected}):
+        others = listed([node for node, check in checks.items() if peer in check.unconnected])
+        advice = f"open it for TCP and UDP in the firewall of {peer}, which may keep clients out, too"
+        yield Finding(
+            WARNING, "link", "LINK", f"{others} cannot connect to the port of {peer}", node=peer, advice=advice
+        )
+
+
 def cut_off(facts: Facts) -> Iterator[Finding]:
     """Nodes that are cut off from the network of an address. It is critical if the address is still there."""
     for node in facts.view.nodes:

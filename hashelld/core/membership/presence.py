@@ -146,6 +146,8 @@ class Membership:
         """Only for the status: presence does not depend on the link over which a peer is heard."""
         self.narrow: frozenset[NodeId] = frozenset()
         """The peers to which all links lose large packets."""
+        self.unconnected: tuple[NodeId, ...] = ()
+        """See `LinksHeard`."""
         self.is_isolated = False
         """See `NetworksSeen`."""
         self.reconnected_ms: Millis | None = None
@@ -363,9 +365,9 @@ class Membership:
         if found.presence in _HEARD and (has_left or _is_leaving(found)):
             found.heard_ms = now - self._settings.deadtime_ms
 
-    def on_links(self, links: tuple[Link, ...]) -> None:
+    def on_links(self, links: tuple[Link, ...], unconnected: tuple[NodeId, ...] = ()) -> None:
         """The state of a link has changed."""
-        self.links, self.narrow = links, narrow_peers(links)
+        self.links, self.narrow, self.unconnected = links, narrow_peers(links), unconnected
 
     def needs_large_pulse(self, peer: NodeId) -> bool:
         """Do the peer's messages stand still on narrow links, or for the second time?

@@ -145,6 +145,7 @@ class OwnCheck:
             sbd_disks=self._found.disks,
             silent=tuple(link.silent for link in state.membership.links),
             narrow=tuple((link.address, peer) for link in state.membership.links for peer in link.narrow),
+            unconnected=tuple(filter(state.membership.is_heard, state.membership.unconnected)),
             silence=state.membership.silences.longest(now),
             unreached_pings=tuple(name for name, does in state.ping_nodes.answering(now).items() if not does),
             keys=self.keys.fingerprints,

@@ -101,6 +101,10 @@ def test_daemons_restart_and_rejoin_although_one_has_a_firewall(tmp_path: Path) 
             lab.restart_daemon(host.name)
             lab.nothing_happens(10.0)
             host.shell("node", "attribute", host.name, "set", "restarted", "yes").ok()
+        warning = "node1 cannot connect to the port of node2"
+        wait_until(lambda: warning in lab.say("status"), LIMIT_S, "the status tells of the firewall", 0.3)
+        lab.network.repair()
+        wait_until(lambda: warning not in lab.say("status"), LIMIT_S, "the warning is gone", 0.3)
 
 
 def test_a_client_that_comes_after_the_fault_is_a_witness_too(tmp_path: Path) -> None:
