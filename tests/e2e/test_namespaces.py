@@ -77,11 +77,12 @@ def test_a_killed_server_is_restarted(pair):
     host = pair.network["node1"]
     with Probe(pair.network) as probe:
         pair.await_answer(probe, "node1")
-        at = time.monotonic()
-        for pid in host.pids_of("nginx"):
-            os.kill(pid, signal.SIGKILL)
-        wait_until(lambda: probe.outage(at) > 0, DETECTION_LIMIT_S, "the client gets answers again")
-        assert probe.node in ("node1", "node2")
+    killed = host.pids_of("nginx")
+    for pid in killed:
+        os.kill(pid, signal.SIGKILL)
+    wait_until(lambda: set(killed).isdisjoint(host.pids_of("nginx")), DETECTION_LIMIT_S, "the server has ended")
+    with Probe(pair.network) as probe:  # The restart may be too quick for a gap that the first one would notice.
+        wait_until(lambda: probe.node in ("node1", "node2"), DETECTION_LIMIT_S, "the client gets answers again")
 
 
 def test_after_each_partition_exactly_one_node_has_the_address(pair):

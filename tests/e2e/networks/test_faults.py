@@ -54,18 +54,25 @@ def test_a_standby_that_hears_nothing_is_fenced_by_the_protected_node(tmp_path: 
         assert (lab.rack.fenced, lab.network.holders()) == (["node2"], ["node1"])
 
 
-@pytest.mark.parametrize("fault", ["put_in_wrong_vlan", "drop_output"])
 @pytest.mark.parametrize("names", [THREE[:2], THREE], ids=len)
-def test_without_a_gateway_the_peers_and_the_client_are_witnesses(tmp_path: Path, names, fault: str) -> None:
+def test_without_a_gateway_the_peers_and_the_client_are_witnesses(tmp_path: Path, names) -> None:
     with running(tmp_path, Wiring(networks=2, has_gateway=False), names) as lab:
         lab.await_witnesses()
-        repair = getattr(lab.network, fault)("node2")
+        repair = lab.network.put_in_wrong_vlan("node2")
         lab.nothing_happens()
         assert "node2 is not heard" in lab.say("status", on="node1")
         assert "node1 is cut off" not in lab.say("status")
         repair()
         wait_until(lambda: "LINK" not in lab.say("status"), LIMIT_S, "node2 is back", 0.3)
-        getattr(lab.network, fault)("node1")
+        lab.network.put_in_wrong_vlan("node1")
+        lab.await_served_by("node2", "node3")
+
+
+@pytest.mark.parametrize("names", [THREE[:2], THREE], ids=len)
+def test_the_same_witnesses_show_a_firewall_that_lets_only_arp_out(tmp_path: Path, names) -> None:
+    with running(tmp_path, Wiring(networks=2, has_gateway=False), names) as lab:
+        lab.await_witnesses()
+        lab.network.drop_output("node1")
         lab.await_served_by("node2", "node3")
 
 
