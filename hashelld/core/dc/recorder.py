@@ -338,8 +338,9 @@ class Recorder:
             self._outages.on_up(name, nature, node, at_ms, is_migrated=is_migrated, is_found=is_found)
         elif change is Change.DOWN:
             is_found = result.operation == "monitor"
-            began_ms = self._missed_ms(name, node, at_ms) if is_found else self._served_ms(name, node, result)
-            cause = WITHOUT_DC if is_found else self._causes.take(node, result)
+            began_ms, cause = (
+                (self._missed_ms(name, node, at_ms), WITHOUT_DC) if is_found else self._stopped(name, node, result)
+            )
             if is_found:  # If its node was assumed to be off, nothing tells that the assumption was wrong.
                 self._outages.services[name].assumed_off.pop(node, None)
             self._outages.on_down(name, nature, node, began_ms, result.started_ms, None if is_past else cause)
@@ -371,12 +372,14 @@ class Recorder:
         table = self._results.statuses.get(node)
         return table is not None and any(one.operation == UNANSWERED for one in table.of(ResourceId(name)))
 
-    def _served_ms(self, name: str, node: NodeId, stop: ActionResult) -> int:
-        """When a service ended that was stopped. An address has served nobody since its node was cut off."""
-        table = self._results.statuses.get(node)
-        cuts = cut_off_from({} if table is None else table.attributes.items)
-        moments = (one.since_ms for one in cuts if one.since_ms and name in one.resources)
-        return self._state.own_wall_ms(node, min([stop.started_ms, *moments]))
+    def _stopped(self, name: str, node: NodeId, stop: ActionResult) -> tuple[int, Cause]:
+        """When and why a stop has ended a service. An address has served nobody since its node was cut off."""
+        table, cause = self._results.statuses.get(node), self._causes.take(node, stop)
+        for cut in cut_off_from({} if table is None else table.attributes.items):
+            if cut.since_ms and name in cut.resources:
+                began_ms = self._state.own_wall_ms(node, min(cut.since_ms, stop.started_ms))
+                return began_ms, replace(cause, is_planned=False)
+        return self._state.own_wall_ms(node, stop.started_ms), cause
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
         """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""

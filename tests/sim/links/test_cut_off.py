@@ -92,6 +92,10 @@ def test_an_address_without_another_node_stays_and_is_critical():
     world.run(3_000)
     assert world.active_on("vip") == [first]
     assert [severity for severity, _ in links_in(world)] == ["critical"]
+    say(world, f"node online {other(world, first)}")
+    world.run(3_000)
+    [outage] = (one for one in status_of(world, first).incidents if one.kind == OUTAGE and one.resource == "vip")
+    assert (outage.is_planned, outage.to) == (False, other(world, first))
 
 
 def test_a_cluster_is_not_ready_if_the_address_would_go_to_a_node_that_is_cut_off():
