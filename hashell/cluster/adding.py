@@ -19,7 +19,7 @@ from hashell.cluster.daemon_config import config_of
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.facts import Facts
-from hashell.cluster.init.joining import NOT_COPIED, await_members, heard_nodes, reported_lacks
+from hashell.cluster.init.joining import NOT_COPIED, await_members, reported_lacks
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
 from hashell.cluster.node_words import name_and_addresses
@@ -33,6 +33,7 @@ from hashell.configuration.connections import as_nodes
 from hashell.errors import Refused, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
+from hashell.planning.heard import heard_nodes
 from hashell.refusals import refuse, refuse_missing
 from hashell.session.retry import Clock
 from hashell.session.session import Session

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from hashell.planning.heard import heard_nodes
 from hashelld.model.wording import by_count, listed
 from hashelld.wire.client import StatusIs
 
 
 def missing_voters(status: StatusIs) -> list[str]:
     """The voters that the answering node does not hear."""
-    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+    heard = heard_nodes(status)
     return sorted(status.quorum.voters.keys() - heard)
 
 

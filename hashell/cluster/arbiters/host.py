@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from hashell.cluster import config_files, instances
 from hashell.cluster.arbiters.request import ArbiterRequest
 from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, RECORD_NAME, Member
-from hashell.cluster.init.joining import heard_nodes
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
 from hashell.cluster.machines import machines_of
@@ -19,6 +18,7 @@ from hashell.cluster.service import Service
 from hashell.cluster.ssh.script import Script
 from hashell.cluster.stores import setting_aside
 from hashell.errors import Refused
+from hashell.planning.heard import heard_nodes
 from hashell.refusals import refuse_missing
 from hashell.session.session import Session
 from hashelld.config.instances import state_path

@@ -16,6 +16,7 @@ from hashell.cluster.waiting import await_status
 from hashell.configuration.changes import with_agents_values
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
+from hashell.planning.heard import heard_nodes
 from hashell.planning.holds import holds_in
 from hashell.planning.wait import settle_all
 from hashell.session.retry import Clock, NotYet, wait_until
@@ -100,7 +101,7 @@ class NewCluster:
         def judge(status: StatusIs) -> StatusIs | NotYet:
             if away := workers - {view.node for view in status.nodes if view.online}:
                 return NotYet(stated(sorted(away), "is not online"))
-            heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+            heard = heard_nodes(status)
             if not (status.dc and status.quorum.has_quorum and heard >= electorate.votes.keys()):
                 return NotYet(f"not all nodes are heard, or there is no DC ({status.quorum.reason})")
             is_settled = status.quorum.voters == electorate.votes and not status.quorum.changing

@@ -27,11 +27,6 @@ NOT_COPIED: Final = (
 )
 
 
-def heard_nodes(status: StatusIs) -> tuple[str, ...]:
-    """This node and the daemons that it hears: those with which a new machine can try its port."""
-    return (status.node, *(link.node for link in status.links if link.presence == "alive"))
-
-
 def await_members(session: Session, plan: InitPlan, members: Sequence[Member], clock: Clock) -> None:
     """Wait until these nodes have joined, and have their votes; else raise `TimedOut`.
 

@@ -20,7 +20,7 @@ from hashell.cluster.config_files import CONFIG_NAME, Member
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.host_keys import with_host_key_advice
 from hashell.cluster.init.facts import Facts
-from hashell.cluster.init.joining import NOT_COPIED, await_members, heard_nodes, reported_lacks
+from hashell.cluster.init.joining import NOT_COPIED, await_members, reported_lacks
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
@@ -31,6 +31,7 @@ from hashell.cluster.ssh.script import Script
 from hashell.configuration.secret_references import references
 from hashell.errors import Refused
 from hashell.outcomes import Message
+from hashell.planning.heard import heard_nodes
 from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.settings import HASHELLD

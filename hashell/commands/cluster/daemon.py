@@ -19,6 +19,7 @@ from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.planning.disturbance import disturbing, keeps_failing, unproven
+from hashell.planning.heard import heard_nodes
 from hashell.planning.preview import left_running
 from hashell.planning.readiness.voters import Voters
 from hashell.planning.wait import settle_stage
@@ -167,7 +168,7 @@ def _running(session: Session, names: tuple[str, ...]) -> tuple[str, ...]:
         status = session.status()
     except HashellError:
         return ()
-    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+    heard = heard_nodes(status)
     offline = {view.node for view in status.nodes if not view.online} - heard
     return tuple(name for name in names if name not in offline)
 

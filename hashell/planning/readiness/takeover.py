@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes.readiness import Fate, FateKind, Wait
+from hashell.planning.heard import heard_nodes
 from hashell.planning.lacks import Lacks, Missing, with_unanswered
 from hashell.planning.readiness.causes import Causes
 from hashell.planning.readiness.durations import Durations
@@ -406,7 +407,7 @@ def _is_remote(view: ClusterView, name: NodeId) -> bool:
 
 def _joined(view: ClusterView, status: StatusIs) -> ClusterView:
     """Nodes that are pending have joined if they are heard, and otherwise count as off."""
-    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+    heard = heard_nodes(status)
     for node in view.nodes:
         if node.pending and node.node in heard:
             joined = replace(node, online=True, pending=False)
