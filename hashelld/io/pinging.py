@@ -16,6 +16,7 @@ from typing import Final, Protocol
 
 from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.core.events import PingAnswered
+from hashelld.io.addresses.announce import take_only
 from hashelld.io.agents.watching import watch
 from hashelld.io.own_addresses import source_to
 from hashelld.model.ids import Millis
@@ -29,7 +30,6 @@ _PROGRAM_WAITS_S: Final = 2
 """How long the program `ping` waits for one answer. The ping node's kernel answers, however busy it is."""
 _TOKEN_BYTES: Final = 8
 _PACKET_BUFFER_BYTES: Final = 2_048
-_SOL_RAW, _ICMP_FILTER, _ICMPV6_FILTER = 255, 1, 1
 _REQUEST, _REPLY = (8, 128), (0, 129)
 """The ICMP types, for IPv4 and IPv6."""
 
@@ -47,17 +47,6 @@ def number_of(answer: bytes, reply: int, token: bytes) -> int | None:
     if len(answer) < 8 + _TOKEN_BYTES or answer[0] != reply or answer[8 : 8 + _TOKEN_BYTES] != token:
         return None
     return int.from_bytes(answer[6:8])
-
-
-def take_only(raw: socket.socket, *types: int) -> None:
-    """Have the kernel filter a raw socket, which would otherwise receive all ICMP messages to this host."""
-    words = [0xFFFF_FFFF] * 8
-    for one in types:
-        words[one // 32] &= ~(1 << one % 32)
-    if raw.family == socket.AF_INET6:
-        raw.setsockopt(socket.IPPROTO_ICMPV6, _ICMPV6_FILTER, struct.pack("=8I", *words))
-    else:
-        raw.setsockopt(_SOL_RAW, _ICMP_FILTER, struct.pack("=I", words[0]))
 
 
 class Echo(Protocol):

@@ -20,13 +20,16 @@ _REQUEST, _REPLY = 1, 2
 _ALL_NODES: Final = socket.inet_pton(socket.AF_INET6, "ff02::1")
 _ALL_NODES_ETHERNET: Final = bytes.fromhex("333300000001")
 _ICMPV6: Final = 58
-_SOLICITATION, _ADVERTISEMENT = 135, 136
+_SOLICITATION, ADVERTISEMENT = 135, 136
+HOPS: Final = 255
+"""Neighbour discovery takes no packet with another limit."""
+_SOL_RAW, _ICMP_FILTER, _ICMPV6_FILTER = 255, 1, 1
 _SOLICITED_NODES: Final = socket.inet_pton(socket.AF_INET6, "ff02::1:ff00:0")[:13]
 _ROUTER: Final = 0x80000000
 """Without this flag, the neighbours stop using the address as their gateway."""
 _OVERRIDE: Final = 0x20000000
 """The neighbours replace the hardware address that they know."""
-_SOURCE_HARDWARE, _TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
+_SOURCE_HARDWARE, TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
 """The options with a hardware address: their type, and their length in units of 8 bytes."""
 
 
@@ -58,10 +61,10 @@ def announce_on(link: netlink.Link, ip: netlink.Ip) -> None:
         _sender().sendto(frame(link.hardware, ip.packed, operation), (link.name, ETHERTYPE_ARP))
 
 
-def probe(hardware: bytes, address: bytes) -> bytes:
-    """The frame that asks who has an IPv4 address, and teaches nobody anything (RFC 5227)."""
+def probe(hardware: bytes, address: bytes, source: bytes = bytes(4)) -> bytes:
+    """The frame that asks who has an IPv4 address. Without a source, it teaches nobody anything (RFC 5227)."""
     request = frame(hardware, address, _REQUEST)
-    return request[:28] + bytes(4) + request[32:]
+    return request[:28] + source + request[32:]
 
 
 def frame(hardware: bytes, address: bytes, operation: int) -> bytes:
@@ -73,20 +76,31 @@ def frame(hardware: bytes, address: bytes, operation: int) -> bytes:
 
 def advertisement(hardware: bytes, address: bytes, *, is_router: bool = False) -> bytes:
     """The same for an IPv6 address: a neighbour advertisement that nobody asked for (RFC 4861, 7.2.6)."""
-    body = (_OVERRIDE | (_ROUTER if is_router else 0)).to_bytes(4) + address + _TARGET_HARDWARE + hardware
-    head = bytes((_ADVERTISEMENT, 0))
+    body = (_OVERRIDE | (_ROUTER if is_router else 0)).to_bytes(4) + address + TARGET_HARDWARE + hardware
+    head = bytes((ADVERTISEMENT, 0))
     length = len(head) + 2 + len(body)
     covered = address + _ALL_NODES + length.to_bytes(4) + bytes((0, 0, 0, _ICMPV6)) + head + bytes(2) + body
-    packet = struct.pack("!IHBB", 6 << 28, length, _ICMPV6, 255) + address + _ALL_NODES
+    packet = struct.pack("!IHBB", 6 << 28, length, _ICMPV6, HOPS) + address + _ALL_NODES
     ethernet = _ALL_NODES_ETHERNET + hardware + _ETHERTYPE_IPV6.to_bytes(2)
     return ethernet + packet + head + _checksum(covered).to_bytes(2) + body
 
 
 def solicitation(link: netlink.Link, ip: netlink.Ip) -> tuple[bytes, tuple[str, int, int, int]]:
-    """The ICMPv6 message that asks who has an IPv6 address, and where to send it with a hop limit of 255."""
+    """The ICMPv6 message that asks who has an IPv6 address, and where to send it with the limit `HOPS`."""
     group = socket.inet_ntop(socket.AF_INET6, _SOLICITED_NODES + ip.packed[13:])
     message = bytes((_SOLICITATION,)) + bytes(7) + ip.packed + _SOURCE_HARDWARE + link.hardware
     return message, (group, 0, 0, link.index)
+
+
+def take_only(raw: socket.socket, *types: int) -> None:
+    """Have the kernel filter a raw socket, which would otherwise receive all ICMP messages to this host."""
+    words = [0xFFFF_FFFF] * 8
+    for one in types:
+        words[one // 32] &= ~(1 << one % 32)
+    if raw.family == socket.AF_INET6:
+        raw.setsockopt(socket.IPPROTO_ICMPV6, _ICMPV6_FILTER, struct.pack("=8I", *words))
+    else:
+        raw.setsockopt(_SOL_RAW, _ICMP_FILTER, struct.pack("=I", words[0]))
 
 
 def _checksum(data: bytes) -> int:

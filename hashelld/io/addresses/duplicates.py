@@ -17,7 +17,15 @@ from ipaddress import ip_network
 from typing import Final, NamedTuple
 
 from hashelld.io.addresses import netlink
-from hashelld.io.addresses.announce import ETHERTYPE_ARP, probe, solicitation
+from hashelld.io.addresses.announce import (
+    ADVERTISEMENT,
+    ETHERTYPE_ARP,
+    HOPS,
+    TARGET_HARDWARE,
+    probe,
+    solicitation,
+    take_only,
+)
 from hashelld.io.addresses.netlink import Ip, Link
 from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis
@@ -32,9 +40,7 @@ _LOOK_MS: Final[Millis] = 20
 _ROUNDS: Final = 2
 _READS_PER_TURN_MAX: Final = 1_000
 _PACKET_BYTES: Final = 256
-_ADVERTISEMENT, _OVERRIDE, _HOPS = 136, 0x20, 255
-_TARGET_HARDWARE: Final = b"\x02\x01"
-_ICMP6_FILTER: Final = 1
+_OVERRIDE: Final = 0x20
 
 
 class Question(NamedTuple):
@@ -159,9 +165,8 @@ def _open(version: int, opened: ExitStack) -> socket.socket:
     if version == 4:
         return opened.enter_context(socket.socket(socket.AF_PACKET, kind, socket.htons(ETHERTYPE_ARP)))
     raw = opened.enter_context(socket.socket(socket.AF_INET6, kind, socket.IPPROTO_ICMPV6))
-    blocked = (0xFFFFFFFF ^ (word == _ADVERTISEMENT // 32) << _ADVERTISEMENT % 32 for word in range(8))
-    raw.setsockopt(socket.IPPROTO_ICMPV6, _ICMP6_FILTER, struct.pack("=8I", *blocked))
-    raw.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, _HOPS)
+    take_only(raw, ADVERTISEMENT)
+    raw.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, HOPS)
     raw.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_LOOP, 0)
     raw.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_RECVPKTINFO, 1)
     return raw
@@ -202,6 +207,6 @@ def _advertisements(raw: socket.socket) -> Iterator[tuple[bytes, str, bytes]]:
         for _ in range(_READS_PER_TURN_MAX):
             packet, notes, _, _ = raw.recvmsg(_PACKET_BYTES, _PACKET_BYTES)
             options = (packet[at : at + 8] for at in range(24, len(packet) - 7, 8))
-            hardware = next((one[2:] for one in options if one.startswith(_TARGET_HARDWARE)), b"")
+            hardware = next((one[2:] for one in options if one.startswith(TARGET_HARDWARE)), b"")
             if hardware and notes and packet[4] & _OVERRIDE:
                 yield packet[8:24], socket.if_indextoname(struct.unpack_from("=I", notes[0][2], 16)[0]), hardware

@@ -18,7 +18,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.floating import FOR_EVER_S
+from hashelld.model.floating import FOR_EVER_S, KERNEL_PROTOCOL
 
 
 Ip = IPv4Address | IPv6Address
@@ -42,7 +42,7 @@ _SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, _EXTENDED_ACKNOWLEDGEMENT = 270, 10, 11
 _IS_SHORT, _IS_EXTENDED, _EXPLANATION = 0x100, 0x200, 1
 _KIND_MASK: Final = 0x3FFF
 _RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY, _RTA_MULTIPATH = 1, 4, 5, 6, 9
-_RTA_SOURCE, _BY_KERNEL = 7, 2
+_RTA_SOURCE: Final = 7
 _GET_NEIGHBOUR, _NDA_ADDRESS, _NDA_AGES = 30, 1, 3
 _LEARNED: Final = 0x1E
 """The states REACHABLE, STALE, DELAY and PROBE of a neighbour."""
@@ -208,7 +208,7 @@ def direct_routes(ip: Ip) -> list[Route]:
 def direct_networks(version: int) -> list[tuple[Ip, Route]]:
     """The networks of IP version 4 or 6 that the main table reaches without a gateway, with their routes."""
     found, bits = [], 32 if version == 4 else 128
-    for _, body in _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(version), 0, 0, 0, 0, 0, 0, 0, 0)):
+    for _, body in _routes(version):
         family, prefix, _, _, table, protocol, scope, kind, _ = _ROUTE.unpack_from(body)
         is_direct = (family, table, kind) == (_family(version), _MAIN_TABLE, _UNICAST)
         if not is_direct or not 0 < prefix < bits or (version == 4 and scope != _SCOPE_LINK):
@@ -224,8 +224,7 @@ def direct_networks(version: int) -> list[tuple[Ip, Route]]:
 def gateways(version: int) -> list[Gateway]:
     """The next hops in all routing tables. Of a router's full table, only the beginning is read."""
     found = []
-    routes = _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(version), 0, 0, 0, 0, 0, 0, 0, 0))
-    for _, body in islice(routes, _ROUTES_READ):
+    for _, body in islice(_routes(version), _ROUTES_READ):
         family, prefix, *_ = _ROUTE.unpack_from(body)
         for index, parts in _hops(_attributes(body, _ROUTE.size)) if family == _family(version) else ():
             if _RTA_GATEWAY in parts:
@@ -235,10 +234,9 @@ def gateways(version: int) -> list[Gateway]:
 
 def is_source_of_route(ip: Ip, link: Link) -> bool:
     """Has somebody added a route with this source, which the kernel would remove with the address?"""
-    routes = _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(ip.version), 0, 0, 0, 0, 0, 0, 0, 0))
-    for _, body in islice(routes, _ROUTES_READ):
+    for _, body in islice(_routes(ip.version), _ROUTES_READ):
         table, protocol = _ROUTE.unpack_from(body)[4:6]
-        is_added = protocol != _BY_KERNEL and (table == _MAIN_TABLE or link.is_in_vrf)
+        is_added = protocol != KERNEL_PROTOCOL and (table == _MAIN_TABLE or link.is_in_vrf)
         if is_added and _attributes(body, _ROUTE.size).get(_RTA_SOURCE) == ip.packed:
             return True
     return False
@@ -343,6 +341,10 @@ def changes(reports: socket.socket) -> Changes:
             else:
                 found.has_gains = True
     return found
+
+
+def _routes(version: int) -> Iterator[tuple[int, bytes]]:
+    return _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(version), 0, 0, 0, 0, 0, 0, 0, 0))
 
 
 def _dump(kind: int, request: bytes) -> list[bytes]:

@@ -15,18 +15,16 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, Final
 
 from hashelld.core.networks.judge import Requests
-from hashelld.io.addresses.announce import ETHERTYPE_ARP, frame, solicitation
+from hashelld.io.addresses.announce import ADVERTISEMENT, ETHERTYPE_ARP, HOPS, probe, solicitation, take_only
 from hashelld.io.addresses.netlink import Link
-from hashelld.io.pinging import number_of, packet, take_only
+from hashelld.io.pinging import number_of, packet
 from hashelld.wire.self_check import Reached
 
 
-_ARP_REQUEST, _ARP_REPLY = 1, b"\x00\x02"
+_ARP_REPLY: Final = b"\x00\x02"
 _ECHO: Final = {4: 8, 6: 128}
 _ECHO_REPLY: Final = {4: 0, 6: 129}
-_ADVERTISEMENT, _IS_SOLICITED = 136, 0x40
-_HOPS: Final = 255
-"""Neighbour discovery takes no packet with another limit."""
+_IS_SOLICITED: Final = 0x40
 _READS_PER_TURN_MAX: Final = 1_000
 _OVERHEARD_KEPT: Final = 64
 _BYTES, _ARP_BYTES = 128, 42
@@ -53,7 +51,7 @@ class Asker:
         for ip in map(ip_address, requests.arps):
             if isinstance(ip, IPv4Address):
                 source = self._source_for(ip) or IPv4Address(0)
-                asked = frame(self.link.hardware, source.packed, _ARP_REQUEST)[:-4] + ip.packed
+                asked = probe(self.link.hardware, ip.packed, source.packed)
                 self._send(ETHERTYPE_ARP, asked, (self.link.name, ETHERTYPE_ARP))
             else:
                 self._send(6, *solicitation(self.link, ip))
@@ -78,7 +76,7 @@ class Asker:
                     yield from self._on_arp(data, meant_for=sender[2])
                 elif number_of(message, _ECHO_REPLY[kind], self._token) is not None:
                     yield str(ip_address(sender[0].partition("%")[0])), Reached.BY_PING
-                elif kind == 6 and len(data) >= 24 and data[0] == _ADVERTISEMENT and data[4] & _IS_SOLICITED:
+                elif kind == 6 and len(data) >= 24 and data[0] == ADVERTISEMENT and data[4] & _IS_SOLICITED:
                     yield str(IPv6Address(data[8:24])), Reached.BY_ARP
 
     def _on_arp(self, data: bytes, meant_for: int) -> Iterator[tuple[str, Reached]]:
@@ -112,9 +110,9 @@ class Asker:
                 opened.bind((self.link.name, ETHERTYPE_ARP))
                 return opened
             opened.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, os.fsencode(self.link.name))
-            take_only(opened, _ECHO_REPLY[kind], *([_ADVERTISEMENT] if kind == 6 else []))
+            take_only(opened, _ECHO_REPLY[kind], *([ADVERTISEMENT] if kind == 6 else []))
             if kind == 6:
-                opened.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, _HOPS)
+                opened.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_MULTICAST_HOPS, HOPS)
         except OSError:
             opened.close()
             raise
