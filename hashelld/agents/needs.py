@@ -94,13 +94,15 @@ def interface_need(agent: Agent, parameters: Mapping[str, str]) -> Need | None:
     return Need(kind=INTERFACE, name=attachment.identity.nic or str(attachment.identity.ip), attachment=attachment)
 
 
-def floating_address(agent: Agent, parameters: Mapping[str, str]) -> tuple[Identity, bool] | None:
-    """The address that the agent sets, and whether the parameters let its link count; None for other agents."""
+def floating_address(agent: Agent, parameters: Mapping[str, str]) -> Identity | None:
+    """The address that the agent sets; None for other agents."""
     need = interface_need(agent, parameters)
-    if need is None or need.attachment is None:
-        return None
-    given = (parse_boolean(parameters.get(name, "")) for name in (WATCH_LINK, CHECK_LINK_STATUS))
-    return need.attachment.identity, False not in given
+    return need.attachment.identity if need and need.attachment else None
+
+
+def counts_link(parameters: Mapping[str, str]) -> bool:
+    """Do the parameters of a floating address let its link count?"""
+    return False not in (parse_boolean(parameters.get(name, "")) for name in (WATCH_LINK, CHECK_LINK_STATUS))
 
 
 def _attachment(agent: Agent, parameters: Mapping[str, str]) -> Attachment | None:

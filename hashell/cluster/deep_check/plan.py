@@ -88,10 +88,9 @@ class DeepCheckPlan:
             is_asked = node.index in item.active
         else:
             is_asked = _is_allowed(item, node) and not any(one.primitive == item.base_id for one in needs_of(self._cib))
-        given = floating_address(item.agent, parameters(self._situation, item, node.index)) if is_asked else None
-        if given is None:
+        found = floating_address(item.agent, parameters(self._situation, item, node.index)) if is_asked else None
+        if found is None:
             return None
-        found, _ = given
         return AddressTask(
             resource=item.base_id, ip=str(found.ip), nic=found.nic, prefix=found.prefix, is_active=bool(item.active)
         )

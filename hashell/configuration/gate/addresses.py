@@ -87,4 +87,4 @@ def _addresses(cib: Cib) -> dict[str, Identity]:
         agent = effective_agent(cib, one)
         if isinstance(one, Primitive) and agent and address_parameter(agent) and clone_of(cib, one.id) is None:
             found[str(one.id)] = floating_address(agent, parameters_of(cib, one))
-    return {name: one[0] for name, one in found.items() if one is not None}
+    return {name: one for name, one in found.items() if one is not None}

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hashelld.agents.needs import Need, floating_address, interface_need, program_need, secret_needs
+from hashelld.agents.needs import Need, counts_link, interface_need, program_need, secret_needs
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
@@ -44,7 +44,7 @@ class Needs(NamedTuple):
     until_ms: int | None = None
     """When a date in a rule may change a parameter, by the wall clock."""
     addresses: Mapping[str, tuple[Identity, bool]] = {}
-    """`floating_address` by resource."""
+    """The floating addresses by resource, each with `counts_link`."""
     unique: Mapping[Identity, str] = {}
     """Those of them that only one machine may have, with their primitives. The nodes of a clone share its address."""
 
@@ -91,7 +91,11 @@ def needs_of(question: Question) -> Needs:
         if interface and interface.attachment and not providers.attaches(name, interface.attachment):
             users.setdefault(interface, []).append(name)
     named = {need: tuple(names) for need, names in users.items()}
-    addresses = {name: found for name, one in resolved.items() if (found := floating_address(one[0], one[1]))}
+    addresses = {
+        name: (interface.attachment.identity, counts_link(parameters))
+        for name, (_, parameters, interface) in resolved.items()
+        if interface and interface.attachment
+    }
     unique = {identity: name for name, (identity, _) in addresses.items() if clone_of(cib, name) is None}
     return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses, unique)
 
