@@ -12,7 +12,6 @@ Silence is counted in rounds of requests, not in time: a pause of this machine i
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
@@ -30,10 +29,6 @@ _CALM_MS: Final[Millis] = 1_000
 """The pace at rest, unless `deadtime` is short. A gateway has other work."""
 ARPS_PER_ROUND: Final = 2
 """Switches that inspect ARP shut a port at about 15 packets a second."""
-_DROP_ROUNDS: Final = 5
-"""A silence for so long is a drop, too: that of the first ping nodes or gateways, or one that a peer does not share."""
-_LOSSY_ROUNDS: Final = 9
-"""So is the loss of most requests in so many rounds."""
 _CONFIRMING_ROUNDS: Final = 3
 """So many requests are sent after a peer has said that it is answered: the witness may just have returned."""
 _HEAD_START_ROUNDS: Final = 6
@@ -83,7 +78,6 @@ class Judge:
         self._adopted: tuple[Way, ...] = ()
         self._witnesses: dict[Way, Witness] = {}
         """Those that are asked."""
-        self._ranks: list[list[Witness]] = []
         self._asked = Requests()
         self._arp_queue: list[Witness] = []
         self._missed: list[Witness] = []
@@ -92,14 +86,7 @@ class Judge:
         """The rounds in a row in which this node was not in its network."""
         self._counted = self._confirmed = 0
         """Those of them that count towards a verdict, and those in which a peer was answered."""
-        self._first_silence = 0
-        """The rounds in a row in which the first ping nodes or gateways were silent."""
-        self._answered: deque[bool] = deque(maxlen=_LOSSY_ROUNDS)
-        """Whether they answered in each of the last rounds."""
         self._drops = Drops()
-        self._dropped: dict[str, Reached] = {}
-        """The witnesses whose silence was the last drop, and how they had answered."""
-        self._is_drop_counted = False
 
     @property
     def verdict(self) -> CutOffFrom | None:
@@ -131,8 +118,7 @@ class Judge:
 
     def on_carrier_lost(self, now: Millis) -> None:
         """It may be back by now."""
-        self._dropped = {}
-        self._drops.on_drop(now)
+        self._drops.on_carrier_lost(now)
 
     def hurry(self, now: Millis) -> None:
         """Ask at once, unless an answer is awaited."""
@@ -161,7 +147,7 @@ class Judge:
         """Nothing, between two rounds at rest."""
         self._wall_offset_ms, asked = wall_ms - now, [*self._witnesses.values()]
         is_open = bool(self._missed and not self._fault) or 0 < self._silence <= self._patience
-        if now >= self._ask_ms or is_open or 0 < self._first_silence < _DROP_ROUNDS or _is_in_doubt(asked):
+        if now >= self._ask_ms or is_open or self._drops.is_open or any(one.is_in_doubt for one in asked):
             # Those that have waited longest come first.
             waiting = [one for one in dict.fromkeys((*self._arp_queue, *asked)) if one in asked and one.needs_arp]
             arped = waiting[:ARPS_PER_ROUND]
@@ -205,20 +191,18 @@ class Judge:
         usual = [ways for ways in (segment.ping_nodes, segment.gateways, segment.peers) if ways]
         known = {way.address for ways in usual for way in ways}
         others = [way for way in dict.fromkeys((*self._neighbours, *self._adopted)) if way.address not in known]
-        before, self._witnesses, self._ranks, self._missed = self._witnesses, {}, [], []
+        before, self._witnesses, self._missed = self._witnesses, {}, []
         for ways in (*usual, others) if usual or self._fault else ():
             # There was no time to see how a neighbour answers.
             expected = Reached.BY_PING if ways is others and was_pinged else Reached.NOT
             rank = [before.get(way) or Witness(way, expected if way.has_ping else Reached.NOT) for way in ways]
             self._witnesses |= {one.way: one for one in rank}
-            self._ranks.append(rank)
             missed = [one for one in rank if one.is_missed(self._reached_by_peers(one))]
             fine = [one for one in rank if one.is_fine]
             if ways is others:
                 missed = [one for one in missed if one.way in self._neighbours]
-                fine += [
-                    one for one in rank if one.reached and one not in missed and not self._fault
-                ]  # It may ignore pings.
+                if not self._fault:  # A neighbour may ignore pings.
+                    fine += [one for one in rank if one.reached and one not in missed]
             elif missed and ways is not segment.peers:  # The wrong VLAN may have a router of its own.
                 fine = [one for one in fine if self._reached_by_peers(one)]
             if fine:
@@ -226,7 +210,7 @@ class Judge:
                     self._neighbours = self._clients = self._adopted = ()
                 return not self._missed
             self._missed = self._missed or missed
-        return not any(self._ranks)
+        return not self._witnesses
 
     def _reached_by_peers(self, witness: Witness) -> Reached:
         """A gateway that limits pings loses some of each node. So only a steady peer shows that pings should work."""
@@ -235,11 +219,6 @@ class Judge:
             reached = one.reached.get(witness.way.address, Reached.NOT)
             found = max(found, reached if one.is_steady else min(reached, Reached.BY_ARP))
         return found
-
-    def _has_no_drops(self, peer: Network) -> bool:
-        """A peer that does not ask the witness that has faltered shows nothing."""
-        asks = (peer.reached.get(address, Reached.NOT) >= how for address, how in self._dropped.items())
-        return peer.is_steady and (not self._dropped or any(asks))
 
     def _count(self, now: Millis, *, is_fine: bool) -> None:
         """A round has ended."""
@@ -251,27 +230,11 @@ class Judge:
             self._confirmed += 1
         elif self.is_told_by_all or is_fine:
             self._confirmed, self._counted = 0, min(self._counted, _HEAD_START_ROUNDS)
-        self._count_drops(now)
-
-    def _count_drops(self, now: Millis) -> None:
-        first = self._ranks[0] if self.segment.ping_nodes or self.segment.gateways else []
-        is_silent = any(one.expected for one in first) and not any(one.is_fine for one in first)
-        self._first_silence = max(self._first_silence + 1, MISSES) if is_silent else 0
-        if self._first_silence == MISSES:
-            self._drops.on_faltered(now)
-        is_drop = max(self._first_silence, self._silence if self._missed else 0) >= _DROP_ROUNDS
-        is_answered = any(one.is_fine and not one.is_in_doubt for one in first)
-        self._answered.append(is_answered or not any(one.expected for one in first))
-        is_drop = is_drop or (is_answered and self._answered.count(False) > _LOSSY_ROUNDS // 2)
-        if is_drop and self.has_carrier and not self._is_drop_counted:
-            self._dropped = {one.way.address: max(one.expected, Reached.BY_ARP) for one in self._missed or first}
-            self._drops.on_drop(now)
-        self._is_drop_counted = is_drop or (self._is_drop_counted and bool(self._silence or self._first_silence))
-        if self._is_drop_counted:
-            self._answered.clear()
+        first = [self._witnesses[way] for way in self.segment.ping_nodes or self.segment.gateways]
+        self._drops.on_round(now, first, self._missed, self._silence, has_carrier=self.has_carrier)
 
     def _give_verdict(self, now: Millis, *, is_fine: bool) -> None:
-        self._drops.on_time(now, has_steady_peer=any(map(self._has_no_drops, self.peers)))
+        self._drops.on_time(now, self.peers)
         if not is_fine:
             self._bad_ms = now
         is_silent = self._missed and self._counted >= self._patience and self._confirmed > _CONFIRMING_ROUNDS
@@ -287,7 +250,3 @@ class Judge:
 
 def _newest(new: Sequence[Way], known: Sequence[Way]) -> tuple[Way, ...]:
     return tuple(dict.fromkeys((*new, *known)))[:_NEIGHBOURS]
-
-
-def _is_in_doubt(witnesses: Sequence[Witness]) -> bool:
-    return any(one.is_in_doubt for one in witnesses)
