@@ -15,7 +15,7 @@ from hashelld.core import clean_stops
 from hashelld.core.consensus.first_entries import first_entries, founding_by
 from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.summary import last_summary
-from hashelld.core.effects import Announce, Effect, Level, SetBeat, Stored
+from hashelld.core.effects import Announce, Effect, Level, Stored
 from hashelld.core.events import (
     AgentEnded,
     BeatsHeard,
@@ -46,13 +46,13 @@ from hashelld.core.events import (
     Woken,
     WorkEnded,
 )
-from hashelld.core.fencing.pills import mark_of
 from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
 from hashelld.core.lrm.member import Goodbye
 from hashelld.core.lrm.queues import OrderDone, StatusChanged
 from hashelld.core.machines import Machines
 from hashelld.core.membership.presence import MESSAGES_STILL_FACTOR, Presence, PresenceChanged
 from hashelld.core.messages import Messages
+from hashelld.core.own_beat import OwnBeat
 from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.requests.records import record_output
 from hashelld.core.requests.shells import Requests
@@ -64,8 +64,7 @@ from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.shutdown.self_fence import SelfFencing
 from hashelld.core.state import Draw
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId
-from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING, FLAGGED
-from hashelld.wire.peer import BeatContent, OrderResult, Report
+from hashelld.wire.peer import OrderResult, Report
 
 
 PULSE_FACTOR: Final = 2
@@ -103,8 +102,8 @@ class Node:
         self.no_quorum = NoQuorum(machines)
         self.self_fencing = SelfFencing(machines, self.no_quorum)
         self.leaving = Leave(machines, self.self_fencing)
+        self._own_beat = OwnBeat(machines, self.no_quorum, self.self_fencing)
         self._turn_ms = self._pulse_ms = self._due_ms = now
-        self._features = tuple(sorted(settings.features - FLAGGED))
         self._settle_ms = now
         """When all conclusions are drawn again at the latest."""
         self._presence_ms = now
@@ -112,7 +111,6 @@ class Node:
         self._burst_ms = now
         """`BURST_MS` after the last conclusions."""
         self._has_lrm_news = False
-        self._beat: BeatContent | None = None
 
     # -- interface for the world
 
@@ -463,7 +461,9 @@ class Node:
         machines.checks.on_time(now)
         machines.networks.ask()
         self._alert(now)
-        self._say(now)
+        self._own_beat.renew()
+        seen = (self.role.summary, machines.tokens.revoked, state.incidents.digest, machines.checks.changes)
+        machines.clients.tell(now, (seen, state.leases.planned(now)), state.log.newest_news)
 
     def _alert(self, now: Millis) -> None:
         machines = self.machines
@@ -549,42 +549,6 @@ class Node:
         dc.controller.notifications.remember(self.role.picture)
         dc.begin(wall_ms, founding=founding, alone=change, confirmed=confirmed)
         self.role.begin(dc)
-
-    # -- beats
-
-    def _say(self, now: Millis) -> None:
-        state = self.state
-        tail = state.log.tail
-        content = BeatContent(
-            cluster=tail.cluster if tail is not None else "",
-            file=state.settings.file_digest,
-            promised=state.epoch,
-            stored=state.told_stored,
-            hears=tuple(sorted(state.membership.heard)),
-            is_quorate_dc=self.role.dc is not None,
-            is_voter=state.is_voter,
-            is_leaving=state.is_leaving,
-            ends_itself=self.self_fencing.ends_itself,
-            timings=state.settings.timings_digest,
-            shares_attributes=ATTRIBUTES in state.settings.features,
-            chooses_fencing=CHOSEN_FENCING in state.settings.features,
-            features=self._features,
-            is_deciding=self.no_quorum.is_deciding,
-            is_founded=bool(state.cluster),
-            reads_pill=self.machines.pills.reads,
-            unread=self.machines.pills.unread,
-            is_arbiter=state.is_marked_arbiter(state.node),
-            disk_trial=self.machines.disk.trial,
-            slow_write_ms=self.machines.slowness.write_ms,
-            narrow=tuple(sorted(map(mark_of, state.membership.narrow))),
-            networks_serial=self.machines.own_check.networks_serial,
-            misses_messages=self.machines.claim.is_for_messages,
-        )
-        if content != self._beat and not self.machines.pills.is_awaited:
-            self._beat = content
-            state.emit(SetBeat(content))
-        seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest, self.machines.checks.changes)
-        self.machines.clients.tell(now, (seen, state.leases.planned(now)), state.log.newest_news)
 
 
 def _earliest(moment: Millis, other: Millis | None) -> Millis:

@@ -44,7 +44,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
     ),
     "hashelld.core": (
         ("node",),
-        ("messages",),
+        ("messages", "own_beat"),
         ("requests", "shutdown"),
         ("machines",),
         ("networks",),
