@@ -19,6 +19,7 @@ from hashell.cluster.recipes.without_login import check_without_login
 from hashell.configuration.checks import TYPED, Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.configuration.older_agents import address_agent, has_unit_timeouts
+from hashell.distributions import how_to_install, own_os_release
 from hashell.errors import Incomplete, Usage
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
 from hashell.grammar.offers import Hint, Stem, unused
@@ -180,8 +181,9 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     values = values_in(session, recipe, dict(word.partition("=")[::2] for word in words))
     text = recipe.statements(values)
     if UNKNOWN_VERSION in text:
-        installed = f"PostgreSQL {listed(versions)}" if (versions := postgresql_versions()) else "no PostgreSQL"
-        raise Usage(f"{name} needs version=…, because this machine has {installed} in /usr/lib/postgresql.")
+        lack = f"no PostgreSQL. To get it: {how_to_install(own_os_release(), 'postgresql')}"
+        installed = f"PostgreSQL {listed(versions)}." if (versions := postgresql_versions()) else lack
+        raise Usage(f"{name} needs version=…, because this machine has {installed}")
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))
     origin = TYPED if is_in_web else Origin(text, tuple(statements), name)

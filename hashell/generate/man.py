@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
 
+from hashell.distributions import OF_MANUAL, fitted
 from hashell.generate import language
 from hashell.generate.limits import limits_page
 from hashell.generate.markdown import code, example, page, sentence, table, text
@@ -280,8 +281,9 @@ def shell_page() -> str:
         f"{', '.join(code(one.path) for one in all_commands() if one.is_exact)}.",
         *_commands(),
         "## EXAMPLES OF FENCING DEVICES",
-        "[hashell-fencing(7)](hashell-fencing.7.md#hypervisors-and-redfish) has the details.",
-        *(part for topic in DEVICE_TOPICS.values() for part in _topic(topic)),
+        "[hashell-fencing(7)](hashell-fencing.7.md#hypervisors-and-redfish) has the details. The packages and paths "
+        "here are those of Debian 13; `help` shows those of your system.",
+        *(part for topic in DEVICE_TOPICS.values() for part in _topic(topic.on(OF_MANUAL))),
         "## ENVIRONMENT",
         table(("Variable", "Meaning"), _coded(_ENVIRONMENT)),
         "## FILES",
@@ -348,7 +350,7 @@ def _explained(command: Command) -> Iterator[str]:
     else:
         yield table(("Argument", "Meaning"), _options(command))
     if command.examples != (command.path,):
-        yield example(line for one in command.examples for line in continued(one, _LINE_WIDTH))
+        yield example(line for one in command.examples for line in continued(fitted(one, OF_MANUAL), _LINE_WIDTH))
 
 
 def _placeholders(rows: Iterable[tuple[str, str]]) -> str:

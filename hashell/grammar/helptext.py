@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from hashell.distributions import fitted, own_os_release
 from hashell.grammar.bind import COMMON
 from hashell.grammar.daily import TASKS, daily_words, ways_text
 from hashell.grammar.index import SHORT_FORMS
@@ -38,7 +39,8 @@ def command_help(command: Command, width: int = WIDTH) -> Help:
             parts.append(HelpPart(text=f"Without its level: {word}"))
     if command.is_exact:
         parts.append(HelpPart(text="This command interrupts or deletes something, so its name cannot be abbreviated."))
-    examples = "\n".join(f"  {line}" for one in command.examples for line in continued(one, width - 2))
+    typed = (fitted(one, own_os_release()) for one in command.examples)
+    examples = "\n".join(f"  {line}" for one in typed for line in continued(one, width - 2))
     return help_of((*parts, HelpPart(title="Examples", text=examples, is_typed=True)), width)
 
 

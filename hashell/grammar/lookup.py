@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from textwrap import shorten
 from typing import Final
 
+from hashell.distributions import own_os_release
 from hashell.errors import Usage
 from hashell.grammar.bind import Target, names_at, own_or_top
 from hashell.grammar.complete import names_offered
@@ -130,9 +131,9 @@ def _command(line: str) -> Command:
 
 def _topic(topic: Topic, width: int, paths: Sequence[str] = ()) -> Parts:
     """`paths` are the commands that have the same name as the topic."""
-    lines = []
+    topic, lines = topic.on(own_os_release()), []
     for sentence, *commands in topic.steps:
-        lines += [("", "", line) for line in wrapped(f"{sentence}:", width).split("\n")]
+        lines += [("", "", line) for line in wrapped(f"{sentence}{':' if commands else '.'}", width).split("\n")]
         lines += [("", f"  {line}", "") for command in commands for line in continued(command, width - 2)]
     more = ", ".join((*(f"`help {path}`" for path in paths), f"`man {topic.manual}`"))
     return (

@@ -8,6 +8,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.distributions import own_os_release
 from hashell.grammar.daily import TASKS, daily_words, usual_for
 from hashell.grammar.registry import LEVELS, all_commands
 from hashell.grammar.topics import TOPICS, stem
@@ -63,7 +64,8 @@ def options_named(name: str) -> list[tuple[str, str, Option]]:
 
 
 def _entries(recipes: Iterable[Candidate]) -> Iterator[Entry]:
-    for topic in TOPICS:
+    os_release = own_os_release()
+    for topic in (one.on(os_release) for one in TOPICS):
         text = " ".join((topic.text, topic.synonyms, *(step[0] for step in topic.steps)))
         yield Entry(line=f"help {topic.name}", names=topic.name, summary=topic.summary, text=text, bonus=3)
     for one in all_commands():

@@ -6,9 +6,11 @@ from typing import Final
 
 import msgspec
 
+from hashell.distributions import customs_of, fitted, how_to_install, package_of
+
 
 class Topic(msgspec.Struct, frozen=True, kw_only=True):
-    """One topic. `steps` are sentences, each followed by the commands that it is about."""
+    """One topic. `steps` are sentences, each followed by the commands that it is about. Show it through `on`."""
 
     name: str
     summary: str
@@ -17,10 +19,26 @@ class Topic(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     steps: tuple[tuple[str, ...], ...]
     manual: str
+    package: str = ""
+    """What Debian 13 calls the package of its fence agent. The first step installs it."""
+
+    def on(self, os_release: str) -> Topic:
+        """The topic with the packages, commands and paths of a machine with this operating system."""
+        steps = tuple(tuple(fitted(line, os_release) for line in step) for step in self.steps)
+        first = (self._installation(os_release),) if self.package else ()
+        return msgspec.structs.replace(self, text=fitted(self.text, os_release), steps=(*first, *steps), package="")
+
+    def _installation(self, os_release: str) -> tuple[str, ...]:
+        customs, name = customs_of(os_release), package_of(os_release, self.package)
+        commands = [customs.ca_update] if customs.ca_update and _CA_FILE in self.text else []
+        if customs.install and name:
+            sentence, commands = "Install the agent", [f"{customs.install} -y {name}", *commands]
+        else:
+            sentence = f"On each node, {how_to_install(os_release, self.package)}{'. Trust the CA' * bool(commands)}"
+        return (sentence, f"cluster run '{' && '.join(commands)}'") if commands else (sentence,)
 
 
-CA_FILE: Final = "/usr/local/share/ca-certificates/fence.crt"
-_INSTALL: Final = "Install the agent (on Debian 12, the package is fence-agents)"
+_CA_FILE: Final = "{system.ca_file}"
 _OF_DEVICE: Final = (
     "pcmk_delay_base=node1:15s pcmk_monitor_timeout=60s op monitor interval=60s timeout=60s meta failure-timeout=10min"
 )
@@ -34,9 +52,9 @@ DEVICE_TOPICS: Final = {
         summary="Fence nodes that are guests of Proxmox VE.",
         synonyms="pve",
         text="In Proxmox, give a user VM.Audit and VM.PowerMgmt on the guests. Copy its /etc/pve/pve-root-ca.pem to "
-        f"{CA_FILE} on each node.",
+        f"{_CA_FILE} on each node.",
+        package="fence-agents-pve",
         steps=(
-            (_INSTALL, "cluster run 'apt-get install -y fence-agents-pve && update-ca-certificates'"),
             (f"Add the device, with the VMID of each node. {_RACE}",
              "configure primitive fence-pve stonith:fence_pve params ip=pve.example.com username=hafence@pve "
              f'password=PASSWORD pve_node_auto=true pcmk_host_map="node1:101;node2:102" {_OF_DEVICE}'),
@@ -49,9 +67,9 @@ DEVICE_TOPICS: Final = {
         summary="Fence nodes that are guests of VMware vCenter.",
         synonyms="vcenter vsphere esxi",
         text="In vCenter, let a user power the guests off and on. Copy its root certificate, from "
-        f"https://VCENTER/certs/download.zip, to {CA_FILE} on each node.",
+        f"https://VCENTER/certs/download.zip, to {_CA_FILE} on each node.",
+        package="fence-agents-vmware-rest",
         steps=(
-            (_INSTALL, "cluster run 'apt-get install -y fence-agents-vmware-rest && update-ca-certificates'"),
             (f"Add the device, with the name of each node's guest. {_RACE}",
              "configure primitive fence-vmware stonith:fence_vmware_rest params ip=vcenter.example.com ssl_secure=true "
              f'username=hafence@vsphere.local password=PASSWORD pcmk_host_map="node1:vm1;node2:vm2" {_OF_DEVICE}'),
@@ -65,8 +83,8 @@ DEVICE_TOPICS: Final = {
         synonyms="kvm qemu virsh",
         text="On each node, create the key /root/.ssh/fence with ssh-keygen, without a passphrase. Bring it to the "
         "hypervisor with ssh-copy-id -i, and check the fingerprint that ssh shows. Do not migrate these guests.",
+        package="fence-agents-virsh",
         steps=(
-            (_INSTALL, "cluster run 'apt-get install -y fence-agents-virsh'"),
             (f"Add a device for each hypervisor, with the names of its guests. {_RACE}",
              "configure primitive fence-kvm stonith:fence_virsh params ip=kvm.example.com username=root "
              'identity_file=/root/.ssh/fence ssh_path="ssh -o BatchMode=yes" pcmk_host_map="node1:vm1;node2:vm2" '
@@ -81,9 +99,9 @@ DEVICE_TOPICS: Final = {
         summary="Fence a server through its board, with Redfish.",
         synonyms="idrac ilo",
         text="Each board needs a user who may switch the power, and a certificate for its name. Copy the "
-        f"certificate of their CA to {CA_FILE} on each node.",
+        f"certificate of their CA to {_CA_FILE} on each node.",
+        package="fence-agents-redfish",
         steps=(
-            (_INSTALL, "cluster run 'apt-get install -y fence-agents-redfish && update-ca-certificates'"),
             (f"Add the device of node2, and likewise one for each other node. {_RACE}",
              "configure primitive fence-node2 stonith:fence_redfish params ip=node2-bmc.example.com username=hafence "
              f"password=PASSWORD pcmk_host_list=node2 pcmk_reboot_timeout=120s {_OF_DEVICE}"),
@@ -164,10 +182,10 @@ TOPICS: Final = (
         summary="Find the agent for Samba, MySQL, DHCP, routes, VLANs.",
         synonyms="samba smb cifs mysql mariadb dhcp dhcpd route gateway vlan",
         text="Most servers only need their systemd unit, in a group after their disk and address. The agents below "
-        "are in the package resource-agents.",
+        "come with {package resource-agents}.",
         steps=(
             ("Samba: add its unit, and keep the shares and /var/lib/samba on a shared disk",
-             "script run service id=files unit=smbd ip=192.0.2.10"),
+             "script run service id=files unit={system.samba_unit} ip=192.0.2.10"),
             ("MySQL or MariaDB: replicate with Galera, or run one server on a shared disk", "script show galera",
              "ra info ocf:heartbeat:mysql"),
             ("A DHCP server", "ra info ocf:heartbeat:dhcpd"),
@@ -294,8 +312,8 @@ TOPICS: Final = (
         "interrupted while it moves.",
         steps=(
             ("See the order of the nodes and what would move, then do it",
-             "cluster rolling --reboot 'apt-get -y upgrade' --dry-run",
-             "cluster rolling --reboot 'apt-get -y upgrade'"),
+             "cluster rolling --reboot '{system.upgrade}' --dry-run",
+             "cluster rolling --reboot '{system.upgrade}'"),
             ("Or by hand: empty one node", "node standby node1 --wait"),
             ("Patch it, then bring it and its resources back", "node online node1", "failback"),
         ),

@@ -320,7 +320,7 @@ class _Copies:
                 f"repair what the log on {node} names, or copy the data again",
             )
         if self.agent == REDIS and self.is_check_failing():
-            advice = "let redis-cli reach the primary at 127.0.0.1 with the password of requirepass, and check again"
+            advice = "let the client reach the primary at 127.0.0.1 with the password of requirepass, and check again"
             return f"resource restart {self.name}-replicas", advice
         return f"resource restart {self.clone} {node}", f"repair what the log on {node} names, and restart the instance"
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import pwd
 import shlex
-import shutil
 import sys
 from importlib.util import find_spec
 from socket import gethostname
@@ -13,6 +12,7 @@ from typing import Annotated, Final
 
 import msgspec
 
+from hashell.distributions import how_to_install, own_os_release
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind, always, choice, host_candidates, path, span, user, word
 from hashell.grammar.offers import words
@@ -140,7 +140,9 @@ def _as_text(link: str, is_first: bool) -> str:  # noqa: FBT001 - as above
 
 
 def _installer() -> str:
-    """The command that installs Tornado for this Python: a virtual environment does not see the system's packages."""
-    if sys.prefix == sys.base_prefix and sys.executable.startswith("/usr/bin/") and shutil.which("apt"):
-        return "apt install python3-tornado"
+    """The command that installs Tornado for this Python: only the package's environment sees the system's packages."""
+    from hashell.cluster.init.packages import PACKAGE_HOME
+
+    if sys.prefix == PACKAGE_HOME or sys.executable == "/usr/bin/python3":
+        return how_to_install(own_os_release(), "python3-tornado")
     return f"{shlex.quote(sys.executable)} -m pip install tornado"

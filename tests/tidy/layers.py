@@ -26,7 +26,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("settings",),
         ("files", "refusals"),
         ("outcomes",),
-        ("errors", "caller", "interrupts", "packaging"),
+        ("errors", "caller", "interrupts", "packaging", "distributions"),
         ("problems",),
     ),
     "hashelld": (

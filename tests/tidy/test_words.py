@@ -17,7 +17,7 @@ pytestmark = pytest.mark.gate
 CHOSEN: Final = {
     "fix": r"mend(?:s|ed|ing)?",
     "failover": r"fail-overs?",
-    "directory": r"(?<!needs )(?<!advises )folders?",  # In a recipe, it is the name of a precondition.
+    "directory": r"(?<!needs )(?<!advises )folders?(?! /)",  # In a recipe, it is the name of a precondition.
     "again": r"anew",
     "keeps running": r"(?:resources|services) run on(?=[,.;:]| (?:until|while|without)\b)|runs on(?=, but| until\b)",
     "stopping": r"(?:is|are) to stop",

@@ -57,7 +57,7 @@ def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -
             is_blocking=True,
         )
     if not facts.has_systemd:
-        yield Defect(node=node, text="systemd is missing", mend="apt-get install systemd", is_blocking=True)
+        yield Defect(node=node, text="systemd is missing", mend="install it, and boot with it", is_blocking=True)
     yield from _other_program(node, facts, wanted)
     if wanted.checks_files:
         yield from _other_files(node, facts, wanted)

@@ -7,6 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from hashell.cluster.recipes.defaults import has_path
 from hashell.cluster.recipes.recipe import Recipe, read_recipe
 from hashell.errors import NoSuch, Refused
 from hashell.files import read_file
@@ -64,7 +65,7 @@ def summary_of(name: str, origin: str) -> str:
 
 
 def _read(name: str, origin: str) -> Recipe:
-    return read_recipe(name, read_file(f"{BUILT_IN if origin == OWN else origin}/{name}{SUFFIX}"))
+    return read_recipe(name, read_file(f"{BUILT_IN if origin == OWN else origin}/{name}{SUFFIX}")).on(has_path)
 
 
 def _own_folder() -> str:

@@ -11,9 +11,9 @@ from __future__ import annotations
 
 from typing import Final, Literal
 
-from hashell.cluster.distributions import OS_RELEASE
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.script import Script
+from hashell.distributions import OS_RELEASE
 
 
 BYTES_MAX: Final = 1024 * 1024

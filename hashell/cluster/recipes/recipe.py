@@ -1,21 +1,21 @@
 """Recipes for `hashell script`: statements of the configure language with parameters and preconditions.
 
 The lines that begin with `#:` are the header. The first is the summary; each other one is a parameter, a precondition,
-the advice for the precondition before it, or a next step. hashell-recipes(5) describes them.
+the advice for the precondition before it, other defaults, or a next step. hashell-recipes(5) describes them.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Final
 
 import msgspec
 
-from hashell.cluster.distributions import how_to_install
 from hashell.cluster.recipes.defaults import META, NOT_FOR_PACEMAKER
 from hashell.cluster.recipes.setting_tests import Or
 from hashell.cluster.recipes.vocabulary import TERMS
+from hashell.distributions import fitted
 from hashell.errors import Refused, Usage
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
@@ -48,8 +48,7 @@ FROM_CLUSTER: Final = {
 }
 """The places that are no parameters, with their meanings."""
 _PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
-_CONDITION: Final = re.compile(r" *\{if ([a-z][a-z0-9_-]*)\} (.*?)(?= \\$|$)")
-_INSTALL: Final = re.compile(r"\{install ([a-z0-9][a-z0-9+.-]*)\}")
+_CONDITION: Final = re.compile(r" *(\{if ([a-z][a-z0-9_-]*)(?: not ([^ {}]+))?\} ).*?(?= \\$|$)")
 _PLACE: Final = re.compile(r"\{([a-z][a-z0-9_-]*|" + "|".join(map(re.escape, (*FROM_CLUSTER, THIS_NODE))) + r")\}")
 
 
@@ -59,6 +58,13 @@ class Wanted(msgspec.Struct, frozen=True):
     name: str
     default: str | None
     help: str
+
+
+class Layout(msgspec.Struct, frozen=True):
+    """Other defaults, for a machine that has all of these paths. They may contain wildcards."""
+
+    paths: tuple[str, ...]
+    defaults: dict[str, str]
 
 
 class Precondition(msgspec.Struct, frozen=True, kw_only=True):
@@ -87,9 +93,8 @@ class Precondition(msgspec.Struct, frozen=True, kw_only=True):
 
     def remedy(self, values: Mapping[str, str], os_release: str) -> str:
         """What to do if it does not hold on a machine with this operating system."""
-        advice = _INSTALL.sub(lambda found: how_to_install(os_release, found[1]), self.advice)
         own = TERMS[self.term].advice.format(*self.with_values(values))
-        return filled(advice, values) or own or f"see to it that {self.sentence(values)}"
+        return fitted(filled(self.advice, values), os_release) or own or f"see to it that {self.sentence(values)}"
 
 
 class Recipe(msgspec.Struct, frozen=True, kw_only=True):
@@ -102,6 +107,13 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
     next_steps: tuple[str, ...]
     text: str
     """The statements."""
+    layouts: tuple[Layout, ...] = ()
+
+    def on(self, has_path: Callable[[str], bool]) -> Recipe:
+        """The recipe with the defaults of the first layout that a machine has."""
+        other = next((one.defaults for one in self.layouts if all(map(has_path, one.paths))), {})
+        parameters = tuple(Wanted(one.name, other.get(one.name, one.default), one.help) for one in self.parameters)
+        return msgspec.structs.replace(self, parameters=parameters)
 
     def values(
         self,
@@ -148,7 +160,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         shared = [one for one in values.get(_DEFAULTS, "").split() if one not in left_out]
         lines: list[str] = []
         for written in self.text.splitlines():
-            line = _CONDITION.sub(lambda it: it[0].replace(f"{{if {it[1]}}} ", "") if values[it[1]] else "", written)
+            line = _CONDITION.sub(lambda it: "" if values[it[2]] in ("", it[3]) else it[0].replace(it[1], ""), written)
             if f"{{{_DEFAULTS}}}" in line:
                 line = " ".join(word for word in line.split(" ") if word not in left_out)
             defaults = " ".join(one for one in shared if f" {one.partition('=')[0]}=" not in line)
@@ -174,6 +186,7 @@ def read_recipe(name: str, text: str) -> Recipe:
     parameters: list[Wanted] = []
     preconditions: list[Precondition] = []
     steps: list[str] = []
+    layouts: list[Layout] = []
     used = [body := "\n".join(line for line in lines if not line.startswith(MARK))]
     for line in head[1:]:
         if found := _PARAMETER.fullmatch(line):
@@ -188,14 +201,17 @@ def read_recipe(name: str, text: str) -> Recipe:
                 preconditions[-1] = msgspec.structs.replace(preconditions[-1], advice=advice)
             case ["next", rest]:
                 steps.append(rest)
+            case ["where", rest]:
+                layouts.append(_layout(name, rest))
             case _:
                 raise Refused(
                     f"{name}: '{MARK} {line}' is neither '{MARK} NAME: DESCRIPTION', nor a line with needs, advises, "
-                    "else or next: see man hashell-recipes."
+                    "else, where or next: see man hashell-recipes."
                 )
     places = {place[1] for part in used for place in _PLACE.finditer(part) if "." not in place[1]}
-    places |= {found[1] for line in body.splitlines() if (found := _CONDITION.search(line))}
+    places |= {found[2] for line in body.splitlines() if (found := _CONDITION.search(line))}
     places |= {one.condition[1] for one in preconditions if one.condition}
+    places |= {parameter for one in layouts for parameter in one.defaults}
     if unknown := places - {one.name for one in parameters}:
         raise Refused(f"{name} uses {' '.join(sorted(unknown))} without a line '{MARK} NAME: DESCRIPTION' for it.")
     return Recipe(
@@ -205,7 +221,16 @@ def read_recipe(name: str, text: str) -> Recipe:
         preconditions=tuple(preconditions),
         next_steps=tuple(steps),
         text=f"{body}\n",
+        layouts=tuple(layouts),
     )
+
+
+def _layout(name: str, text: str) -> Layout:
+    paths = tuple(word for word in text.split() if word.startswith("/"))
+    pairs = [word.partition("=") for word in text.split() if word not in paths]
+    if not paths or not all(equals for _, equals, _ in pairs):
+        raise Refused(f"{name}: 'where {text}' must have the form 'where /PATH… NAME=DEFAULT…'.")
+    return Layout(paths, {parameter: default for parameter, _, default in pairs})
 
 
 def _precondition(name: str, text: str, *, is_required: bool) -> Precondition:

@@ -20,6 +20,8 @@ Pairs = Iterator[tuple[str, str]]
 _POSTGRESQL: Final = re.compile(r"([\w.$]+)\s*=?\s*(?:'((?:[^'\\]|\\.|'')*)'|([^\s#'\"=]+))\s*(?:#.*)?")
 _SERVER_GROUP: Final = re.compile(r"(?:mysqld|mariadbd?)(?:-[\d.]+)?|server|galera|client-server")
 _MARIADB_VALUE: Final = re.compile(r"""\s*(?:"([^"]*)"|'([^']*)'|([^#]*))""")
+_REDIS_ALIASES: Final = {"slaveof": "replicaof", "primaryauth": "masterauth"}
+"""The second is Valkey's."""
 
 
 def setting_name(name: str) -> str:
@@ -79,7 +81,7 @@ def _redis(facts: Facts, path: str, above: tuple[str, ...] = ()) -> Pairs:
         if name.lower() == "user" and values:
             yield f"user-{values[0]}", " ".join(values[1:])
         if name.lower() != "include" or not values:
-            yield "replicaof" if name.lower() == "slaveof" else name, " ".join(values)
+            yield _REDIS_ALIASES.get(name.lower(), name), " ".join(values)
             continue
         named = _beside(path, values[0])
         for file in _files_in(facts, *posixpath.split(named)) if re.search(r"[*?[]", named) else (named,):

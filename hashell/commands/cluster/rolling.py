@@ -36,7 +36,7 @@ Abort = Annotated[bool, flag("abandon the run; a node in standby remains in stan
     "rolling",
     stops=True,
     examples=(
-        "cluster rolling --reboot 'apt-get -y upgrade'",
+        "cluster rolling --reboot '{system.upgrade}'",
         "cluster rolling --reboot --failback true --dry-run",
         "cluster rolling 'systemctl restart hashelld' node2 node3",
         "cluster rolling --continue",

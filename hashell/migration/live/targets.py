@@ -10,7 +10,6 @@ from typing import Final, Protocol
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, timer_set_in, with_values
 from hashell.cluster.daemon_config import config_of
-from hashell.cluster.distributions import how_to_install
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import is_same_cluster
@@ -21,6 +20,7 @@ from hashell.cluster.overwriting import edit_config
 from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
 from hashell.configuration.files import as_xml, from_xml
+from hashell.distributions import how_to_install
 from hashell.errors import Refused
 from hashell.files import read_bytes, read_file
 from hashell.migration.account import Account, without_effect

@@ -116,7 +116,7 @@ def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
         ({"time_ms": NOW_MS - 5_000}, "clock differs by 5 s", "timedatectl set-ntp true", False),
         ({"listener": LISTENER}, "port 5409 is used by nginx", "--port", True),
         ({"user": "1000"}, "no root rights", "HASHELL_SSH_USER=root", True),
-        ({"has_systemd": False}, "systemd is missing", "apt-get install systemd", True),
+        ({"has_systemd": False}, "systemd is missing", "boot with it", True),
     ],
 )
 def test_each_problem_names_the_command_that_mends_it(

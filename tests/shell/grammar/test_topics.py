@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.distributions import OF_MANUAL
 from hashell.errors import Usage
 from hashell.grammar.bind import call_of
 from hashell.grammar.complete import complete
@@ -59,9 +60,8 @@ def test_the_examples_of_a_topic_work_in_their_order(topic, tmp_path):
     # Only daemons record who has run which command.
     shell = User(Site(), ask=lambda _question: True) if topic.name == "undo" else Shell(LIKE_THE_DEMO, answers=True)
     shell.run("resource meta web set priority 1")
-    for line in (
-        line.replace("cluster.crm", f"{tmp_path}/a.crm") for _sentence, *lines in topic.steps for line in lines
-    ):
+    steps = topic.on(OF_MANUAL).steps
+    for line in (line.replace("cluster.crm", f"{tmp_path}/a.crm") for _sentence, *lines in steps for line in lines):
         if line.startswith(NEED_MACHINES + NEED_PACKAGES):
             assert call_of(line, shell.session)
         else:  # The cluster in memory has other agents.

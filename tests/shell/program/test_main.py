@@ -13,6 +13,7 @@ import pytest
 from hashell.api.cli.options import parse
 from hashell.client.daemon import DaemonSocket
 from hashell.client.offline import OfflineClient
+from hashell.distributions import how_to_install, own_os_release
 from hashell.errors import Usage
 from hashell.main import main
 from hashelld.model.resource import value_of
@@ -262,13 +263,17 @@ def test_output_to_a_full_disk_is_no_internal_error(tmp_path, words):
     assert "internal" not in done.stderr
 
 
-def test_without_tornado_the_advice_installs_it_for_this_python():
-    code = "import sys; sys.modules['tornado'] = None; from hashell.main import main; sys.exit(main(['web']))"
+@pytest.mark.parametrize("is_packaged", [False, True])
+def test_without_tornado_the_advice_installs_it_for_this_python(is_packaged):
+    """The environment of the Debian package has no pip."""
+    code = "import sys; sys.modules['tornado'] = None; from hashell.main import main; "
+    code += "sys.prefix = '/usr/lib/hashell'; " * is_packaged + "sys.exit(main(['web']))"
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=False, timeout=60
     )
-    is_system = sys.prefix == sys.base_prefix and sys.executable.startswith("/usr/bin/")
-    advice = "apt install python3-tornado" if is_system else f"{sys.executable} -m pip install tornado"
+    is_system = is_packaged or sys.executable == "/usr/bin/python3"
+    packaged = how_to_install(own_os_release(), "python3-tornado")
+    advice = packaged if is_system else f"{sys.executable} -m pip install tornado"
     assert (done.returncode, done.stderr.endswith(f"Install it: {advice}\n")) == (1, True), done.stderr
 
 

@@ -33,12 +33,9 @@ def without_device(folder: Path, names: tuple[str, ...] = PAIR) -> Iterator[Lab]
 
 
 def commands_of(api: Api) -> list[str]:
-    """The commands in the product's help, as they are printed, but with the package that it names for Debian 12.
-
-    A pointer to another topic is no step of the example.
-    """
+    """The commands in the product's help, as they are printed. A pointer to another topic is no step of it."""
     page = Shell().run(f"help {TOPICS[type(api)]}").text
-    return re.findall(r"(?m)^  (?!help )((?:.*\\\n)*.*)", re.sub(r"fence-agents-[\w-]+", "fence-agents", page))
+    return re.findall(r"(?m)^  (?!help )((?:.*\\\n)*.*)", page)
 
 
 def type_in(lab: Lab, line: str) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from hashell.grammar.topics import CA_FILE
+from hashell.distributions import customs_of, own_os_release
 from tests.labs.stacks.servers import HashelldLab
 from tests.labs.waiting import let_pass
 from tests.stacks.power.api import Api
@@ -25,7 +25,7 @@ def configured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPath
         if isinstance(api, Libvirt):
             api.trust()
         else:
-            api.append_on_nodes(CA_FILE, api.ca)
+            api.append_on_nodes(customs_of(own_os_release()).ca_file, api.ca)
         type_in(lab, install)
         type_in(lab, add)
         if isinstance(api, Redfish):
