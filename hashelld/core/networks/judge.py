@@ -143,19 +143,27 @@ class Judge:
             self._count(now, is_fine=is_fine)
         self._give_verdict(now, is_fine=is_fine)
 
-    def take_requests(self, now: Millis, wall_ms: int) -> Requests:
-        """Nothing, between two rounds at rest."""
+    def take_requests(self, now: Millis, wall_ms: int, *, is_announcing: bool = False) -> Requests:
+        """Nothing, between two rounds at rest.
+
+        While the node announces an address, it keeps the pace at rest, which only delays its own verdict. But it still
+        hurries for a witness that it reports as reached: an outdated report would make a peer count as cut off.
+        """
         self._wall_offset_ms, asked = wall_ms - now, [*self._witnesses.values()]
         is_open = bool(self._missed and not self._fault) or 0 < self._silence <= self._patience
-        if now >= self._ask_ms or is_open or self._drops.is_open or any(one.is_in_doubt for one in asked):
+        is_open = is_open or self._drops.is_open or any(one.is_in_doubt for one in asked)
+        gives_way = is_announcing and not any(one.is_in_doubt and one.reached for one in asked)
+        if now >= self._ask_ms or (is_open and not gives_way):
             # Those that have waited longest come first.
             waiting = [one for one in dict.fromkeys((*self._arp_queue, *asked)) if one in asked and one.needs_arp]
-            arped = waiting[:ARPS_PER_ROUND]
-            self._arp_queue = waiting[ARPS_PER_ROUND:]
+            deciding = [one for one in waiting if one.reached or one in self._missed]
+            arped = ((deciding or waiting[:1]) if is_announcing else waiting)[:ARPS_PER_ROUND]
+            self._arp_queue = [one for one in waiting if one not in arped]
             pings = tuple(one.way.address for one in asked if one.way.has_ping)
             self._asked = Requests(pings, tuple(one.way.address for one in arped))
             self._ask_ms = now + self._calm_ms - wall_ms % self._calm_ms
-        self.due_ms = self._ask_ms if self._asked == Requests() else now + ROUND_MS
+        is_calm = self._asked == Requests() and not (is_open and gives_way)
+        self.due_ms = self._ask_ms if is_calm else now + ROUND_MS
         return self._asked
 
     @property

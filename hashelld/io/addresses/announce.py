@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import struct
+import time
 from functools import cache
 from ipaddress import ip_address
 from typing import Final
@@ -31,6 +32,31 @@ _OVERRIDE: Final = 0x20000000
 """The neighbours replace the hardware address that they know."""
 _SOURCE_HARDWARE, TARGET_HARDWARE = b"\x01\x01", b"\x02\x01"
 """The options with a hardware address: their type, and their length in units of 8 bytes."""
+_BUSY_S: Final = 0.25
+"""A little longer than the time between two announcements, or between two rounds of requests to witnesses."""
+
+
+class Traffic:
+    """When this process has last sent one kind of ARP packets on each interface. Any thread may use it.
+
+    Switches that inspect ARP shut a port at 15 packets a second. So the requests to witnesses give way to
+    announcements, and the questions for duplicates give way to both.
+    """
+
+    def __init__(self) -> None:
+        self._until_s: dict[str, float] = {}
+
+    def note(self, link: netlink.Link) -> None:
+        """A packet is sent now."""
+        self._until_s[link.name] = time.monotonic() + _BUSY_S
+
+    def is_on(self, link: netlink.Link) -> bool:
+        """Are more of them likely to follow at once?"""
+        return time.monotonic() < self._until_s.get(link.name, 0)
+
+
+ANNOUNCEMENTS: Final = Traffic()
+WITNESS_REQUESTS: Final = Traffic()
 
 
 def announce(address: str, interface: str) -> bool:
@@ -57,6 +83,7 @@ def announce_on(link: netlink.Link, ip: netlink.Ip) -> None:
         sent = advertisement(link.hardware, ip.packed, is_router=_is_router(link.name))
         _sender().sendto(sent, (link.name, _ETHERTYPE_IPV6))
         return
+    ANNOUNCEMENTS.note(link)
     for operation in (_REQUEST, _REPLY):
         _sender().sendto(frame(link.hardware, ip.packed, operation), (link.name, ETHERTYPE_ARP))
 

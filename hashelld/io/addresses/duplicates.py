@@ -19,9 +19,11 @@ from typing import Final, NamedTuple
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.announce import (
     ADVERTISEMENT,
+    ANNOUNCEMENTS,
     ETHERTYPE_ARP,
     HOPS,
     TARGET_HARDWARE,
+    WITNESS_REQUESTS,
     probe,
     solicitation,
     take_only,
@@ -33,6 +35,8 @@ from hashelld.model.ids import Millis
 
 GAP_MS: Final[Millis] = 125
 """Between two questions, if nobody waits. Switches that inspect ARP shut a port at 15 packets a second."""
+_GIVE_WAY_MS: Final[Millis] = 1_000
+"""So much later comes a question while the daemon sends other ARP packets."""
 _ANSWER_MS: Final[Millis] = 100
 """How long a machine gets for each answer. Its kernel answers, however busy it is."""
 _LOOK_MS: Final[Millis] = 20
@@ -88,6 +92,8 @@ def ask(questions: Collection[Question], answer_ms: Millis, gap_ms: Millis = 0) 
             if not (left := [one for one in questions if not answers[one]]):
                 break
             for one in left:
+                if gap_ms and (ANNOUNCEMENTS.is_on(one.link) or WITNESS_REQUESTS.is_on(one.link)):
+                    yield _GIVE_WAY_MS
                 _send(sockets[one.ip.version], one)
                 if gap_ms:
                     yield gap_ms

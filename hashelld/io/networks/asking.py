@@ -15,7 +15,15 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, Final
 
 from hashelld.core.networks.judge import Requests
-from hashelld.io.addresses.announce import ADVERTISEMENT, ETHERTYPE_ARP, HOPS, probe, solicitation, take_only
+from hashelld.io.addresses.announce import (
+    ADVERTISEMENT,
+    ETHERTYPE_ARP,
+    HOPS,
+    WITNESS_REQUESTS,
+    probe,
+    solicitation,
+    take_only,
+)
 from hashelld.io.addresses.netlink import Link
 from hashelld.io.pinging import number_of, packet
 from hashelld.wire.self_check import Reached
@@ -52,6 +60,7 @@ class Asker:
             if isinstance(ip, IPv4Address):
                 source = self._source_for(ip) or IPv4Address(0)
                 asked = probe(self.link.hardware, ip.packed, source.packed)
+                WITNESS_REQUESTS.note(self.link)
                 self._send(ETHERTYPE_ARP, asked, (self.link.name, ETHERTYPE_ARP))
             else:
                 self._send(6, *solicitation(self.link, ip))

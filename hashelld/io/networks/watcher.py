@@ -18,6 +18,7 @@ from hashelld.core.effects import WatchNetworks
 from hashelld.core.events import NetworksSeen
 from hashelld.core.networks.judge import Judge
 from hashelld.io.addresses import netlink
+from hashelld.io.addresses.announce import ANNOUNCEMENTS
 from hashelld.io.addresses.netlink import Link
 from hashelld.io.clock import Clock
 from hashelld.io.networks.asking import Asker
@@ -131,7 +132,8 @@ class _Networks:
                 judge.on_round(now, asker.answers())
                 if judge.needs_neighbours:
                     self._tell_neighbours(now, judge, asker)
-                asker.send(judge.take_requests(now, self._clock.wall_ms()))
+                is_announcing = ANNOUNCEMENTS.is_on(asker.link)
+                asker.send(judge.take_requests(now, self._clock.wall_ms(), is_announcing=is_announcing))
         due_ms = min((judge.due_ms for judge, _ in self._watched.values()), default=now + _LOOK_MS)
         return max(0, due_ms - self._clock.now())
 

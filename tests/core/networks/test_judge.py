@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
 
 from hashelld.config.timers import OFFERED_TIMERS
@@ -10,12 +12,12 @@ from tests.core.networks.wire import CLIENT, GATEWAY, SERVER, WALL_MS, Wire
 
 
 LAYOUTS = {
-    "gateway": lambda: Wire(has_links=False),
+    "gateway": partial(Wire, has_links=False),
     "gateway and links": Wire,
-    "links of three": lambda: Wire(3, has_gateway=False),
-    "link of a pair, and a client": lambda: Wire(has_gateway=False),
-    "ping node": lambda: Wire(has_gateway=False, has_links=False, ping_nodes=(Way(SERVER),)),
-    "ping node behind the gateway": lambda: Wire(ping_nodes=(Way(SERVER, has_arp=False),)),
+    "links of three": partial(Wire, 3, has_gateway=False),
+    "link of a pair, and a client": partial(Wire, has_gateway=False),
+    "ping node": partial(Wire, has_gateway=False, has_links=False, ping_nodes=(Way(SERVER),)),
+    "ping node behind the gateway": partial(Wire, ping_nodes=(Way(SERVER, has_arp=False),)),
 }
 layouts = pytest.mark.parametrize("layout", LAYOUTS)
 
@@ -180,6 +182,27 @@ def test_at_rest_a_node_sends_one_ping_a_second_and_in_doubt_ten_arps_at_most():
     wire.silence("n1", for_ms=20_000)
     arps = [at_ms for at_ms, node, one in wire.requests if node == "n1" for _ in one.arps]
     assert max(sum(first <= at_ms < first + 1_000 for at_ms in arps) for first in arps) <= 10
+
+
+@layouts
+@pytest.mark.parametrize("deadtime_ms", [600, 3_000])
+def test_a_node_that_announces_asks_little_and_is_still_cut_off(layout, deadtime_ms):
+    wire = LAYOUTS[layout](deadtime_ms=deadtime_ms).run(5_000)
+    wire.announcing.add("n1")
+    wire.silence("n1", for_ms=30_000)
+    arps = [at_ms for at_ms, node, one in wire.requests if node == "n1" for _ in one.arps]
+    assert max(sum(first <= at_ms < first + 1_000 for at_ms in arps) for first in arps) <= 6
+    assert [*wire.verdicts] == ["n1"]
+
+
+@pytest.mark.parametrize("deadtime_ms", [600, 2_000])
+@pytest.mark.parametrize("phase_ms", range(0, 1_000, 150))
+@pytest.mark.parametrize("ignores_pings", [False, True])
+def test_a_gateway_that_restarts_cuts_off_no_node_while_one_announces(deadtime_ms, phase_ms, ignores_pings):
+    wire = Wire(has_links=False, deadtime_ms=deadtime_ms, clocks_apart_ms=350)
+    wire.filtered, wire.announcing, wire.neighbours = {GATEWAY} if ignores_pings else set(), {"n1"}, {}
+    wire.run(10_000 + phase_ms).silence(GATEWAY, for_ms=5_000 + phase_ms)
+    assert wire.run(10_000).verdicts == {}
 
 
 @pytest.mark.parametrize("layout", [*LAYOUTS, "nothing"])

@@ -37,6 +37,7 @@ class Wire:
         """The hosts whose ports pass nothing."""
         self.filtered: set[str] = set()
         """Those that only speak ARP."""
+        self.announcing: set[str] = set()
         self.passes: Callable[[str, str], bool] = lambda _node, _host: True
         self.neighbours = {"n1": [Way(CLIENT)]}
         self.clients: dict[str, list[Way]] = {}
@@ -105,7 +106,8 @@ class Wire:
                 of_peers=[Way(one) for peer in judge.peers for one in peer.neighbours],
                 clients_of_peers=[Way(one) for peer in judge.peers for one in peer.clients],
             )
-        asked = judge.take_requests(self.now, WALL_MS + self.now + self._apart_ms * self.names.index(name))
+        wall_ms = WALL_MS + self.now + self._apart_ms * self.names.index(name)
+        asked = judge.take_requests(self.now, wall_ms, is_announcing=name in self.announcing)
         self.requests.append((self.now, name, asked))
         pinged = [host for host in asked.pings if self._reaches(name, host) and self.filtered.isdisjoint({name, host})]
         arped = [host for host in asked.arps if self._reaches(name, host)]

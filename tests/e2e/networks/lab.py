@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import os
 import signal
+import subprocess
+import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
+from tests.labs.hosts import arpcount
 from tests.labs.hosts.faulty import FaultyNetwork, Wiring
 from tests.labs.hosts.netns import FLOATING, command, file_of
 from tests.labs.hosts.pair import Pair
@@ -63,6 +66,17 @@ class Lab:
 
     def nothing_happens(self, span_s: float = QUIET_S) -> None:
         stays(lambda: self.network.holders() == ["node1"] and not self.rack.fenced, span_s, "node1 keeps the address")
+
+    @contextmanager
+    def counting_arps(self, name: str) -> Iterator[list[int]]:
+        """At the end, the list gets the most ARP packets that the node has sent in one second."""
+        most: list[int] = []
+        words = ("ip", "netns", "exec", self.network.switch, sys.executable, arpcount.__file__, self.network[name].port)
+        with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as counter:
+            assert counter.stdout is not None
+            assert counter.stdout.readline() == "ready\n"
+            yield most
+            most.append(int(counter.communicate(timeout=LIMIT_S)[0]))
 
     def reached(self) -> list[dict[str, int]]:
         """The witnesses that answer each node."""

@@ -10,7 +10,7 @@ from hashelld.wire.self_check import Reached
 from tests.e2e.networks.lab import LIMIT_S, THREE, running
 from tests.labs.hosts.faulty import Wiring
 from tests.labs.hosts.netns import CLIENT, command, ip, ip_lines
-from tests.labs.loopback import CALM, PATIENT
+from tests.labs.loopback import CALM, CALM_UPGRADE, PATIENT
 from tests.labs.waiting import wait_until
 
 
@@ -146,3 +146,27 @@ def test_a_gateway_that_the_wrong_vlan_offers_changes_nothing(tmp_path: Path, ro
         ip_lines(switch, "address add fe80::1/64 dev other nodad", f"link set {first.port} master other")
         ip_lines(first.namespace, "address add 10.99.0.2/24 dev eth1", f"route replace {route} dev eth1")
         lab.await_served_by("node2")
+
+
+def test_starts_during_the_search_for_a_witness_do_not_make_a_switch_shut_the_port(tmp_path: Path) -> None:
+    timers = {**CALM_UPGRADE, "deadtime": "20s", "initdead": "40s"}  # The search lasts for `deadtime`.
+    with running(tmp_path, Wiring(networks=2, has_service_link=False), timers=timers) as lab:
+
+        def start(numbers: range, more: str = "") -> None:
+            line = "primitive v{0} ocf:hashell:Address params ip=10.211.55.{0} {1}\nlocation at{0} v{0} inf: node1\n"
+            text = "".join(line.format(number, more) for number in numbers)
+            lab.network["node2"].shell("--force", "--wait", "configure", "load", "update", "-", text=text).ok()
+
+        lab.await_witnesses()
+        ip(lab.network.client, "link set eth0 down")
+        lab.network.put_in_wrong_vlan("node2")
+        lab.network.kill_gateway()
+        wait_until(lambda: not any(lab.reached()), LIMIT_S, "no witness answers", 0.1)
+        with lab.counting_arps("node1") as with_announcements:
+            start(range(200, 201))
+            lab.nothing_happens(1.5)
+        start(range(201, 209), "arp_count=1")
+        with lab.counting_arps("node1") as with_questions_for_duplicates:
+            lab.nothing_happens()
+    counts = [*with_announcements, *with_questions_for_duplicates]
+    assert 8 <= min(counts) <= max(counts) <= 15, counts
