@@ -91,7 +91,7 @@ class AttributeSets:
 
 def ranked(cib: Cib, kind: str) -> list[Properties]:
     """The objects of a kind (`PROPERTY`…), highest priority first: the main set, then by score, then the last one."""
-    sets = [each for each in reversed(cib.objects) if isinstance(each, Properties) and each.kind == kind]
+    sets = [each for each in reversed(cib.properties) if each.kind == kind]
     return sorted(sets, key=_priority, reverse=True)
 
 

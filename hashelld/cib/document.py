@@ -119,6 +119,11 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         """Location, colocation, order and ticket constraints."""
         return tuple(o for o in self.objects if isinstance(o, Location | Colocation | Order | TicketConstraint))
 
+    @cached_property
+    def properties(self) -> tuple[Properties, ...]:
+        """The sets of cluster properties, resource defaults and operation defaults."""
+        return tuple(o for o in self.objects if isinstance(o, Properties))
+
     def property_value(self, name: str, kind: str = PROPERTY) -> str | None:
         """The first value that is written under exactly this name; None if there is none.
 
@@ -145,10 +150,9 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     def _properties(self) -> dict[tuple[str, str], str | None]:
         """The values by kind and name; if there are several, the first one counts."""
         values: dict[tuple[str, str], str | None] = {}
-        for found in self.objects:
-            if isinstance(found, Properties):
-                for pair in found.set.pairs:
-                    values.setdefault((found.kind, pair.name), pair.value)
+        for found in self.properties:
+            for pair in found.set.pairs:
+                values.setdefault((found.kind, pair.name), pair.value)
         return values
 
     def node(self, node: NodeId) -> Node | None:
