@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import re
 from contextlib import suppress
-from typing import Final
 
 import msgspec
 
@@ -12,11 +10,9 @@ from hashell.cluster.firewall.firewalld import Firewalld
 from hashell.cluster.firewall.flows import Tried
 from hashell.cluster.firewall.rules import Firewall, files_in, has_address
 from hashell.cluster.firewall.ufw import Ufw
+from hashell.cluster.networks import networks_in
 from hashell.cluster.ssh.answer import Answer, time_ms_in
 from hashelld.wire.undecodable import UNDECODABLE
-
-
-_ADDRESS: Final = re.compile(r"^\d+: (\S+)\s+inet6? ([0-9a-f.:]+)", re.MULTILINE)
 
 
 class FirewallReport(msgspec.Struct, frozen=True, kw_only=True):
@@ -51,7 +47,7 @@ def report_in(answer: Answer, asked_s: tuple[float, float] = (0.0, 0.0)) -> Fire
         lacks_python=answer.has("task") and not answer.has("tried"),
         lasted_ms=checked_ms - began_ms,
         firewalls=_firewalls(answer),
-        interfaces=tuple(_ADDRESS.findall(answer.text("interfaces"))),
+        interfaces=tuple((one.interface, str(one.ip)) for one in networks_in(answer.text("interfaces")).addresses),
     )
     with suppress(*UNDECODABLE):
         tried = msgspec.json.decode(answer.data("tried"), type=Tried)

@@ -123,7 +123,7 @@ def of_machine(node: str, survey: Survey, new: DaemonConfig) -> Iterator[str]:
     """Why the daemon of a node cannot be restarted with this file."""
     if survey.kill_mode in _KILLING:
         yield f"{node}: {UNIT} has KillMode={survey.kill_mode}, so a restart ends the resources: set KillMode=process"
-    held = {ip_address(one) for one in survey.addresses if is_address(one)}
+    held = {one.ip for one in survey.networks.addresses}
     for address in new.own.addresses:
         if held and ip_address(address) not in held and not ip_address(address).is_loopback:
             yield f"{node} does not have the address {address}: add it there first, beside the old one"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -17,6 +16,7 @@ from hashell.cluster.firewall.flows import flows_of
 from hashell.cluster.firewall.verdict import PortVerdict
 from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.instances import HOST_SURVEY, host_of
+from hashell.cluster.networks import Networks, networks_in
 from hashell.cluster.reconfigure.record import ReconfigureRecord
 from hashell.cluster.sbd.service import following
 from hashell.cluster.service import PLAIN, Service, service_script
@@ -48,7 +48,6 @@ _NOTE: Final = Script.beside(__file__, "note.sh")
 _FORGET: Final = Script.beside(__file__, "forget.sh")
 _WRITE_CONFIG: Final = Script.beside(__file__, "write_config.sh")
 _RESTART: Final = Script.beside(__file__, "restart.sh")
-_ADDRESS: Final = re.compile(r"\binet6? ([0-9a-f.:]+)")
 
 
 class Survey(msgspec.Struct, frozen=True, kw_only=True):
@@ -64,7 +63,7 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
     kill_mode: str = ""
     is_locked: bool = False
     """Does `cluster reconfigure` run there?"""
-    addresses: tuple[str, ...] = ()
+    networks: Networks = Networks()
     """Empty if the machine cannot tell."""
     config: bytes = b""
     record: ReconfigureRecord | None = None
@@ -248,7 +247,7 @@ def read_survey(answer: Answer) -> Survey:
         is_active=answer.text("service") == "active",
         kill_mode=answer.text("kill_mode"),
         is_locked=answer.has("locked"),
-        addresses=tuple(_ADDRESS.findall(answer.text("addresses"))),
+        networks=networks_in(answer.text("addresses")),
         config=answer.data("config"),
         record=record,
     )

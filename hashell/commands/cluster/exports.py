@@ -9,6 +9,7 @@ from typing import Annotated, Final
 import hashelld
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
+from hashell.cluster.networks import networks_in
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
 from hashell.files import read_file
@@ -96,15 +97,14 @@ def cluster_export(
 
 def _origin(session: Session, folder: str) -> Origin:
     file = f"{folder}/{config_files.CONFIG_NAME}"
-    listed = session.probes.run(("ip", "-o", "address", "show")).out
-    words = [line.split() for line in listed.splitlines()]
+    here = networks_in(session.probes.run(("ip", "-o", "address", "show")).out)
     return read_origin(
         read_file(file, TOML),
         file,
         os.uname().nodename,
         without_records(session.applied().cib),
         quorum=session.status().quorum if session.client.has_cluster else None,
-        interfaces={row[3].partition("/")[0]: row[1] for row in words if len(row) > 3},
+        interfaces={one.ip: one.interface for one in here.addresses},
     )
 
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from ipaddress import IPv4Address, IPv6Address, ip_address
+from ipaddress import ip_address
 from typing import Final
 
 import msgspec
 
 from hashell.cluster.config_files import names_in, own_name_in, tables_in
+from hashell.cluster.networks import Ip
 from hashell.cluster.votes import present
 from hashell.errors import Refused
 from hashell.migration.notices import Messages
@@ -16,7 +17,6 @@ from hashelld.cib.document import Cib
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError, Lines
 from hashelld.config.values import DaemonConfig, NodeEntry
-from hashelld.model.address import is_address
 from hashelld.wire.client import QuorumStatus
 from hashelld.wire.log import Electorate
 
@@ -88,7 +88,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
     electorate: Electorate
     """The votes and quorum modes that the cluster has now."""
     cib: Cib
-    interfaces: dict[IPv4Address | IPv6Address, str] = {}
+    interfaces: dict[Ip, str] = {}
     """The network interfaces of this machine's addresses."""
 
     @property
@@ -120,7 +120,7 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def read_origin(
-    text: str, path: str, uname: str, cib: Cib, *, quorum: QuorumStatus | None, interfaces: Mapping[str, str]
+    text: str, path: str, uname: str, cib: Cib, *, quorum: QuorumStatus | None, interfaces: dict[Ip, str]
 ) -> Origin:
     """Read hashelld.toml; `Refused` if it is wrong. `quorum` is what the running cluster says; None if none runs."""
     names = names_in(text)
@@ -134,5 +134,5 @@ def read_origin(
         file=OwnFile(text, path.rpartition("/")[2]),
         electorate=config.founding if quorum is None else present(config.founding, quorum),
         cib=cib,
-        interfaces={ip_address(text): name for text, name in interfaces.items() if is_address(text)},
+        interfaces=interfaces,
     )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import subprocess
 import tomllib
+from ipaddress import ip_address
 from pathlib import Path
 
 import pytest
@@ -233,5 +234,7 @@ def test_a_dry_run_writes_nothing_and_shows_no_key(tmp_path: Path):
 @pytest.mark.parametrize(("written", "interface"), [("fd00::a", "ens3"), ("FD00:0::000A", "ens3"), ("fd00::b", "")])
 def test_the_interface_is_found_however_an_address_is_written(written: str, interface: str):
     toml = cluster("two_node = true").replace("10.0.0.1", written).replace("10.0.0.2", "fd00::2")
-    origin = read_origin(toml, "/etc/hashelld.toml", "n1", Cib(()), quorum=None, interfaces={"fd00::a": "ens3"})
+    origin = read_origin(
+        toml, "/etc/hashelld.toml", "n1", Cib(()), quorum=None, interfaces={ip_address("fd00::a"): "ens3"}
+    )
     assert origin.interface == interface
