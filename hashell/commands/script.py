@@ -10,6 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.cluster.machines import machines_of
+from hashell.cluster.recipes.boot import with_boot
 from hashell.cluster.recipes.catalog import find_recipe, origins, summary_of
 from hashell.cluster.recipes.cluster_checks import Cluster
 from hashell.cluster.recipes.defaults import postgresql_versions
@@ -198,7 +199,11 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
             arguments = Known(secrets_in(edits)).masked_free(masked_command(join([name, *words])))
             points, told = check_without_login(recipe, values, cluster, arguments)
         else:
-            surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).runner().read)
+            look, asked = (
+                machines_of(session).runner().read,
+                [one for one in recipe.preconditions if one.applies(values)],
+            )
+            surveyed = with_boot(survey(asked, values, cluster, look), asked, cluster, look)
             points, told = surveyed.points, list(surveyed.diagnostics())
         for one in told:
             (checked.warnings if one.is_warning else checked.objections).append(one)

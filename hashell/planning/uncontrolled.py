@@ -1,8 +1,8 @@
-"""The cluster's units that systemd starts or runs without the cluster, as the nodes report them."""
+"""The resources that a boot would start, or that systemd runs, without the cluster, as the nodes report them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from shlex import quote
 from typing import NamedTuple
 
@@ -10,6 +10,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.policy.active import observed
 from hashelld.wire.client import StatusIs
+from hashelld.wire.self_check import Lack
 
 
 class Uncontrolled(NamedTuple):
@@ -25,11 +26,17 @@ class Uncontrolled(NamedTuple):
     advice: str
 
 
-def uncontrolled(view: ClusterView, status: StatusIs) -> Iterator[Uncontrolled]:
-    """Unmanaged resources are left out: those are started by hand, or by systemd."""
+def uncontrolled(
+    view: ClusterView, status: StatusIs, fresh: Mapping[NodeId, Sequence[Lack]] | None = None
+) -> Iterator[Uncontrolled]:
+    """Unmanaged resources are left out: those are started by hand, or by systemd.
+
+    `fresh` has the `enabled_units` of nodes that were asked just now.
+    """
     checks = status.online_checks
+    enabled = {**{node: check.enabled_units for node, check in checks.items()}, **(fresh or {})}
     told = [(node, one, True) for node, check in checks.items() for one in check.stray_units]
-    told += [(node, one, False) for node, check in checks.items() for one in check.enabled_units]
+    told += [(node, one, False) for node, units in enabled.items() for one in units]
     if not told:
         return
     situation = observed(view)
@@ -44,7 +51,14 @@ def uncontrolled(view: ClusterView, status: StatusIs) -> Iterator[Uncontrolled]:
             advice = f"run systemctl stop {quote(unit.name)} on {node}"
         else:
             text = f"{unit.name} is enabled on {node}, so a boot would start {names[0]} there without the cluster"
-            advice = f"run systemctl disable {quote(unit.name)} on {node}"
-            if not unit.why.startswith(("/etc/", "/run/systemd/generator.late/")):
-                advice = f"on {node}, change what creates {unit.why}, such as /etc/fstab or PostgreSQL's start.conf"
+            advice = _remedy(unit, node)
         yield Uncontrolled(node, names, is_running, managed[names[0]].clone is None, text, advice)
+
+
+def _remedy(unit: Lack, node: str) -> str:
+    """The daemons of 0.4.0 and before tell only the link."""
+    if unit.mend:
+        return f"{unit.mend} on {node}"
+    if unit.why.startswith(("/etc/", "/run/systemd/generator.late/")):
+        return f"run systemctl disable {quote(unit.name)} on {node}"
+    return f"on {node}, change what creates {unit.why}, such as /etc/fstab or PostgreSQL's start.conf"

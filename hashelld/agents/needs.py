@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -26,7 +27,13 @@ from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
 from hashelld.model.secret import referred
 from hashelld.model.units import unit_name
-from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT
+from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
+
+
+_STARTERS_MAX: Final = 200
+_RESOURCES_MAX: Final = 20
+_TEXT_MAX: Final = 400
+"""The limits of a report: its starters, the resources of each, and the characters of a text."""
 
 
 class Attachment(msgspec.Struct, frozen=True, kw_only=True):
@@ -51,6 +58,53 @@ class Need(msgspec.Struct, frozen=True, kw_only=True):
     attachment: Attachment | None = None
     provided: tuple[str, ...] = ()
     """Paths that other resources mount or link before this is needed. What leads there cannot be judged."""
+
+
+class Service(NamedTuple):
+    """A primitive, for the question whether a boot would start it."""
+
+    agent: Agent
+    parameters: tuple[tuple[str, str], ...] = ()
+
+
+class Starter(NamedTuple):
+    """What makes a boot start a service. The fields are those of `Lack`."""
+
+    name: str
+    why: str
+    mend: str
+
+
+def services_of(primitives: Iterable[tuple[str, Agent, Mapping[str, str]]]) -> dict[str, Service]:
+    """By their ids, but without fencing devices and floating addresses, which no unit starts."""
+    return {
+        name: Service(agent, tuple(parameters.items()))
+        for name, agent, parameters in primitives
+        if agent.standard != "stonith" and address_parameter(agent) is None
+    }
+
+
+def users_of(services: Mapping[str, Service]) -> dict[Service, list[str]]:
+    """Each service once, with its primitives."""
+    users: dict[Service, list[str]] = {}
+    for name, service in services.items():
+        users.setdefault(service, []).append(name)
+    return users
+
+
+def enabled_of(
+    users: Mapping[Service, Sequence[str]], starters: Mapping[Service, Sequence[Starter]]
+) -> tuple[Lack, ...]:
+    """`SelfCheck.enabled_units`: each starter once, with the primitives that it starts."""
+    merged: dict[Starter, list[str]] = {}
+    for service, found in starters.items():
+        for one in found:
+            merged.setdefault(one, []).extend(users.get(service, ()))
+    told = [(Starter(*(text[:_TEXT_MAX] for text in one)), names) for one, names in merged.items() if names]
+    return tuple(
+        Lack(kind=UNIT, name=one.name, why=one.why, mend=one.mend, resources=tuple(names[:_RESOURCES_MAX]))
+        for one, names in told[:_STARTERS_MAX]
+    )
 
 
 def program_need(agent: Agent, node: NodeId, around: Surroundings) -> Need | None:

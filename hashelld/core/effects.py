@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents.kinds import Invocation
-from hashelld.agents.needs import Need
+from hashelld.agents.needs import Need, Service
 from hashelld.agents.signs import Sign
 from hashelld.model.cut_off import CutOffFrom
 from hashelld.model.floating import Identity
@@ -292,6 +292,8 @@ class CheckMachine(msgspec.Struct, frozen=True):
     disks: tuple[str, ...]
     addresses: tuple[Identity, ...] = ()
     """When one of these appears on the node, its network is asked whether another machine has it."""
+    services: tuple[Service, ...] = ()
+    """Would a boot start these?"""
 
 
 class WatchNetworks(msgspec.Struct, frozen=True, kw_only=True):

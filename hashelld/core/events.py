@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from hashelld.agents.needs import Need
+from hashelld.agents.needs import Need, Service, Starter
 from hashelld.agents.signs import Sign
 from hashelld.model.cut_off import CutOffFrom
 from hashelld.model.floating import Identity
@@ -168,8 +168,8 @@ class MachineChecked(msgspec.Struct, frozen=True):
     is_complete: bool = True
     """False: the look at the files hangs, or a disk has not had the time for its first answer."""
     disk_flaw: str = ""
-    enabled: dict[Need, str] = {}
-    """The units that systemd starts at boot, each with the link that makes it do so."""
+    enabled: dict[Service, tuple[Starter, ...]] = {}
+    """The services that a boot would start."""
     running: tuple[Need, ...] = ()
     """The units that run."""
     duplicates: dict[Identity, tuple[str, ...]] = {}

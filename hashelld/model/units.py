@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection
 from typing import Final
 
@@ -54,6 +55,20 @@ def unit_files(name: str) -> tuple[str, ...]:
     if not at:
         return (unit,)
     return (unit, f"{template}@.{suffix}") if instance else ()
+
+
+def unit_of_path(path: str) -> str:
+    """The mount unit of a folder."""
+    plain = "/".join(filter(None, path.split("/"))).encode(errors="replace")
+    escaped = re.sub(rb"^\.|[^\w:./]", lambda odd: b"\\x%02x" % odd[0][0], plain)
+    return f"{escaped.decode().replace('/', '-') or '-'}.mount"
+
+
+def path_of_unit(name: str) -> str:
+    """The folder of a mount unit."""
+    escaped = name.rpartition(".")[0].replace("-", "/").strip("/").encode(errors="replace")
+    plain = re.sub(rb"\\x([2-9a-f][0-9a-f])", lambda code: bytes([int(code[1], 16)]), escaped)
+    return f"/{plain.decode(errors='replace')}"
 
 
 def is_listed(name: str, listed: Collection[str]) -> bool:

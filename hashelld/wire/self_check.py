@@ -28,6 +28,8 @@ class Lack(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The ids of the primitives that need it."""
     why: str = ""
     """What is wrong, if it is there but cannot be used."""
+    mend: str = ""
+    """In `enabled_units`, what to do on the node. Empty from 0.4.0 and before."""
 
 
 class SbdDisk(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -122,7 +124,7 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     is_key_file_refused: bool = False
     """Its last reload was refused, so its next daemon may not start with these keys."""
     enabled_units: tuple[Lack, ...] = ()
-    """The units of resources that systemd starts at boot. `why` is the link that makes it do so."""
+    """What starts resources at boot. Older shells advise to disable it if `why`, its link, is in /etc."""
     stray_units: tuple[Lack, ...] = ()
     """Those that run although the node's history says that they are stopped."""
     disk_flaw: str = ""

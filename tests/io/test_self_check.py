@@ -65,16 +65,11 @@ def test_units_are_found_as_systemd_finds_them(tmp_path: Path) -> None:
     assert {name: flaw(tmp_path, Need(kind=UNIT, name=f"{name}.service")) for name in expected} == expected
 
 
-def test_a_unit_counts_as_enabled_if_links_lead_to_it_from_a_target_of_the_boot(tmp_path: Path) -> None:
-    wanted = {"app": "multi-user.target", "db": "multi-user.target", "db@1": "db.service", "part": "shop.target"}
-    for name, by in wanted.items():
-        (tmp_path / f"{by}.wants").mkdir(exist_ok=True)
-        (tmp_path / f"{by}.wants/{name}.service").symlink_to(f"../{name}.service")
+def test_a_unit_that_runs_is_also_found_by_its_alias(tmp_path: Path) -> None:
     (tmp_path / "alias.service").symlink_to("app.service")
-    (tmp_path / "invocation:part.service").symlink_to("1f")
-    needs = [Need(kind=UNIT, name=f"{name}.service") for name in ("alias", "db@1", "db@2", "part")]
-    enabled, running = Files("", [str(tmp_path)]).units(needs, str(tmp_path))
-    assert (list(enabled), list(running)) == (needs[:2], needs[3:])
+    (tmp_path / "invocation:app.service").symlink_to("1f")
+    needs = [Need(kind=UNIT, name=f"{name}.service") for name in ("alias", "app", "db")]
+    assert list(Files("", [str(tmp_path)]).running(needs, str(tmp_path))) == needs[:2]
 
 
 def test_a_secret_must_be_usable_and_is_never_quoted(tmp_path: Path) -> None:

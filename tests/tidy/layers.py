@@ -78,6 +78,7 @@ LIBRARY = (
     "hashelld.forecast",
     "hashelld.config",
     "hashelld.io.addresses.duplicates",
+    "hashelld.io.boot.starters",
     "hashelld.io.plans.effort",
     "hashelld.io.stored.copies",
     "hashelld.linux_only",

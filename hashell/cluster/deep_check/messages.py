@@ -7,9 +7,11 @@ import enum
 import msgspec
 
 from hashell.client.units import UnitFacts
+from hashelld.agents.needs import Service
 from hashelld.model.action import Action
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
+from hashelld.wire.self_check import Lack
 
 
 class Task(msgspec.Struct, frozen=True, kw_only=True):
@@ -54,6 +56,8 @@ class NodeRequest(msgspec.Struct, frozen=True, kw_only=True):
     absent: dict[str, str] = {}
     """Mount points, links and addresses that the cluster does not provide on this node now, with their resources."""
     addresses: tuple[AddressTask, ...] = ()
+    services: dict[str, Service] = {}
+    """By resource, what a boot must not start. A request without a node asks only that, of any machine."""
 
 
 class FileState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -135,3 +139,5 @@ class NodeReport(msgspec.Struct, frozen=True, kw_only=True):
     """By resource, the other machines that have its address. None if the node cannot ask, and from 0.4.0 and before."""
     hardware: tuple[str, ...] = ()
     """The node's own Ethernet addresses."""
+    enabled: tuple[Lack, ...] | None = None
+    """As `SelfCheck.enabled_units`. None from 0.4.0 and before."""

@@ -40,9 +40,11 @@ from hashell.files import read_bytes
 from hashelld.agents import fence, ocf
 from hashelld.agents.classes import last_words
 from hashelld.agents.kinds import AgentRefused, Invocation, Surroundings
+from hashelld.agents.needs import enabled_of, users_of
 from hashelld.config.file import load, to_settings
 from hashelld.config.problems import ConfigError
 from hashelld.io.addresses.duplicates import GAP_MS, held, holders, own_hardware
+from hashelld.io.boot.starters import BootWatch
 from hashelld.model.device import told_to_device
 from hashelld.model.duration import format_duration
 from hashelld.model.floating import Identity
@@ -52,6 +54,7 @@ from hashelld.model.resource import Agent
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secret import SecretRefused, path_of, referred
 from hashelld.model.units import may_be_unit, unit_name
+from hashelld.wire.self_check import Lack
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -72,12 +75,20 @@ def answer_request() -> str:
         request = msgspec.json.decode(read_bytes("-"), type=NodeRequest)
     except UNDECODABLE:
         raise Refused("The request cannot be read: install the same release of hashell on all nodes.") from None
+    if not request.node:
+        return msgspec.json.encode(NodeReport(results={}, files={}, enabled=_enabled(request))).decode()
     node, around = _of_pacemaker() if request.is_pacemaker else _of_hashelld()
     if node != request.node:
         raise Refused(f"ssh {request.node} leads to {node or 'a machine that is not a node'}")
     secrets = PACEMAKERS_SECRETS if request.is_pacemaker else secrets_dir()
     check = NodeCheck(request, around, Places(ocf_root=Path(around.ocf_root)), secrets)
-    return msgspec.json.encode(_with_holders(check.report(), request.addresses)).decode()
+    report = _with_holders(check.report(), request.addresses)
+    return msgspec.json.encode(replace(report, enabled=_enabled(request))).decode()
+
+
+def _enabled(request: NodeRequest) -> tuple[Lack, ...]:
+    users = users_of(request.services)
+    return enabled_of(users, BootWatch().starters(tuple(users)))
 
 
 def _with_holders(report: NodeReport, tasks: tuple[AddressTask, ...]) -> NodeReport:

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from hashell.cluster.deep_check.messages import AddressTask, NodeRequest, Task
-from hashelld.agents.needs import floating_address
+from hashelld.agents.needs import Service, floating_address, services_of
 from hashelld.cib.resources import clone_of, provided_path
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import Action, ActionKind
@@ -74,8 +74,14 @@ class DeepCheckPlan:
                     tasks=tasks,
                     absent=self._absent(node),
                     addresses=addresses,
+                    services=self._services(node),
                 )
         return found
+
+    def _services(self, node: Node) -> dict[str, Service]:
+        """A boot knows no constraints, so these are also the resources that the node never gets."""
+        given = ((one, parameters(self._situation, one, node.index)) for one in self._items)
+        return services_of((one.base_id, one.agent, values) for one, values in given if one.agent is not None)
 
     def _address(self, item: Item, node: Node) -> AddressTask | None:
         """A running address is asked for on its node, a stopped one wherever it may start.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from functools import partial
 from typing import Final
 
@@ -29,15 +30,21 @@ from hashell.outcomes.deep_check import DeepCheck
 from hashell.planning.engine import briefly
 from hashell.session.session import Session
 from hashell.settings import CHECK_NODE
+from hashelld.agents.needs import Service
+from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
+from hashelld.wire.self_check import Lack
 
 
 _CHECK_NODE: Final = Script.beside(__file__, "check_node.sh").given(option=CHECK_NODE)
 _KEY_BYTES: Final = 32
 
 
-def check_deeply(session: Session) -> DeepCheck:
-    """Ask the nodes, and judge their reports. Raises `Refused` if there are no machines, or rights are lacking."""
+def check_deeply(session: Session) -> tuple[DeepCheck, dict[NodeId, tuple[Lack, ...]]]:
+    """Ask the nodes, and judge their reports. Also returns what a boot of each would start.
+
+    Raises `Refused` if there are no machines, or rights are lacking.
+    """
     machines = machines_of(session)
     machines.require_system("cluster readiness --deep")
     view, status = session.view(), session.status()
@@ -58,7 +65,19 @@ def check_deeply(session: Session) -> DeepCheck:
     nodes = entries_of(members_in(toml), port_in(toml)) if toml else ()
     closed = permanent_flaws(flows_of(nodes, online), {node: report_in(answers[node]) for node in online})
     told = {node: _report(answers[node]) if node in answers else "it is not online" for node in requests}
-    return judge(requests, told, plan.bundles, view.cib, closed)
+    answered = {node: one.enabled for node, one in told.items() if isinstance(one, NodeReport)}
+    enabled = {node: units for node, units in answered.items() if units is not None}
+    return judge(requests, told, plan.bundles, view.cib, closed), enabled
+
+
+def enabled_on(look: Callable[[Script], Answer], services: dict[str, Service]) -> tuple[Lack, ...] | str:
+    """What a boot of a machine would start of these, or why that is not known. `look` runs a script there."""
+    request = NodeRequest(node=NodeId(""), is_pacemaker=False, key=b"", tasks=(), services=services)
+    answer = look(_CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=round(READ_S)))
+    report = _report(answer)
+    if isinstance(report, NodeReport):
+        return report.enabled or ()
+    return "its hashell is 0.4.0 or older" if " leads to " in report else report
 
 
 def _ask(runner: Runner, request: NodeRequest) -> Answer:

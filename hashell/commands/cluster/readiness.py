@@ -63,14 +63,16 @@ def cluster_readiness(session: Session, *part: PartName, deep: Deep = False) -> 
     with session.progress.waiting("waiting for the nodes to check themselves"):
         await_checks(session)
     view, status = session.view(), session.status()
-    check = None
+    check, enabled = None, None
     if deep:
         from hashell.cluster.deep_check.run import check_deeply
 
         examine(view, status, names=part, go_on=lambda *_: False)  # Refuses a wrong name before the nodes are asked.
-        check = check_deeply(session)
+        check, enabled = check_deeply(session)
     with session.progress.waiting("planning for each loss"):
         lacks, past = {} if check is None else lacks_in(check), read_past(session.client, status, view.cib)
-        found = examine(view, status, names=part, go_on=go_on, more_lacks=lacks, incidents=past.incidents)
+        found = examine(
+            view, status, names=part, go_on=go_on, more_lacks=lacks, enabled=enabled, incidents=past.incidents
+        )
     found = with_sbd(found, sbd_findings(session))
     return found if check is None else with_deep_check(found, check)

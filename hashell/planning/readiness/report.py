@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -19,7 +19,7 @@ from hashell.planning.readiness.services import running_in
 from hashell.planning.readiness.takeover import Cluster
 from hashell.planning.stale_copies import blocked_writes, unchecked
 from hashell.planning.tickets import depending, ticket_lines
-from hashell.planning.uncontrolled import uncontrolled
+from hashell.planning.uncontrolled import Uncontrolled, uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.holds import holding, last_primaries
 from hashelld.cib.view import ClusterView
@@ -46,13 +46,14 @@ def examine(
     go_on: GoOn | None = None,
     is_quick: bool = False,
     more_lacks: Mapping[NodeId, Sequence[Lack]] | None = None,
+    enabled: Mapping[NodeId, Sequence[Lack]] | None = None,
     incidents: Sequence[Incident] | None = None,
 ) -> Readiness:
     """The readiness of a cluster for the loss of each of its parts, or of those with these `names`.
 
     With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named, and
-    some notes are left out. `more_lacks` count like those that the nodes tell themselves. `incidents` are all that the
-    cluster remembers; by default, those of the last day count.
+    some notes are left out. `more_lacks` count like those that the nodes tell themselves, and `enabled` replaces
+    their `enabled_units`. `incidents` are all that the cluster remembers; by default, those of the last day count.
     """
     if status.quorum == HIDDEN_QUORUM:
         raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be determined.")
@@ -93,7 +94,9 @@ def examine(
     if found.is_ready and (hung := [one for one in cluster.stale if one.may_hang]):
         found = replace(found, is_ready=False, has_fault=True, summary=hung[0].text)
     found = with_networks(_with_unclear_devices(found, cluster), view, status)
-    found = _with_outages(_with_full_disks(_with_units(found, view, status), status), cluster, view)
+    found = _with_outages(
+        _with_full_disks(_with_units(found, uncontrolled(view, status, enabled)), status), cluster, view
+    )
     found = _with_failed_starts(found, failed_starts(view, incidents or status.incidents))
     return replace(found, notes=tuple(note for note in found.notes if note != found.summary))
 
@@ -147,9 +150,9 @@ def _with_unclear_devices(found: Readiness, cluster: Cluster) -> Readiness:
     return found
 
 
-def _with_units(found: Readiness, view: ClusterView, status: StatusIs) -> Readiness:
+def _with_units(found: Readiness, told: Iterable[Uncontrolled]) -> Readiness:
     """A fenced node boots. If it then starts a unit by itself, that runs twice."""
-    units = sorted(uncontrolled(view, status), key=lambda one: not one.is_single)
+    units = sorted(told, key=lambda one: not one.is_single)
     found = replace(found, notes=(*(f"{one.text}: {one.advice}" for one in units[:NAMES_MAX]), *found.notes))
     if found.is_ready and units and units[0].is_single:
         return replace(

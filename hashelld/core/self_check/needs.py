@@ -7,7 +7,16 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hashelld.agents.needs import Need, counts_link, interface_need, program_need, secret_needs
+from hashelld.agents.needs import (
+    Need,
+    Service,
+    counts_link,
+    interface_need,
+    program_need,
+    secret_needs,
+    services_of,
+    users_of,
+)
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.references import children_of
@@ -47,6 +56,8 @@ class Needs(NamedTuple):
     """The floating addresses by resource, each with `counts_link`."""
     unique: Mapping[Identity, str] = {}
     """Those of them that only one machine may have, with their primitives. The nodes of a clone share its address."""
+    services: Mapping[Service, list[str]] = {}
+    """What a boot must not start, with the primitives."""
 
 
 def basis_of(cib: Cib) -> str:
@@ -97,7 +108,8 @@ def needs_of(question: Question) -> Needs:
         if interface and interface.attachment
     }
     unique = {identity: name for name, (identity, _) in addresses.items() if clone_of(cib, name) is None}
-    return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses, unique)
+    services = users_of(services_of((name, one.agent, one.parameters) for name, one in resolved.items()))
+    return Needs(named, reader.asked(), reader.attributes.wake_ms, addresses, unique, services)
 
 
 class _Reader:

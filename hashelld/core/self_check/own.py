@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from hashelld import __version__
-from hashelld.agents.needs import Need
+from hashelld.agents.needs import Need, enabled_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.alerts.alerts import Alerts
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
@@ -57,6 +57,7 @@ class OwnCheck:
         self._found = MachineChecked(0, {}, ())
         self._lacks: tuple[Lack, ...] = ()
         self._unlisted = 0
+        self._enabled: tuple[Lack, ...] = ()
         self._duplicates: tuple[Duplicate, ...] = ()
         self._first_number = 0
         """The number of the first check of the present needs. Later ones only look at suspects again."""
@@ -82,9 +83,8 @@ class OwnCheck:
         if needs is not self._needs or disks != self._asked.disks:
             self._first_number = self._asked.number + 1
         if self._first_number > self._asked.number or self._suspects.items() - before.items():
-            self._asked = CheckMachine(
-                self._asked.number + 1, tuple(self._needs.users), disks, tuple(self._needs.unique)
-            )
+            needs, number = self._needs, self._asked.number + 1
+            self._asked = CheckMachine(number, tuple(needs.users), disks, tuple(needs.unique), tuple(needs.services))
             state.emit(self._asked)
 
     def _have_facts_changed(self, wall_ms: int) -> bool:
@@ -119,6 +119,7 @@ class OwnCheck:
             seen = found.running if found.is_complete else ()
             self._confirmed = {need: call for need, call in self._suspects.items() if need in seen}
             self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws)
+            self._enabled = enabled_of(self._needs.services, found.enabled)
             self._take_duplicates(found)
 
     def _take_duplicates(self, found: MachineChecked) -> None:
@@ -151,7 +152,7 @@ class OwnCheck:
             keys=self.keys.fingerprints,
             new_key=self.keys.new,
             is_key_file_refused=self.keys.is_file_refused,
-            enabled_units=lacks_of(self._needs.users, self._found.enabled)[0],
+            enabled_units=self._enabled,
             stray_units=lacks_of(self._needs.users, strays)[0],
             disk_flaw=self._found.disk_flaw,
             has_unit_timeouts=True,

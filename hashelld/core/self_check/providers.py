@@ -18,6 +18,7 @@ from hashelld.cib.references import children_of
 from hashelld.cib.relations import DOWN, Names, orders_of
 from hashelld.cib.resources import provided_path
 from hashelld.model.resource import Agent, Group
+from hashelld.model.units import path_of_unit
 
 
 _NETWORKING: Final = re.compile(
@@ -29,7 +30,6 @@ _NETWORKING: Final = re.compile(
 _WATCHING: Final = frozenset({"ethmonitor", "ovsmonitor", "SendArp", "Track", "Vrrp"})
 """Agents that name an interface, but do not make it."""
 _WORD: Final = re.compile(r"[\w.-]+")
-_ESCAPED: Final = re.compile(r"\\x([2-7][0-9a-f])")
 _BEGIN, _END = "begin", "end"
 
 _Moment = tuple[str, str | Names]
@@ -131,8 +131,7 @@ class Providers:
 def _path_of(one: Resolved) -> str:
     """What a resource mounts or links; empty if nothing."""
     if one.agent.type.endswith((".mount", ".automount")):
-        path = _ESCAPED.sub(lambda code: chr(int(code[1], 16)), one.agent.type.rpartition(".")[0].replace("-", "/"))
-        return f"/{path.strip('/')}" if path else ""
+        return path_of_unit(one.agent.type).rstrip("/")
     return provided_path(one.agent.type, one.parameters)
 
 

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import MachineChecked
+from hashelld.io.boot.starters import BootWatch
 from hashelld.io.clock import Clock
 from hashelld.io.self_check.disks import DiskReader
 from hashelld.io.self_check.duplicates import Duplicates
@@ -50,6 +51,7 @@ class Checker:
         self._is_in_network = is_in_network and not has_stand_in
         self._interfaces = Interfaces(is_in_network=self._is_in_network)
         self._duplicates: Repeated[dict[Identity, tuple[str, ...]]] | None = None
+        self._boot = BootWatch()
         self._asked: CheckMachine | None = None
         self._told: MachineChecked | None = None
         self._needs = Repeated(clock, self._look, self._interfaces.close, wake)
@@ -118,14 +120,13 @@ class Checker:
         asked = self._asked
         assert asked is not None
         flaws = self._files.flaws(asked.needs) | self._interfaces.flaws(asked.needs)
-        enabled, running = self._files.units(asked.needs)
         of_disk = self._state and disk_flaw(self._state)
         return MachineChecked(
             asked.number,
             flaws,
             (),
             disk_flaw=of_disk,
-            enabled=enabled,
-            running=running,
+            enabled=self._boot.starters(asked.services),
+            running=self._files.running(asked.needs),
             hardware=self._interfaces.hardware,
         )

@@ -11,12 +11,13 @@ from typing import Final, NamedTuple
 
 from hashelld.agents.needs import Need
 from hashelld.io.secrets import Secrets
-from hashelld.io.self_check.units import RUN_FOLDER, real_name, started_at_boot
 from hashelld.model.secret import SecretRefused, path_of
 from hashelld.model.units import UNIT_PATH, unit_files
 from hashelld.wire.self_check import AGENT, SECRET, UNIT
 
 
+RUN_FOLDER: Final = "/run/systemd/units"
+"""systemd keeps a link `invocation:UNIT` here from a unit's first process until the unit is inactive or has failed."""
 _WITHOUT_FILE: Final = (".device", ".slice")
 
 _Listings = dict[str, frozenset[str]]
@@ -43,13 +44,13 @@ class Files:
         found = ((need, self._flaw(need, folders)) for need in needs)
         return {need: flaw.why for need, flaw in found if flaw and not _is_provided(flaw.paths, need.provided)}
 
-    def units(self, needs: Sequence[Need], run_folder: str = RUN_FOLDER) -> tuple[dict[Need, str], tuple[Need, ...]]:
-        """Of the needed units: those that a boot starts, each with its link, and those that run."""
+    def running(self, needs: Sequence[Need], run_folder: str = RUN_FOLDER) -> tuple[Need, ...]:
+        """Those of the needed units that run."""
         units = [need for need in needs if need.kind == UNIT]
         folders = dict(_listings(self._unit_folders if units else ()))
-        links, names = started_at_boot(folders), {need: real_name(need.name, folders) for need in units}
-        running = (need for need, name in names.items() if os.path.lexists(f"{run_folder}/invocation:{name}"))
-        return {need: links[name] for need, name in names.items() if name in links}, tuple(running)
+        return tuple(
+            one for one in units if os.path.lexists(f"{run_folder}/invocation:{_real_name(one.name, folders)}")
+        )
 
     def _flaw(self, need: Need, folders: _Listings) -> _Flaw | None:
         if need.kind == SECRET:
@@ -84,6 +85,12 @@ def _listings(folders: Iterable[str]) -> Iterator[tuple[str, frozenset[str]]]:
     for folder in folders:
         with suppress(FileNotFoundError, NotADirectoryError, PermissionError):
             yield folder, frozenset(os.listdir(folder))  # noqa: PTH208 - names, not paths
+
+
+def _real_name(unit: str, folders: _Listings) -> str:
+    """The unit that an alias stands for; otherwise the unit itself."""
+    paths = (f"{folder}/{unit}" for folder, listed in folders.items() if unit in listed)
+    return unit if "@" in unit else next((Path(os.path.realpath(path)).name for path in paths), unit)
 
 
 def _unit_flaw(need: Need, folders: _Listings) -> _Flaw | None:

@@ -20,7 +20,7 @@ PAUSE_MS: Final = 2_000
 PAUSE_MAX_MS: Final = 30_000
 """The longest time between two looks. It only sets a pace."""
 PAUSE_FACTOR: Final = 200
-"""A pause is so many times longer than the processor time of the look before it."""
+"""A pause is so many times longer than the processor time of the cheaper one of the last two looks."""
 HANGS_MS: Final = 5_000
 """A look that takes longer is reported as hanging. No decision depends on it; sbd gives a disk 3 s."""
 
@@ -65,11 +65,13 @@ class Repeated(Generic[_Result]):
 
     def _run(self) -> None:
         follow_loop()
+        cost_s = 0.0
         while not self._is_closed:
             self._began_ms, began_s = self._began_ms or self._clock.now(), time.thread_time()
             with suppress(OSError):
                 self._keep(self._look())
-            pause_ms = max(PAUSE_MS, PAUSE_FACTOR * 1000 * (time.thread_time() - began_s))
+            before_s, cost_s = cost_s, time.thread_time() - began_s
+            pause_ms = max(PAUSE_MS, PAUSE_FACTOR * 1000 * min(before_s, cost_s))
             with suppress(Empty):
                 self._calls.get(timeout=min(pause_ms, PAUSE_MAX_MS) / 1000)
         self._end()

@@ -6,10 +6,12 @@ from collections.abc import Callable
 from pathlib import PurePath
 from typing import Final
 
+from hashelld.agents.needs import Starter
 from hashelld.core.effects import CheckMachine, RunAgent
 from hashelld.core.events import AgentEnded, MachineChecked
 from hashelld.model.ids import Millis
 from hashelld.model.secret import referred
+from hashelld.model.units import unit_name
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, SbdDisk
 from tests.sim.machines.timeline import Timeline
 
@@ -70,7 +72,12 @@ class Equipment:
         if self._asked is not None:
             asked, report = self._asked
             flaws = {one: self.taken[one.kind, one.name] for one in asked.needs if (one.kind, one.name) in self.taken}
-            enabled = {one: f"/etc/systemd/{one.name}" for one in asked.needs if (DISABLED, one.name) in self.taken}
+            units = {one: unit_name(one.agent.type) for one in asked.services}
+            enabled = {
+                one: (Starter(name, f"/etc/systemd/{name}", f"run systemctl disable {name}"),)
+                for one, name in units.items()
+                if (DISABLED, name) in self.taken
+            }
             running = tuple(one for one in asked.needs if (STOPPED, one.name) in self.taken)
             taken = {one: ("02:00:00:00:00:99",) for one in asked.addresses if (UNIQUE, str(one.ip)) in self.taken}
             disks = tuple(map(self._disk, asked.disks))

@@ -17,6 +17,7 @@ from hashell.outcomes import Listing, Message, Planned
 from hashell.session.session import Session
 from hashell.views.as_json import to_json
 from hashelld.model.resource import value_of
+from tests.labs.loopback import ROOT
 from tests.shell.cluster.recipes.nodes import EACH, Nodes
 from tests.shell.memory import Shell, TestAgents
 
@@ -41,6 +42,7 @@ def shell(nodes: Nodes) -> Iterator[Shell]:
     os.environ["XDG_CONFIG_HOME"] = str(nodes.folder / "home")
     nodes.write({"hashell/scripts/ours.crm": OURS}, on=("home",))
     nodes.write({"ours.html": "", "logs/today": ""}, on=("node1", "node3"))
+    nodes.install("hashell", f'PYTHONPATH={ROOT} exec {sys.executable} -m hashell "$@"')
     shell = Shell()
     shell.session = Session(shell.client, agents=TestAgents(), programs=nodes)
     yield shell
@@ -100,6 +102,14 @@ def test_a_node_without_ssh_neither_passes_nor_fails(shell: Shell, nodes: Nodes)
         ("node2", "unchecked"),
         ("node3", "met"),
     ]
+
+
+def test_a_node_with_an_older_hashell_cannot_tell_what_its_boot_starts(shell: Shell, nodes: Nodes) -> None:
+    nodes.write({"ours.html": "", "logs/today": ""})
+    nodes.install("hashell", "echo 'error: ssh  leads to node1' >&2; exit 1")
+    told = shell.run("script verify ours").text
+    assert "on node1, node2 and node3: its hashell is 0.4.0 or older" in told
+    assert "check that no boot starts ours" in told
 
 
 def test_a_daemon_with_a_socket_of_its_own_leads_to_no_login(shell: Shell, nodes: Nodes) -> None:

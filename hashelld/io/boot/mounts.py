@@ -1,0 +1,135 @@
+"""Tells whether two mounts are of the same device, however each spells it."""
+
+from __future__ import annotations
+
+import os
+import re
+import select
+import stat
+from collections.abc import Iterator
+from contextlib import suppress
+from signal import SIGKILL
+from typing import Final, NamedTuple
+
+from hashelld.io.agents.spawning import spawn
+from hashelld.io.boot.commands import program_path
+from hashelld.io.boot.machine import Machine, unescaped
+
+
+FSTAB: Final = "/etc/fstab"
+_TAG: Final = re.compile(r"(UUID|LABEL|PARTUUID|PARTLABEL|ID)=(.*)|(?:-([UL])|--(uuid|label))[ =]*(.*)")
+_BY_TAG: Final = "/dev/disk/by-"
+_BLKID_S: Final = 3
+
+
+class Mount(NamedTuple):
+    """A line of fstab, a mount unit, or the parameters of an agent."""
+
+    source: str
+    folder: str
+    options: tuple[str, ...] = ()
+
+    @property
+    def is_automatic(self) -> bool:
+        """Does a boot mount this line of fstab, or set it up for the first access? The last word counts."""
+        if "x-systemd.automount" in self.options or "comment=systemd.automount" in self.options:
+            return True
+        said = [option for option in self.options if option in ("auto", "noauto")]
+        return said[-1:] != ["noauto"] and not self.wanted_by
+
+    @property
+    def wanted_by(self) -> list[str]:
+        """The units that mount it when they start, instead of the boot."""
+        found = (re.fullmatch(r"x-systemd\.(?:wanted|required)-by=(.*)", option) for option in self.options)
+        return [one[1] for one in found if one]
+
+
+def read_fstab(machine: Machine) -> Iterator[Mount]:
+    """The lines that mount something, but not the system itself."""
+    for line in machine.text(FSTAB).split("\n"):
+        source, folder, _, options, *_ = [*map(unescaped, line.split()), "", "", "", ""]
+        if not source.startswith("#") and folder.startswith("/") and folder.strip("/") not in ("", "usr"):
+            yield Mount(source, folder, tuple(options.split(",")))
+
+
+class Devices:
+    """Compares the mounts of resources with others."""
+
+    def __init__(self, machine: Machine) -> None:
+        self._machine = machine
+        self._tags: dict[str, set[str]] = {}
+
+    def is_same(self, ours: Mount, other: Mount) -> bool:
+        """The mount point counts, too: a node that stands by may be unable to see the device, as with DRBD."""
+        machine = self._machine
+        if ours.folder.startswith("/") and machine.real(ours.folder) == machine.real(other.folder):
+            return True
+        own, others = _path_of(ours.source), _path_of(other.source)
+        if not (self._names(own) | self._below(own)).isdisjoint(self._names(others)):
+            return True
+        return self._has_tag(own, others) or self._has_tag(others, own)
+
+    def _names(self, source: str) -> set[str]:
+        """Empty for a folder that is bound, and for `tmpfs` and the like: many mounts have these."""
+        if not source.startswith("/") or source.startswith("//"):
+            return {source.rstrip("/")} if re.search(r":/|^//", source) else set()
+        found = self._machine.status(source)
+        if found is not None and stat.S_ISBLK(found.st_mode):
+            return {_number(found)}
+        if not (source.startswith("/dev/") or (found is not None and stat.S_ISREG(found.st_mode))):
+            return set()
+        names = {source, self._machine.real(source)}
+        if volume := re.fullmatch(r"/dev/([^/]+)/([^/]+)", source):  # LVM has both names.
+            names.add(f"/dev/mapper/{volume[1].replace('-', '--')}-{volume[2].replace('-', '--')}")
+        return names
+
+    def _below(self, source: str) -> set[str]:
+        """The paths of a multipath device, or the disk of a DRBD device."""
+        found = self._machine.status(source) if source.startswith("/dev/") else None
+        folder = f"/sys/dev/block/{_number(found)}/slaves" if found and stat.S_ISBLK(found.st_mode) else ""
+        return {one for name in folder and self._machine.names(folder) for one in self._names(f"/dev/{name}")}
+
+    def _has_tag(self, device: str, tag: str) -> bool:
+        """udev lacks the link for a file system that another node has made. So the device is asked then."""
+        if not tag.startswith(_BY_TAG) or self._machine.status(tag) is not None or not device.startswith("/"):
+            return False
+        found = self._machine.status(device)
+        if found is None or not (stat.S_ISBLK(found.st_mode) or stat.S_ISREG(found.st_mode)):
+            return False
+        if device not in self._tags:
+            said = _blkid(self._machine.root + self._machine.real(device))
+            lines = re.findall(r"(?m)^(?:UUID|LABEL)=.*", re.sub(r"\\(.)", r"\1", said))
+            self._tags[device] = set(map(_path_of, lines))
+        return tag in self._tags[device]
+
+
+def _path_of(source: str) -> str:
+    """The link that udev makes for a tag such as UUID=… or `-L data`; any other source stays as it is."""
+    tag = _TAG.fullmatch(source.strip())
+    if tag is None:
+        return source
+    kind = (tag[1] or tag[4] or {"U": "uuid", "L": "label"}[tag[3]]).lower()
+    value = (tag[2] or tag[5] or "").strip("\"'")
+    return f"{_BY_TAG}{kind}/" + re.sub(r"[^\w#+\-.:=@]", lambda odd: f"\\x{ord(odd[0]):02x}", value)
+
+
+def _number(device: os.stat_result) -> str:
+    return f"{os.major(device.st_rdev)}:{os.minor(device.st_rdev)}"
+
+
+def _blkid(path: str) -> str:
+    """Its few lines come in one write. A disk that hangs keeps only this process waiting."""
+    read_end, write_end = os.pipe()
+    with os.fdopen(read_end, "rb", 0) as said, os.fdopen(write_end, "wb", 0) as out, suppress(OSError, ValueError):
+        pid = spawn((program_path(Machine(), "blkid"), "-p", "-o", "export", path), {}, [out.fileno()] * 3)
+        out.close()
+        poller = select.poll()
+        poller.register(said)
+        if not poller.poll(_BLKID_S * 1000):
+            os.kill(pid, SIGKILL)
+            os.waitpid(pid, os.WNOHANG)
+            return ""
+        text = said.readall().decode(errors="replace")
+        os.waitpid(pid, 0)
+        return text
+    return ""

@@ -1,0 +1,182 @@
+"""Tells whether two ways to start something start the same server, and not a second instance of it.
+
+A server that reads a configuration is the same if both name one configuration or data directory, or if both leave
+these to the server. Any other program is the same if it gets the same arguments, apart from switches such as --fork.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import pairwise
+from typing import Final, NamedTuple
+
+from hashelld.io.boot.commands import Command, is_no_start, program_path
+from hashelld.io.boot.machine import Machine
+
+
+_POSTGRES, _MYSQL = "postgres", "mysql"
+_SPELLINGS: Final = {
+    _POSTGRES: "postgresql postmaster pg pgsql pgsqlms",
+    _MYSQL: "mariadb galera my",
+    "apache": "apache2 http startapache",
+    "redis": "valkey",
+    "nginx": "",
+    "nfs": "rpcnfs",
+    "name": "bin",
+    "slap": "ldap openldap",
+}
+"""Servers whose agents, programs, units and folders have different names; no file connects those.
+
+They are written without the endings that `_name` cuts off: `bin` is bind, and `name` is named.
+"""
+_NAMES: Final = {other: name for name, others in _SPELLINGS.items() for other in others.split()}
+_INSIDE_OF_DAEMON: Final = frozenset(
+    {"docker", "podman", "rkt", "lxc", "iscsi", "ipsec", "xinet", "xen", "zfs", "lvm", "route", "ping", "vmware"}
+)
+"""These agents manage one thing by means of a program of their name, which may well run at boot."""
+_PLACEHOLDERS: Final = frozenset({"true", "false", "sleep", "echo", "tail", "cat", "exit", ":"})
+_CLIENTS: Final = frozenset({"mysql", "mariadb"})
+_USUAL: Final = "usual"
+"""Stands for all the places that a server uses unless it is told otherwise."""
+_USUAL_FOLDER: Final = re.compile(r"(?:/usr/local)?/(?:etc|var/lib)(?:/([^/]+)(?:/(?:conf|data|slapd\.d))?)?")
+_STATE: Final = re.compile(r"^/(dev|proc|sys|run|var/(run|lock|log))/|\.(pid|log|sock|lock)$")
+_NAMES_PLACE: Final = re.compile(r"(?i:conf|cfg|data|defaults|catalina_base)|^(-[cdfD]|--dir|\d*)$")
+"""The options, variables and parameters whose values are configuration or data."""
+_CHOOSES: Final = re.compile(r"--(?!.*(fork|daemon|ground|detach|systemd|verbose|quiet|debug|log|color))[-\w]+")
+"""A switch that may choose another job for a program, such as --worker."""
+
+
+class Server(NamedTuple):
+    """One way to start a program."""
+
+    name: str
+    places: frozenset[str]
+    """Its configuration and its data."""
+    ports: frozenset[str] = frozenset({""})
+    """Empty text stands for the port of its configuration."""
+    call: frozenset[str] | None = None
+    """Its program, and the arguments that may tell instances apart. None if only its name is known."""
+    variables: Mapping[str, str] = {}
+
+    def is_same(self, other: Server) -> bool:
+        """Would both run the same instance?"""
+        if self.name != other.name:
+            return False
+        if self.call is None or other.call is None or self.name in _SPELLINGS:
+            shared = self.places & other.places
+            is_one_database = self.name == _POSTGRES or (self.name == _MYSQL and shared != {_USUAL})
+            return bool(shared) and (is_one_database or not self.ports.isdisjoint(other.ports))
+        agree = all(other.variables.get(name, value) == value for name, value in self.variables.items())
+        return agree and self.call == other.call
+
+
+class Start(NamedTuple):
+    """What a unit or an agent runs."""
+
+    commands: Sequence[Command]
+    variables: Mapping[str, str] = {}
+    folder: str = ""
+    unit: str = ""
+
+
+def servers_of_start(machine: Machine, start: Start, *, only_main: bool = False) -> list[Server]:
+    """The servers that it may start; with `only_main`, not the programs that a script calls along the way.
+
+    A unit also counts as the server that it is named after, because many start theirs through a helper.
+    """
+    commands = [one for one in start.commands if posixpath.basename(one.words[0]) not in _PLACEHOLDERS | _CLIENTS]
+    if all(one.words[0] == "sh" for one in commands):
+        return []
+    starts = [one for one in commands if not is_no_start(one.words)]
+    found = [(one, _of_command(machine, start, one.words)) for one in starts]
+    servers = [server for one, server in found if one.is_main or not only_main or server.name in _SPELLINGS]
+    name = _name(start.unit.partition("@")[0].removesuffix(".service"))
+    if starts and (name in _SPELLINGS or not only_main) and all(one.name != name for one in servers):
+        servers.append(_of_command(machine, start, starts[0].words, name)._replace(call=None))
+    # A script also calls its server without arguments, as in `$DAEMON -t`.
+    placed = {one.name for one in servers if _USUAL not in one.places}
+    return [one for one in servers if one.name not in placed or _USUAL not in one.places]
+
+
+def servers_of_agent(machine: Machine, agent_type: str, parameters: Mapping[str, str]) -> Iterator[Server]:
+    """An agent starts the server that it is named after, and the program that its parameters name."""
+    programs = (value for key, value in parameters.items() if key in ("binary", "bin", "httpd"))
+    options = list(_labelled([word for value in parameters.values() if value[:1] == "-" for word in value.split()]))
+    ports = _ports(options) or frozenset({"", parameters.get("port", "")})
+    for name in {_name(agent_type), *map(_program_name, programs)} - _INSIDE_OF_DAEMON:
+        given = {"config": "/etc/my.cnf", "datadir": "/var/lib/mysql"} if name == _MYSQL else {}
+        places = _places(machine, name, [*(given | dict(parameters)).items(), *options])
+        yield Server(name, places or frozenset({_USUAL}), ports)
+
+
+def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str = "") -> Server:
+    name, instance = name or _program_name(words[0]), start.unit.partition("@")[2].rpartition(".")[0]
+    arguments = [one for one in _labelled(_spelled_out(words)) if not _STATE.search(one[1])]
+    variables = {key: value for key, value in start.variables.items() if not _STATE.search(value)}
+    places = _places(machine, name, arguments) or _places(machine, name, variables.items())
+    paths = [value for _, value in arguments if value.startswith("/")]
+    if not places and instance:
+        places = _places(machine, name, [("", f"/etc/{name}/{instance}.conf")])
+    own = {_place(machine, name, path) for path in paths}
+    call = own | {value for _, value in arguments if not value.startswith("/") and value not in ("yes", "no", "start")}
+    call |= {f"{key}={value}" for key, value in variables.items() if value.isdecimal() and len(value) > 1}
+    switches = (word for word, after in pairwise((*words, "-")) if after[:1] == "-" and _CHOOSES.fullmatch(word))
+    call |= {*switches, *places, f"run {program_path(machine, words[0])}", f"in {machine.real(start.folder)}"}
+    places = places or frozenset({one for one in own if not re.match(r"/usr($|/lib|/share)", one)} or {_USUAL})
+    return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call - {_USUAL}), variables)
+
+
+def _spelled_out(words: Sequence[str]) -> Sequence[str]:
+    """The arguments. Debian's pg_ctlcluster gets the folder of a configuration as VERSION-NAME, or as two words."""
+    if posixpath.basename(words[0]) != "pg_ctlcluster":
+        return words[1:]
+    named = re.search(r"(?:^| )(\d[\d.]*)[-/ ](\S+)", " ".join(words[1:]))
+    return [f"/etc/postgresql/{named[1]}/{named[2]}"] if named else words[1:]
+
+
+def _labelled(words: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Each value with its option. Switches and redirections are left out."""
+    for before, word in pairwise(("", *words)):
+        if joined := re.fullmatch(r"([-\w.]+)=(.*)|(-[A-Za-z])([/\d].*)", word):
+            yield joined[1] or joined[3], joined[2] or joined[4] or ""
+        elif not re.match(r"-|\d?[<>]", word) and not before.endswith((">", "<")):
+            yield before if re.fullmatch(r"-[-\w]+", before) else "", word
+
+
+def _ports(arguments: Iterable[tuple[str, str]]) -> frozenset[str]:
+    return frozenset(value for option, value in arguments if option in ("--port", "-p") and value.isdecimal())
+
+
+def _places(machine: Machine, name: str, values: Iterable[tuple[str, str]]) -> frozenset[str]:
+    paths = [value for label, value in values if value.startswith("/") and _NAMES_PLACE.search(label)]
+    if name == _POSTGRES:  # One may name the configuration, and the other the data.
+        folders = [path.removesuffix("/postgresql.conf") for path in paths if path.startswith("/etc/")]
+        texts = (machine.text(f"{folder}/postgresql.conf") for folder in folders)
+        paths += (path for text in texts for path in re.findall(r"(?m)^[ \t]*data_directory[ \t=]+'(/[^']*)'", text))
+    return frozenset(_place(machine, name, path) for path in paths if not _STATE.search(path))
+
+
+def _place(machine: Machine, name: str, path: str) -> str:
+    """A file that is named after the server stands for its folder."""
+    places = []
+    for spelling in (posixpath.normpath(path), machine.real(path)):
+        folder, file = posixpath.split(spelling)
+        stem, dot, _ = file.partition(".")
+        places.append(folder if dot and _name(stem) == name else spelling)
+        if (usual := _USUAL_FOLDER.fullmatch(places[-1])) and _name(usual[1] or stem) == name:
+            return _USUAL
+    return places[-1]
+
+
+def _program_name(path: str) -> str:
+    """Programs have versions in their names, whereas a number in the name of a folder makes it another one."""
+    return _name(re.sub(r"\.sh$|\d", "", posixpath.basename(path)))
+
+
+def _name(text: str) -> str:
+    """What is left of a name without the usual endings: `mysqld_safe` and `redis-server` give `mysql` and `redis`."""
+    word = re.sub(r"[-_.]", "", text.lower()[:64])
+    word = re.sub(r"(?<=..)(server|cluster|site|start|safe|ctl|d)+$", "", word)
+    return _NAMES.get(word, word)

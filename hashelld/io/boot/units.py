@@ -1,0 +1,149 @@
+"""The units of a machine as its next boot would load them, with its init scripts and the lines of its fstab."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from typing import Final, NamedTuple
+
+from hashelld.agents.lsb import INIT_DIR
+from hashelld.io.boot.commands import Reader
+from hashelld.io.boot.machine import Machine
+from hashelld.io.boot.mounts import Mount, read_fstab
+from hashelld.io.boot.servers import Start
+from hashelld.model.units import UNIT_PATH, path_of_unit, unit_files, unit_of_path
+
+
+GENERATED: Final = "/run/systemd/generator"
+_LASTING: Final = tuple(one for one in UNIT_PATH if not one.startswith("/run/") or one == GENERATED)
+"""The rest of /run is gone after a boot, or is made of init scripts."""
+_SETTING: Final = re.compile(r"^[ \t]*(\w+)[ \t]*=(.*)$", re.MULTILINE)
+
+
+class Unit(NamedTuple):
+    """One unit with its drop-ins."""
+
+    name: str
+    """Not an alias."""
+    file: str = ""
+    """Empty if there is none."""
+    settings: Mapping[str, list[tuple[str, str]]] = {}
+    """The values of each setting, each with the file that has it."""
+    is_masked: bool = False
+    line: Mount | None = None
+    """The line of fstab that it is made of."""
+
+    def values(self, setting: str) -> list[str]:
+        """All values of a setting, in their order."""
+        return [value for value, _ in self.settings.get(setting, ())]
+
+    def value(self, setting: str) -> str:
+        """The last one, which counts."""
+        return "".join(self.values(setting)[-1:])
+
+    @property
+    def mount(self) -> Mount | None:
+        """What it mounts."""
+        if self.line is not None or not self.name.endswith(".mount"):
+            return self.line
+        return Mount(self.value("What"), path_of_unit(self.name))
+
+    @property
+    def triggered(self) -> str:
+        """The unit that a socket, timer, path or automount starts; otherwise empty."""
+        stem, _, kind = self.name.rpartition(".")
+        if kind in ("socket", "timer", "path"):
+            return self.value("Unit") or self.value("Service") or f"{stem}.service"
+        return f"{stem}.mount" if kind == "automount" else ""
+
+
+class Units:
+    """Reads each unit once."""
+
+    def __init__(self, machine: Machine) -> None:
+        self._machine = machine
+        self._units: dict[str, Unit] = {}
+        self._starts: dict[str, Start] = {}
+
+    @cached_property
+    def fstab(self) -> dict[str, Mount]:
+        """Its lines by their units. Of two for one mount point, systemd takes the first."""
+        lines = reversed(list(read_fstab(self._machine)))
+        return {unit_of_path(self._machine.real(one.folder)): one for one in lines}
+
+    @cached_property
+    def _entries(self) -> dict[str, list[str]]:
+        """By name, the paths of the entries in all folders of units, in systemd's order."""
+        folders = {self._machine.real(folder): folder for folder in _LASTING}
+        found: dict[str, list[str]] = {}
+        for folder in folders.values():
+            for name in self._machine.names(folder):
+                if folder != GENERATED or not name.endswith((".mount", ".automount")):  # fstab may have changed.
+                    found.setdefault(name, []).append(f"{folder}/{name}")
+        return found
+
+    def get(self, name: str) -> Unit:
+        """A unit, which need not exist."""
+        if name not in self._units:
+            self._units[name] = self._load(name)
+        return self._units[name]
+
+    def entries(self, unit: Unit, suffix: str) -> Iterator[str]:
+        """The paths in the folders of a unit that have this suffix, such as `wants`."""
+        for name in unit_files(unit.name):
+            for folder in self._entries.get(f"{name}.{suffix}", ()):
+                yield from (f"{folder}/{entry}" for entry in self._machine.names(folder))
+
+    def start(self, unit: Unit) -> Start:
+        """What its start runs."""
+        if unit.name not in self._starts:
+            reader = Reader(self._machine, {})
+            reader.assign("\n".join(unit.values("Environment")))
+            for file in unit.values("EnvironmentFile"):
+                if not file.lstrip("-").startswith("/run/"):
+                    reader.assign(re.sub(r"(?m)^(\w+)=([^\"'\n]*)$", r'\1="\2"', self._machine.text(file.lstrip("-"))))
+            variables, lines = dict(reader.variables), (one.lstrip("-@:+!") for one in unit.values("ExecStart"))
+            commands = [command for line in lines for command in reader.commands(line)]
+            self._starts[unit.name] = Start(commands, variables, unit.value("WorkingDirectory").lstrip("-"), unit.name)
+        return self._starts[unit.name]
+
+    def _load(self, name: str) -> Unit:
+        machine = self._machine
+        file = next((path for one in unit_files(name) for path in self._entries.get(one, ())), "")
+        if name in self.fstab and not file.startswith("/etc/"):
+            return Unit(name, line=self.fstab[name])
+        if not file:
+            script = f"{INIT_DIR}/{name.removesuffix('.service')}"
+            is_script = name.endswith(".service") and "@" not in name and machine.status(script) is not None
+            return of_script(name, script) if is_script else Unit(name)
+        real = posixpath.basename(machine.real(file))
+        if machine.real(file) == "/dev/null":
+            return Unit(name, is_masked=True)
+        if "@" not in name and real != name and "@" not in real and real in self._entries:
+            name, file = real, self._entries[real][0]  # It is an alias.
+        drop_ins = {posixpath.basename(path): path for path in reversed(list(self.entries(Unit(name), "d")))}
+        files = (file, *(path for entry, path in sorted(drop_ins.items()) if entry.endswith(".conf")))
+        return Unit(name, file, self._settings(name, files))
+
+    def _settings(self, name: str, files: tuple[str, ...]) -> dict[str, list[tuple[str, str]]]:
+        """An empty value resets a list."""
+        stem = name.rpartition(".")[0]
+        prefix, _, instance = stem.partition("@")
+        known = {"i": instance, "I": path_of_unit(f"{instance}.")[1:], "n": name, "N": stem, "p": prefix, "%": "%"}
+        known |= {"E": "/etc", "S": "/var/lib", "t": "/run", "L": "/var/log"}
+        settings: dict[str, list[tuple[str, str]]] = {}
+        for file in files:
+            text = re.sub(r"(?m)^[ \t]*[#;].*\n|\r", "", self._machine.text(file)).replace("\\\n", " ")
+            for key, written in _SETTING.findall(text):
+                if value := re.sub(r"%(.)", lambda code: known.get(code[1], code[0]), written.strip()):
+                    settings.setdefault(key, []).append((value, file))
+                elif key.startswith(("Exec", "Environment")):
+                    settings[key] = []
+        return settings
+
+
+def of_script(name: str, script: str) -> Unit:
+    """The unit that systemd makes of an init script."""
+    return Unit(name, script, {"ExecStart": [(f"'{script}' start", script)]})

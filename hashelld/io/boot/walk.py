@@ -1,0 +1,157 @@
+"""Follows a boot from its targets to all that it starts, and notes for each unit how to keep it from that.
+
+Generators make links for fstab, init scripts, rc.local and Debian's PostgreSQL. Those links are out of date until
+systemd reloads, so their sources are read instead.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator
+from shlex import quote
+from typing import Final
+
+from hashelld.agents.lsb import INIT_DIR
+from hashelld.agents.needs import Starter
+from hashelld.io.boot.machine import Machine
+from hashelld.io.boot.mounts import FSTAB, Mount
+from hashelld.io.boot.units import GENERATED, Unit, Units, of_script
+from hashelld.model.units import unit_name, unit_of_path
+
+
+_TARGETS: Final = (
+    "default", "graphical", "multi-user", "basic", "sysinit", "sockets", "timers", "paths", "swap", "local-fs",
+    "remote-fs", "network", "network-online",
+)  # fmt: skip
+_READ_FROM_SOURCE: Final = re.compile(r"postgresql@.*|rc-local\.service|.*\.(auto)?mount")
+_RUN_LEVELS: Final = ("S", "2", "3", "4", "5")
+_OF_CLUSTER: Final = ("hashelld.service", "pacemaker.service", "corosync.service")
+
+_Started = Iterator[tuple[Unit, Starter]]
+
+
+class Walk:
+    """The boot of one machine."""
+
+    def __init__(self, machine: Machine, units: Units) -> None:
+        self._machine, self._units = machine, units
+        self.has_systemd = machine.status("/run/systemd/system") is not None
+        self.started: dict[str, tuple[Unit, Starter]] = {}
+        """By name, each unit that a boot starts. What was enabled by itself comes before what others need."""
+        self.without_systemd: set[str] = set()
+        """Those of them that do not need systemd for that."""
+
+    def run(self) -> None:
+        """Fill `started`."""
+        self._add(self._of_fstab())
+        if not self.has_systemd and self._machine.status("/etc/inittab") is not None:
+            self._add(self._scripts())
+        self.without_systemd.update(self.started)
+        for unit in (self._units.get(f"{name}.target") for name in _TARGETS):
+            self.started[unit.name] = unit, Starter(unit.name, unit.file, "")
+        if self.has_systemd:
+            self._add(self._scripts())
+        done: set[str] = set()
+        while waiting := [one for name, one in self.started.items() if name not in done]:
+            done.update(unit.name for unit, _ in waiting)
+            for unit, _ in waiting:
+                self._add(self._linked(unit))
+            for unit, starter in waiting:
+                self._add(self._needed(unit, starter))
+
+    def _add(self, found: _Started) -> None:
+        for unit, starter in found:
+            if not unit.is_masked:
+                self.started.setdefault(unit.name, (unit, starter))
+
+    def _of_fstab(self) -> _Started:
+        for name, line in self._units.fstab.items():
+            if line.is_automatic:
+                yield self._units.get(name), _of_line(line)
+
+    def _scripts(self) -> _Started:
+        """systemd ignores an init script if it has a unit of that name."""
+        machine = self._machine
+        for folder in (f"/etc/rc{level}.d" for level in _RUN_LEVELS):
+            for link in (link for link in machine.names(folder) if re.match(r"S\d\d.", link)):
+                name, script = link[3:].removesuffix(".sh"), f"{INIT_DIR}/{link[3:]}"
+                if not self.has_systemd or self._units.get(f"{name}.service").file in ("", script):
+                    mend = f"systemctl disable {quote(name)}" if self.has_systemd else f"rm {quote(f'{folder}/{link}')}"
+                    starter = Starter(script, f"{folder}/{link}", f"run {mend}")
+                    if not (self.has_systemd and self._units.get(f"{name}.service").is_masked):
+                        yield of_script(f"{name}.service", script), starter
+        for script in ("/etc/rc.local", "/etc/rc.d/rc.local"):
+            found = machine.status(script)
+            if machine.text(script) and found is not None and found.st_mode & 0o100:
+                yield of_script("rc-local.service", script), Starter(script, "that", f"remove its start from {script}")
+
+    def _linked(self, unit: Unit) -> _Started:
+        for link in (link for kind in ("wants", "requires", "upholds") for link in self._units.entries(unit, kind)):
+            name = posixpath.basename(link)
+            if not (link.startswith(GENERATED) and _READ_FROM_SOURCE.fullmatch(name)):
+                one = self._units.get(name)
+                mend = f"run systemctl disable {quote(one.name)}" if link.startswith("/etc/") else ""
+                yield one, Starter(one.name, link, mend or f"change what creates {link}")
+        for name, line in self._units.fstab.items():
+            if unit.name in line.wanted_by:
+                yield self._units.get(name), _of_line(line)
+        if unit.name == "postgresql.service":
+            yield from self._debian_postgresql()
+
+    def _debian_postgresql(self) -> _Started:
+        """Debian starts each server below /etc/postgresql whose start.conf does not forbid it."""
+        machine = self._machine
+        for version in machine.names("/etc/postgresql"):
+            for cluster in machine.names(f"/etc/postgresql/{version}"):
+                folder, name = f"/etc/postgresql/{version}/{cluster}", f"postgresql@{version}-{cluster}.service"
+                words = re.sub(r"#.*", "", machine.text(f"{folder}/start.conf")).split()
+                is_auto = words == ["auto"] or machine.status(f"{folder}/start.conf") is None
+                if is_auto and machine.status(f"{folder}/postgresql.conf") is not None:
+                    mend = f"run echo manual >{quote(f'{folder}/start.conf')}"
+                    yield self._units.get(name), Starter(name, f"{GENERATED}/postgresql.service.wants/{name}", mend)
+
+    def _needed(self, unit: Unit, starter: Starter) -> _Started:
+        """Disabling these would not help: another unit starts them."""
+        if unit.triggered:
+            yield self._units.get(unit.triggered), starter
+        for setting in ("Wants", "Requires", "BindsTo", "Upholds", "RequiresMountsFor", "WantsMountsFor"):
+            for value, file in unit.settings.get(setting, ()):
+                for word in value.split():
+                    names = _mounts_for(word) if setting.endswith("MountsFor") else [word]
+                    for one in (one for one in map(self._units.get, names) if one.file or one.line):
+                        yield one, _of_dependency(unit, starter, f"remove {word} from {setting}= in {file}")
+        for command in self._units.start(unit).commands:
+            for name in _started_by(command.words):
+                yield self._units.get(unit_name(name)), starter
+
+
+def _of_line(line: Mount) -> Starter:
+    """`noauto` also keeps the unit that a resource may name. It does not stop the options of systemd."""
+    field = re.sub(r"\s", lambda space: f"\\{ord(space[0]):03o}", line.folder)
+    pattern = re.sub(r"[][\\.*^$|]", r"\\\g<0>", field)
+    program = rf"\|\s{pattern}\s|s/^/#/"
+    return Starter(f"the mount of {line.source} in {FSTAB}", "that line", f"run sed -i {quote(program)} {FSTAB}")
+
+
+def _of_dependency(unit: Unit, starter: Starter, mend: str) -> Starter:
+    if starter.name not in _OF_CLUSTER and starter.mend.startswith("run ") and starter.name == unit.name:
+        mend = f"{mend}, or {starter.mend}"
+    return Starter(unit.name, "that dependency", mend)
+
+
+def _mounts_for(path: str) -> list[str]:
+    parts = path.strip("\"'").split("/")[:16]
+    return [unit_of_path("/".join(parts[:end])) for end in range(2, len(parts) + 1)]
+
+
+def _started_by(words: tuple[str, ...]) -> list[str]:
+    """The units that a command starts."""
+    program, rest = posixpath.basename(words[0]), [word for word in words[1:] if not word.startswith("-")]
+    if program == "systemctl" and rest[:1] in (["start"], ["restart"]):
+        return rest[1:]
+    if program in ("service", "invoke-rc.d") and rest[1:] in (["start"], ["restart"]):
+        return rest[:1]
+    if program == "mount" and len(rest) == 1:
+        return [unit_of_path(rest[0])]
+    return [program] if posixpath.dirname(words[0]) == INIT_DIR and rest in (["start"], ["restart"]) else []

@@ -1,0 +1,1 @@
+"""Whether a boot would start a resource without the cluster."""
