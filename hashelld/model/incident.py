@@ -61,6 +61,7 @@ REMOVED: Final = "removed"
 IGNORED: Final = "ignored"
 """The operation has on-fail=ignore."""
 DONE: Final = "done"
+"""The fencing has succeeded; or a held node has stopped its former primary."""
 FAILED: Final = "failed"
 
 
@@ -93,7 +94,7 @@ class Incident(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     resource: str = ""
     """The resource instance."""
     node: NodeId = NodeId("")
-    """The node that it happened on or to."""
+    """The node that it happened on or to. A double activity has one only if `is_found`."""
     nodes: tuple[NodeId, ...] = ()
     """A double activity: the nodes that were running the resource."""
     operation: str = ""
@@ -136,6 +137,11 @@ class Incident(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     def awaits_repair(self) -> bool:
         """Is it a failure with which, for certain, nobody has dealt?"""
         return self.is_tracked and not (self.is_cleaned_up or self.acknowledged_by)
+
+    @property
+    def is_found(self) -> bool:
+        """Is it a double activity whose last copy was only found, on `node`? Then it has begun before `at_ms`."""
+        return self.kind == DOUBLE and bool(self.node)
 
     @property
     def is_over(self) -> bool:

@@ -11,6 +11,7 @@ from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.incident import (
     ASSUMED_OFF,
+    DONE,
     DOUBLE,
     FAILED,
     FAILURE,
@@ -142,7 +143,9 @@ def merged(together: list[Incident]) -> Incident:
 
 def lasted(incident: Incident) -> str:
     """How long it lasted; empty while it lasts."""
-    return span_text(incident.ended_ms - incident.at_ms) if incident.is_over else ""
+    if not incident.is_over:
+        return ""
+    return "unknown" if incident.is_found else span_text(incident.ended_ms - incident.at_ms)
 
 
 def cause_of(incident: Incident) -> str:
@@ -210,6 +213,10 @@ def told(incident: Incident) -> str:
         case kind if kind == LOST:
             became = f"; {outcome_of(incident)}" if incident.outcome else ""
             return f"{incident.node} was lost{f' for {took}' if took else ''}{became}"
+        case kind if kind == DOUBLE and incident.is_found and took:
+            end = f"; the cluster stopped it on {incident.node}" * (incident.outcome == DONE)
+            where = listed(incident.nodes)
+            return f"{incident.resource} was found running on {where} at the same time, for an unknown time{end}"
         case kind if kind == DOUBLE:
             where = listed(incident.nodes)
             verb = "was running" if took else "is running"

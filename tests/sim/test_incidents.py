@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from hashelld.cib.edit import Put
+from hashelld.cib.edit import Delete, Put
 from hashelld.model.incident import (
     ASSUMED_OFF,
     DONE,
@@ -20,6 +20,7 @@ from hashelld.model.incident import (
     RESTARTED,
     STOPPED,
 )
+from hashelld.policy.incident_text import lasted
 from hashelld.wire.client import Cleanup
 from tests.build import configuration
 from tests.shell.status.findings.situations import seems_to_run_after_failed_stop
@@ -28,7 +29,7 @@ from tests.sim.configuration import with_attribute, with_target_role
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
 from tests.sim.scenarios.role_steps import add_database, promote
-from tests.sim.scenarios.steps import finish, other, pair, settled
+from tests.sim.scenarios.steps import finish, other, pair, settled, status_of
 
 
 pytestmark = pytest.mark.gate
@@ -242,6 +243,25 @@ def test_a_migration_whose_source_is_out_of_reach_is_no_double() -> None:
     assert told(world, target, DOUBLE) == []
 
 
+def test_a_migration_whose_source_is_out_of_reach_is_no_double_after_a_rename() -> None:
+    world = settled(3)
+    source, target = pair(world)
+    text = "primitive {0} ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at {0} 100: {1}"
+    for node in (source, target):
+        world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_200
+        world.committed(source, *map(Put, configuration(text.format("vm", node)).objects))
+        world.run(1_000)
+    for host in world.hosts.values():
+        host.agents.slow_ms["*", "reboot"] = 6_000
+        host.agents.slow_ms["vm", "probe"] = 1_000
+    world.host(source).pause()
+    world.until(lambda: any(one != source for one in world.dcs()))
+    world.run(1_500)
+    world.committed(target, Delete("vm"), *map(Put, configuration(text.format("guest", target)).objects))
+    world.run(2 * SOON_MS)
+    assert told(world, target, DOUBLE) == []
+
+
 def test_a_migration_whose_source_restarts_its_daemon_is_no_double() -> None:
     world = settled(3)
     dc, source = pair(world)
@@ -256,3 +276,21 @@ def test_a_migration_whose_source_restarts_its_daemon_is_no_double() -> None:
     world.run(SOON_MS)
     assert runs_on(world, "vm") == [target]
     assert told(world, target, DOUBLE) == []
+
+
+@pytest.mark.parametrize("stonith", [True, False])
+def test_a_copy_that_a_boot_has_started_ran_for_an_unknown_time(stonith: bool) -> None:
+    world = settled(3, stonith=stonith)
+    name = next(one for one in ("alpha", "beta", "gamma") if home(world, one) != world.dc())
+    lost = home(world, name)
+    world.boots_fenced = False
+    world.host(lost).power_cut()
+    world.run(4 * SOON_MS)
+    world.cloned.add(name)  # The checkers do not blame the cluster for the copy.
+    world.boot(lost)
+    booted_ms = status_of(world, world.dc()).wall_ms
+    world.host(lost).agents.running[name] = Running.YES
+    world.run(2 * SOON_MS)
+    (double,) = told_by_all(world, DOUBLE)
+    assert (lasted(double), double.node) == ("unknown", lost)
+    assert double.at_ms >= booted_ms

@@ -31,7 +31,6 @@ from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.services import Gap, Nature, Service, Services, company_of, nature_of
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import (
-    ASSUMED_OFF,
     DOUBLE,
     FAILURE,
     LOST,
@@ -283,28 +282,15 @@ class Outages:
         )
 
     def _begin_double(self, name: str, service: Service) -> None:
+        """If the last copy was only found, nobody knows when it has begun: a boot or a person may have started it."""
         nodes = tuple(sorted(service.up))
-        at_ms = max(self._since(name, service, node) for node in nodes)
+        at_ms, is_found, last = max((since_ms, node in service.found, node) for node, since_ms in service.up.items())
         lasting = self._lasting(DOUBLE, name)
         for incident in lasting:
             self._incident_log.write(replace(incident, nodes=nodes))
         if not lasting:
-            self._incident_log.write(
-                Incident(id=f"double.{name}.{at_ms}", kind=DOUBLE, at_ms=at_ms, resource=name, nodes=nodes)
-            )
-
-    def _since(self, name: str, service: Service, node: NodeId) -> int:
-        """Since when a service works on a node. If this DC only found it there, its last outage may tell more."""
-        known_ms = service.up[node]
-        last = self._incident_log.newest(OUTAGE, name) if node in service.found else None
-        if last is None or not last.is_over:
-            return known_ms
-        if last.to == node:
-            return min(known_ms, last.ended_ms)
-        was_assumed = any(
-            incident.node == node and incident.outcome == ASSUMED_OFF for incident in self._incident_log.about(LOST)
-        )
-        return min(known_ms, last.at_ms) if last.node == node and was_assumed else known_ms
+            begun = Incident(id=f"double.{name}.{at_ms}", kind=DOUBLE, at_ms=at_ms, resource=name, nodes=nodes)
+            self._incident_log.write(replace(begun, node=last) if is_found else begun)
 
     def _end_double(self, name: str, service: Service, at_ms: int) -> None:
         if len(service.up) > 1:

@@ -333,6 +333,8 @@ class Recorder:
         if change is Change.UP:
             is_found = result.operation == "monitor"
             is_migrated = result.operation == "migrate_from"
+            if is_found and not result.interval_ms:  # Its node may have booted since it was assumed to be off.
+                self._outages.services[name].assumed_off.pop(node, None)
             if nature.is_single and not is_found and not is_migrated:
                 self._on_replaced(name, nature, node, result)
             self._outages.on_up(name, nature, node, at_ms, is_migrated=is_migrated, is_found=is_found)
@@ -362,7 +364,8 @@ class Recorder:
         if table is not None and not any(map(is_result, table.of(ResourceId(name)))):
             return True
         is_heard = node == state.node or state.membership.is_heard(node)
-        if name in state.log.cib.derived(migratable) and (table is None or not is_heard):
+        may_migrate = name in state.log.cib.derived(migratable) or state.log.cib.find(name) is None
+        if may_migrate and (table is None or not is_heard):
             return True
         results = table.of(ResourceId(name)) if table is not None else ()
         moves = [one for one in results if one.operation in _MOVES or (one.operation == "stop" and is_result(one))]
