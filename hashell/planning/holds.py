@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
 
 import msgspec
 
@@ -12,11 +11,8 @@ from hashelld.cib.edit import Edit
 from hashelld.cib.holds import LOST, marks_of, primitives_with, with_marks, without_scores
 from hashelld.cib.moves import placed_as
 from hashelld.cib.resources import effective_agent
-from hashelld.model.databases import PAF, PGSQL
+from hashelld.model.databases import POSTGRESQL
 from hashelld.model.ids import NodeId
-
-
-_POSTGRESQL: Final = frozenset({PAF, PGSQL})
 
 
 class Hold(msgspec.Struct, frozen=True):
@@ -38,7 +34,7 @@ class Hold(msgspec.Struct, frozen=True):
 def is_postgresql(cib: Cib, primitive: str) -> bool:
     """Does it have one of the agents of PostgreSQL?"""
     agent = effective_agent(cib, cib.find(primitive))
-    return agent is not None and agent.type in _POSTGRESQL
+    return agent is not None and agent.type in POSTGRESQL
 
 
 def holds_in(cib: Cib) -> Iterator[Hold]:

@@ -43,7 +43,7 @@ def marks_of(cib: Cib) -> Marks:
 
 
 def held_nodes(cib: Cib, clone: str) -> tuple[NodeId, ...]:
-    """The nodes on which a clone is neither probed nor started until a person releases them."""
+    """The nodes on which no plan probes or starts a clone until a person releases them."""
     return _marked(cib, clone, LOST)
 
 

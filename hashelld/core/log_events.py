@@ -101,6 +101,8 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "token.revoked": (Level.INFO, "an access token was revoked"),
     "commit.acknowledged": (Level.INFO, "a quorum has stored a commit"),
     "primary.held": (Level.WARNING, "a lost primary stays stopped on its node until a person releases it"),
+    "primary.found": (Level.ERROR, "a lost primary runs on this node, although it is held here"),
+    "primary.ended": (Level.INFO, "that primary does not run any more"),
     "restart.continued": (Level.INFO, "the DC ends the stop of a restart, because its shell has not"),
     "commit.by-agent": (Level.DEBUG, "a quorum has stored a commit of an agent"),
     "ticket.changed": (Level.INFO, "a quorum has stored the change of a ticket; renewals are not logged"),

@@ -49,6 +49,8 @@ SENTENCES: Final = {
     "log.electorate": "The votes are now {votes}: {reason}.",
     "request.done": "{user} on {at}: {what}.",
     "primary.held": "{resource} is held on {peer}, where its primary was lost; see: hashell status.",
+    "primary.found": "{resource} runs here as a primary with old data, although it is held; see: hashell status.",
+    "primary.ended": "The former primary of {resource} does not run here any more.",
     "restart.continued": "The shell of {user} has not finished its restart ({what}), so the DC does.",
     "commit.acknowledged": "{user} on {at} committed {version}: {what}.",
     "ticket.changed": "{user} on {at}: {what}.",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hashelld.agents.kinds import Read
 from hashelld.cib.maintenance import is_in_maintenance
+from hashelld.cib.view import NodeView
 from hashelld.core.alerts.alerts import Alerts
 from hashelld.core.attributes.shared import SharedAttributes
 from hashelld.core.clients.access_tokens import AccessTokens
@@ -22,6 +23,7 @@ from hashelld.core.fencing.delegates import DelegatedCalls, Delegates
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.pills import Pills
 from hashelld.core.fencing.watchdog import WatchdogFencing
+from hashelld.core.lrm.held import HeldPrimaries
 from hashelld.core.lrm.hidden_parameters import with_secrets
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
@@ -78,7 +80,8 @@ class Machines:
         )
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
-        self.own_check = OwnCheck(state, self.lrm, disk, self.pills, self.alerts)
+        self.held = HeldPrimaries(state, self.lrm, runs.take, self._told_nodes)
+        self.own_check = OwnCheck(state, self.lrm, disk, self.pills, self.alerts, self.held)
         self.checks = SelfChecks(state, self.own_check)
         self.networks = NetworkWatch(state, self.lrm, self.attributes.own, self.own_check, self.checks.of_peer)
         self.moves = Moves(state, self._last_node)
@@ -99,6 +102,9 @@ class Machines:
 
     def _followed(self) -> NodeId | None:
         return self.member.dc if self.member.dc == self.role.heard else None
+
+    def _told_nodes(self) -> tuple[NodeView, ...]:
+        return self.role.picture if self._has_dc() and self.role.told_by == self.role.heard else ()
 
     def _last_node(self, name: str) -> NodeId | None:
         return None if self.role.dc is None else self.role.dc.recorder.last_node(name)

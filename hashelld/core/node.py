@@ -231,6 +231,7 @@ class Node:
             state.leases.deadline(now),
             None if machines.pills.is_awaited else machines.disk.deadline(),
             machines.pills.deadline(),
+            machines.held.deadline(),
         ]
         if self.role.dc is not None:
             moments.append(self.role.dc.deadline(now))
@@ -368,6 +369,8 @@ class Node:
             self._on_lrm(now, [*machines.lrm.disks.on_agent_ended(now, event)])
         elif machines.lrm.journals.owns(event.run):
             self._on_lrm(now, [*machines.lrm.journals.on_agent_ended(event)])
+        elif machines.held.owns(event.run):
+            machines.held.on_agent_ended(now, event)
         elif machines.fencer.owns(event.run):
             self._on_stonith(now, machines.fencer.on_agent_ended(now, event, self._objection))
         elif machines.delegated_calls.owns(event.run):
@@ -458,6 +461,12 @@ class Node:
             machines.disk.go_on(now)
         machines.attributes.keep(is_serving=machines.stop_all.is_serving)
         machines.slowness.on_time(now)
+        self._tell(now)
+
+    def _tell(self, now: Millis) -> None:
+        """Look at the machine, and let peers, alerts and shells know what is new."""
+        machines, state = self.machines, self.state
+        machines.held.on_time(now)
         machines.checks.on_time(now)
         machines.networks.ask()
         self._alert(now)

@@ -96,6 +96,22 @@ class Duplicate(msgspec.Struct, frozen=True, kw_only=True):
     hardware: tuple[str, ...]
 
 
+# Why a node does not stop its former primary: `HeldPrimary.obstacle`. A later release may send others.
+ALONE: Final = "alone"
+"""It knows of no other primary."""
+UNMANAGED: Final = "unmanaged"
+LASTING: Final = "lasting"
+"""Several stops have failed, or it was started again after each."""
+
+
+class HeldPrimary(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A primitive that runs as a primary on the node, although it is held there."""
+
+    resource: str
+    obstacle: str = ""
+    """Empty while it is being stopped."""
+
+
 class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The last result of one node."""
 
@@ -127,6 +143,7 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """What starts resources at boot. Older shells advise to disable it if `why`, its link, is in /etc."""
     stray_units: tuple[Lack, ...] = ()
     """Those that run although the node's history says that they are stopped."""
+    held_primaries: tuple[HeldPrimary, ...] = ()
     disk_flaw: str = ""
     """A sentence if the disk of its state directory is full or read-only."""
     has_unit_timeouts: bool = False

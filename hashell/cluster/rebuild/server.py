@@ -15,7 +15,7 @@ from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.views.layout import one_line
-from hashelld.model.databases import PAF
+from hashelld.model.databases import PAF, PGDATA, PGPORT
 
 
 _COMMON: Final = Script.beside(__file__, "common.sh")
@@ -47,7 +47,7 @@ class Layout(msgspec.Struct, frozen=True, kw_only=True):
 def layout_of(agent: str, parameters: Mapping[str, str]) -> Layout:
     """The defaults are those of the agents."""
     get = {name: value for name, value in parameters.items() if value}.get
-    pgdata, port = get("pgdata", "/var/lib/pgsql/data"), get("pgport", "5432")
+    pgdata, port = get("pgdata", PGDATA), get("pgport", PGPORT)
     if agent == PAF:
         named = re.search(r"""config[-_]file=['"]?([^\s'"]+)""", get("start_opts", ""))
         return Layout(

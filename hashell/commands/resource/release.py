@@ -29,6 +29,10 @@ def resource_release(session: Session, resource: ResourceRef, node: NodeRef, *, 
         return Message(text=f"{clone} is not held on {node}. Nothing to change.", data=data)
     if session.shadow:
         raise Refused("A shadow cannot end a hold. Go back to the cluster first: cib use live")
+    check = session.status().online_checks.get(node)
+    running = {placed_as(cib, one.resource) for one in check.held_primaries} if check else ()
+    if clone in running and not session.options.force:
+        raise Refused(f"The former primary of {clone} still runs on {node}. Stop it there, and replace its data.")
     question = (
         f"First make sure that the data of {clone} on {node} is a new copy from the current primary, and starts as a"
         f" standby. Old data can get {node} fenced, or be promoted and lose writes. Release {node}?"

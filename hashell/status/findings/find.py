@@ -50,7 +50,7 @@ def _holds(facts: Facts) -> Iterable[Finding]:
         return ()
     from hashell.status.findings import holds
 
-    return (*holds.held(facts), *holds.without_hold(facts))
+    return (*holds.running(facts), *holds.held(facts), *holds.without_hold(facts))
 
 
 def _loops(facts: Facts) -> Iterable[Finding]:

@@ -3,14 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
-from hashell.outcomes import WARNING, Finding
+from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.planning.holds import holds_in, is_postgresql
 from hashell.status.findings.facts import Facts
 from hashelld.cib.holds import OPTION, last_primaries
+from hashelld.cib.moves import placed_as
 from hashelld.cib.resources import clone_of, inherited_meta, promoted_max_of
 from hashelld.model.history import Role
 from hashelld.model.wording import listed
+from hashelld.wire.self_check import ALONE, LASTING, UNMANAGED
+
+
+_ADVICE: Final = {
+    "": "{node} is stopping it; find out what has started it, and whether clients have written to it",
+    ALONE: "stop it on {node}, unless it is meant to serve; the cluster stops it only while another primary runs",
+    UNMANAGED: "stop it on {node}; the cluster leaves it alone in maintenance, and while it is not managed",
+    LASTING: "stop it on {node}, and disable what starts it; the cluster has tried several times",
+}
 
 
 def held(facts: Facts) -> Iterator[Finding]:
@@ -21,6 +32,18 @@ def held(facts: Facts) -> Iterator[Finding]:
             last = listed(last_primaries(facts.cib, one.clone)) or "another node"
             command, advice = "", f"{last} has newer data; when a primary runs again: {one.command}"
         yield Finding(WARNING, "held", "HELD", one.text, one.clone, one.node, resources, command, advice)
+
+
+def running(facts: Facts) -> Iterator[Finding]:
+    """Former primaries that run on their held nodes. Only those nodes know of them."""
+    for node, check in facts.status.online_checks.items():
+        for one in check.held_primaries:
+            clone = placed_as(facts.cib, one.resource)
+            text = f"the former primary of {clone} runs on {node} with old data"
+            kind = "stray" if one.obstacle == ALONE else "double"
+            text += ", although it is held there" if one.obstacle == ALONE else ", beside the present primary"
+            advice = _ADVICE.get(one.obstacle, "stop it on {node}").format(node=node)
+            yield Finding(CRITICAL, kind, kind.upper(), text, one.resource, node, (one.resource,), advice=advice)
 
 
 def without_hold(facts: Facts) -> Iterator[Finding]:

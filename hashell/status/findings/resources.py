@@ -20,7 +20,7 @@ from hashelld.model.action import NOT_FENCED
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId, without_number
-from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, Incident
+from hashelld.model.incident import DONE, DOUBLE, FAILURE, IGNORED, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.score import INFINITY
@@ -53,7 +53,7 @@ def doubles(facts: Facts) -> Iterator[Finding]:
     """Services that run on several nodes, or did so in the last day while nobody has acknowledged it."""
     alike: dict[tuple[str, bool], list[Incident]] = {}
     for one in facts.status.incidents:
-        if one.kind == DOUBLE and not one.acknowledged_by:
+        if one.kind == DOUBLE and not one.acknowledged_by and not _is_told_as_held(facts, one):
             alike.setdefault((service_of(one, facts.cib), one.is_over), []).append(one)
     told: set[str] = set()
     for (name, is_over), incidents in alike.items():
@@ -68,14 +68,24 @@ def doubles(facts: Facts) -> Iterator[Finding]:
             yield Finding(CRITICAL, "double", "DOUBLE", text, found.resource, command=command, advice=advice)
 
 
+def _is_told_as_held(facts: Facts, one: Incident) -> bool:
+    """Does the former primary that it is about run now? Then `holds.running` tells that."""
+    check = facts.status.online_checks.get(one.node)
+    return check is not None and any(found.resource == one.resource for found in check.held_primaries)
+
+
 def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Sequence[Incident]) -> Finding:
     first, last = incidents[0], incidents[-1]
     where = f"running on {listed(sorted({node for one in incidents for node in one.nodes}))} at the same time"
     if not first.is_over:
-        text = f"{service} is {where} {since(first.at_ms)}: compare its data there"
+        began = f", found at {local_time(first.at_ms)}" if first.is_found else f" {since(first.at_ms)}"
+        text = f"{service} is {where}{began}: compare its data there"
         return Finding(CRITICAL, "double", "DOUBLE", text, names[0], "", names, "history splits", _END_DOUBLE + service)
     often = counts_of(incidents, facts.status, facts.cib).total()
     span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
+    if last.is_found:
+        end = f" and stopped on {last.node}" * (last.outcome == DONE)
+        span = f"for an unknown time, found{end} at {local_time(last.at_ms)}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
     command = f"acknowledge double {service}" if can_use(facts.status, ACKNOWLEDGEMENTS) else "history splits"
     return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)

@@ -65,6 +65,8 @@ class AgentCommands:
                 return AgentTold(code, out, err)
             case ForShell():
                 return AgentTold(is_for_shell=True)
+            case Set() | Ban() if self._machines.held.watches(ask.resource):
+                return AgentTold()  # A former primary must rate neither itself nor the others.
             case Get() | Set() as wish:
                 return self._of_value(ask, wish)
             case Tell(fact=fact, number=number):

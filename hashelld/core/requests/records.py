@@ -23,7 +23,12 @@ def record_cleanup(machines: Machines, now: Millis, node: NodeId | None, primiti
 
 
 def record_output(machines: Machines, now: Millis) -> None:
-    """Keep what failed operations have just written. After a stop that is urgent, since the node may be fenced."""
+    """Keep what failed operations have just written. After a stop that is urgent, since the node may be fenced.
+
+    The same goes for a former primary that this node has found.
+    """
+    if found := machines.held.take_records():
+        write_records(machines, now, found, is_urgent=True)
     words = machines.lrm.last_words.take_failures()
     if words and machines.state.has_failure_records:
         is_urgent = any(one.operation == "stop" for one in words)

@@ -13,6 +13,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.effects import CheckMachine
 from hashelld.core.events import KeysLoaded, MachineChecked
 from hashelld.core.fencing.pills import Pills
+from hashelld.core.lrm.held import HeldPrimaries
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.planning import Job
 from hashelld.core.self_check.needs import Needs, Question, basis_of, needs_of
@@ -40,7 +41,10 @@ RETRY_MS: Final = 60_000
 class OwnCheck:
     """Works the needs out anew when the configuration, an attribute or a date has changed them."""
 
-    def __init__(self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills, alerts: Alerts) -> None:
+    def __init__(
+        self, state: NodeState, lrm: Lrm, disk: QuorumDiskVote, pills: Pills, alerts: Alerts, held: HeldPrimaries
+    ) -> None:
+        self._held = held
         self._state, self._lrm, self._disk, self._pills, self._alerts = state, lrm, disk, pills, alerts
         self.keys = KeysLoaded(())
         self.networks: tuple[Network, ...] = ()
@@ -154,6 +158,7 @@ class OwnCheck:
             is_key_file_refused=self.keys.is_file_refused,
             enabled_units=self._enabled,
             stray_units=lacks_of(self._needs.users, strays)[0],
+            held_primaries=self._held.found,
             disk_flaw=self._found.disk_flaw,
             has_unit_timeouts=True,
             daemon_version=__version__,

@@ -8,6 +8,8 @@ from typing import Final
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.dead_disks import LABEL as DISK_LOOK
+from hashelld.core.lrm.held import LABEL as HELD
+from hashelld.model.history import OCF_NOT_RUNNING
 from hashelld.model.ids import Millis
 from tests.sim.machines.timeline import Timeline
 
@@ -51,7 +53,10 @@ class Servers:
         self._timeline.after(self.late_ms[instance], come_up)
 
     def takes(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> bool:
-        """Run the program, if it is the one that looks for dead disks."""
+        """Run the program, if it is the one that looks for dead disks, or for PostgreSQL on a held node."""
+        if effect.label.endswith(HELD) and not effect.environment.get("OCF_RESOURCE_INSTANCE"):
+            self._timeline.after(_LOOK_MS, lambda: report(AgentEnded(run=effect.run, rc=OCF_NOT_RUNNING)))
+            return True
         if not effect.label.endswith(DISK_LOOK):
             return False
         error = next((f"{path}: Input/output error" for path in effect.argv if path in self.dead_paths), "")

@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from hashelld.cib.edit import Delete, Put
+from hashelld.core.lrm.held import LABEL as HELD
 from hashelld.core.settings import Watchdog
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Clone
@@ -48,7 +49,7 @@ def outcomes(place: str, expected: Mapping[str, object]) -> pytest.MarkDecorator
 
 
 class Call(msgspec.Struct, frozen=True):
-    """A run of an agent that has ended. The first look at a resource is the operation `probe`."""
+    """A run of an agent that has ended. A single monitor is the operation `probe`; on a held node, `look`."""
 
     node: str
     resource: str
@@ -153,6 +154,8 @@ def _with_device(nodes: int, watchdog: Watchdog | None) -> tuple[SimWorld, list[
             return
         is_probe = process.operation == "monitor" and process.effect.environment["OCF_RESKEY_CRM_meta_interval"] == "0"
         operation, now = "probe" if is_probe else process.operation, world.timeline.now
+        if is_probe and process.effect.label.endswith(HELD):
+            operation = "look"
         calls.append(Call(node, process.instance, operation, process.began_ms, now, rc, process.effect.timeout_ms))
 
     world.boots_fenced = False

@@ -54,8 +54,9 @@ class Database(Trial):
         return " ".join(held_nodes(shown_by(self.world, self.world.dc()).cib, clone))
 
     def calls_on(self, node: str) -> list[str]:
-        """The operations of the database on a node since the last power cut."""
-        return [one.operation for one in self.calls if one.node == node and one.resource != "web"]
+        """The operations of the database on a node since the last power cut, except the looks of a held node."""
+        own = (one for one in self.calls if one.node == node and one.resource != "web")
+        return [one.operation for one in own if one.operation != "look"]
 
     def session(self, *, yes: bool = True) -> Session:
         client, options = SimClient(self.world, NodeId(self.world.dc())), Options(yes=yes, force=yes, wait_ms=60_000)
