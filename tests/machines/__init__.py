@@ -9,10 +9,12 @@ It needs root, an otherwise idle x86-64 computer, the repository's history, and 
 
 - `guide`: hashell-guide(7) is typed as printed, on two fresh machines.
 - `pair`: Two nodes with IPMI and a shared disk reboot, shut down, lose their power, are paused, and get wrong clocks.
+  The standby also boots with that disk in its fstab.
 - `watchdog`: On three nodes that only watchdogs fence, the daemon is frozen, killed and stopped, the kernel crashes,
   and memory runs out. At last they get IPMI devices, and one loses its power together with its device.
 - `sbd`: Two nodes fence each other by poison pills. Then the package is removed.
 - `drbd`: DRBD is set up as hashell-drbd(7) prints it, and loses power and links.
+- `postgresql`: An enabled unit starts the former primary of PostgreSQL on its held node.
 - `update`, `rolling-update`: The package of the last release is updated while it serves, in both ways of the manual.
 
 A client writes rows through the floating address all the time, and the service reports on a serial port when it runs.
@@ -25,7 +27,7 @@ cache. The disks have no volatile cache of their own, so a missing flush would n
 - `python -m tests.machines sbd pair/reboot`: Runs these. `--help` lists all.
 - `python -m tests.machines pair/reboot --stay`: Then keeps the machines running, and says how to log in.
 
-The first run installs three systems in `build/machines/`; delete that directory to get newer Debian packages. The logs
+The first run installs four systems in `build/machines/`; delete that directory to get newer Debian packages. The logs
 are in `build/machines/logs/`. Under emulation, all stories take from 80 minutes to several hours. They mostly need one
 processor, so runs of different stories can go side by side once the systems are there. But give `watchdog` two
 processors of its own: with less, a killed daemon may not restart before its watchdog fires. The same goes for `guide`,

@@ -45,6 +45,11 @@ cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
 echo "* $(cut -d ' ' -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
 """
 """Root on each machine reaches root on the others, as the guide demands."""
+POSTGRESQL = """
+apt-get install -q -y --no-install-recommends postgresql-common
+echo 'create_main_cluster = false' >>/etc/postgresql-common/createcluster.conf
+apt-get install -q -y --no-install-recommends postgresql && systemctl disable postgresql
+"""
 POLICY = "usr/sbin/policy-rc.d"
 RELEASED = "/root/released.deb"
 _XZ = b"\xfd7zXZ\0"
@@ -60,6 +65,8 @@ class Kind(StrEnum):
     """Today's package, and all agents."""
     RELEASED = "released"
     """The same with the package of the last release."""
+    DATABASE = "database"
+    """Like `INSTALLED`, with the programs of PostgreSQL, but without an instance."""
 
 
 class Image(msgspec.Struct, frozen=True):
@@ -91,14 +98,16 @@ class Images:
     def _make(self, kind: Kind) -> Image:
         server = self._server()
         system = server if kind is Kind.BARE else self._fresh(server)
-        if kind in (Kind.INSTALLED, Kind.RELEASED):
+        if kind in (Kind.INSTALLED, Kind.RELEASED, Kind.DATABASE):
             system = self._kept("equipped", system, f"apt-get install -q -y {AGENTS} $(cat /root/depends)")
+        if kind is Kind.DATABASE:
+            system = self._kept("database", system, POSTGRESQL)
         self._tell(f"making the disk '{kind}'")
         disk = self._scratch / f"{kind}.disk"
         with _layer(system) as top:
             if kind is not Kind.BARE:
                 top.give(self._package(), f"/root/{self._package().name}")
-            if kind is Kind.INSTALLED:
+            if kind in (Kind.INSTALLED, Kind.DATABASE):
                 top.run(f"apt-get install -q -y /root/{self._package().name}").ok()
             if kind is Kind.RELEASED:
                 top.give(self._released(), RELEASED)

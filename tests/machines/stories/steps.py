@@ -83,6 +83,20 @@ def wait_until_whole(lab: Lab) -> Machine:
     return lab.served()
 
 
+def wait_until_said(machine: Machine, command: str, text: str) -> None:
+    """The command may fail, and may wrap its lines."""
+    wait_until(lambda: text in " ".join(machine.ask(command).out.split()), LIMIT_S, f"{command} says '{text}'", 2.0)
+    machine.attempt(command)
+
+
+def assert_enabled(asked: Machine, starter: str, machine: Machine) -> None:
+    """The deep check says at once that a boot of the machine would start a resource, and `check` warns of it."""
+    deep = asked.attempt("hashell cluster readiness --deep")
+    assert all(word in deep.out for word in (starter, machine.name, "boot")), deep.out
+    wait_until_said(asked, "hashell status", "ENABLED")
+    assert asked.attempt("hashell check").code
+
+
 def move(lab: Lab, group: str, target: Machine) -> None:
     if lab.served() is not target:
         target.run(f"hashell --wait resource move {group} {target.name}; hashell resource clear {group}")

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from tests.machines.stories import drbd, guide, packages, pair, sbd, watchdog
+from tests.machines.stories import drbd, guide, packages, pair, postgresql, sbd, watchdog
 from tests.machines.stories.setting import Setting, Story, name_of
 
 
-SETTINGS = (guide.SETTING, pair.SETTING, watchdog.SETTING, sbd.SETTING, drbd.SETTING, packages.UPDATE, packages.ROLLING)
+SETTINGS = (
+    *(guide.SETTING, pair.SETTING, watchdog.SETTING, sbd.SETTING, drbd.SETTING, postgresql.SETTING),
+    *(packages.UPDATE, packages.ROLLING),
+)
 
 
 def names() -> set[str]:
