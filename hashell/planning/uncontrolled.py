@@ -21,7 +21,7 @@ class Uncontrolled(NamedTuple):
     is_running: bool
     """Otherwise it is enabled."""
     is_single: bool
-    """It is no clone, so a second copy does harm."""
+    """A second copy does harm: it is no clone, or only some instances may be promoted."""
     text: str
     advice: str
 
@@ -52,7 +52,8 @@ def uncontrolled(
         else:
             text = f"{unit.name} is enabled on {node}, so a boot would start {names[0]} there without the cluster"
             advice = _remedy(unit, node)
-        yield Uncontrolled(node, names, is_running, managed[names[0]].clone is None, text, advice)
+        is_single = any(managed[name].clone is None or managed[name].top.is_promotable for name in names)
+        yield Uncontrolled(node, names, is_running, is_single, text, advice)
 
 
 def _remedy(unit: Lack, node: str) -> str:

@@ -30,9 +30,9 @@ from hashelld.model.units import unit_name
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
 
 
-_STARTERS_MAX: Final = 200
-_RESOURCES_MAX: Final = 20
-_TEXT_MAX: Final = 400
+_STARTERS_TOLD_MAX: Final = 200
+_RESOURCES_TOLD_MAX: Final = 20
+_TEXT_TOLD_MAX: Final = 400
 """The limits of a report: its starters, the resources of each, and the characters of a text."""
 
 
@@ -100,10 +100,10 @@ def enabled_of(
     for service, found in starters.items():
         for one in found:
             merged.setdefault(one, []).extend(users.get(service, ()))
-    told = [(Starter(*(text[:_TEXT_MAX] for text in one)), names) for one, names in merged.items() if names]
+    told = [(Starter(*(text[:_TEXT_TOLD_MAX] for text in one)), names) for one, names in merged.items() if names]
     return tuple(
-        Lack(kind=UNIT, name=one.name, why=one.why, mend=one.mend, resources=tuple(names[:_RESOURCES_MAX]))
-        for one, names in told[:_STARTERS_MAX]
+        Lack(kind=UNIT, name=one.name, why=one.why, mend=one.mend, resources=tuple(names[:_RESOURCES_TOLD_MAX]))
+        for one, names in told[:_STARTERS_TOLD_MAX]
     )
 
 

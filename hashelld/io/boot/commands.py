@@ -14,10 +14,10 @@ from typing import Final, NamedTuple
 from hashelld.io.boot.machine import Machine
 
 
-_DEPTH_MAX: Final = 5
-_WORDS_MAX: Final = 20_000
+_LEVELS_TRIED_MAX: Final = 5
+_WORDS_TRIED_MAX: Final = 20_000
 """So many words are read for one unit, however often its scripts include each other."""
-_VALUE_MAX: Final = 4096
+_CHARACTERS_TRIED_MAX: Final = 4096
 _TOKEN: Final = re.compile(r"""#.*|[\n;&|()`]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;&|()`'"\\])+""")
 _QUOTED: Final = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)""")
 _VARIABLE: Final = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?[-=]([^{}]*))?\})")
@@ -45,11 +45,11 @@ class Reader:
 
     def __init__(self, machine: Machine, variables: Mapping[str, str]) -> None:
         self._machine, self.variables = machine, dict(variables)
-        self._words_left = _WORDS_MAX
+        self._words_left = _WORDS_TRIED_MAX
 
     def commands(self, text: str, depth: int = 0, *, is_main: bool = True) -> Iterator[Command]:
         """The commands of a line or a script, without their wrappers, and those of the scripts among them."""
-        found = self._simple_commands(text) if depth < _DEPTH_MAX else ()
+        found = self._simple_commands(text) if depth < _LEVELS_TRIED_MAX else ()
         for words in found:
             yield from self._unwrapped(words, depth, is_main=is_main)
 
@@ -77,7 +77,9 @@ class Reader:
 
     def _plain(self, token: str) -> str:
         text = _QUOTED.sub(lambda part: part[1] or part[2] or part[3] or "", token)
-        return _VARIABLE.sub(lambda use: self.variables.get(use[1] or use[2]) or use[3] or "", text)[:_VALUE_MAX]
+        return _VARIABLE.sub(lambda use: self.variables.get(use[1] or use[2]) or use[3] or "", text)[
+            :_CHARACTERS_TRIED_MAX
+        ]
 
     def _unwrapped(self, words: Sequence[str], depth: int, *, is_main: bool) -> Iterator[Command]:
         while words and (name := posixpath.basename(words[0])) in _WRAPPERS | _SHELLS:

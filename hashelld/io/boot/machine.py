@@ -13,7 +13,7 @@ from typing import Final
 
 BYTES_MAX: Final = 256 * 1024
 """So much of a unit, a script or a table is read."""
-_LINKS_MAX: Final = 40
+_LINKS_TRIED_MAX: Final = 40
 _MAY_HANG: Final = re.compile(r"nfs|cifs|smb|fuse|autofs|ceph|gfs|ocfs|9p|lustre")
 """The types of file systems that wait for other machines."""
 
@@ -78,7 +78,7 @@ class Machine:
             name = left.pop()
             step = posixpath.normpath(posixpath.join(done, name))
             found = self._status(step)
-            if found is not None and stat.S_ISLNK(found.st_mode) and links < _LINKS_MAX:
+            if found is not None and stat.S_ISLNK(found.st_mode) and links < _LINKS_TRIED_MAX:
                 with suppress(OSError):
                     target = os.readlink(self.root + step)  # noqa: PTH115 - names, not paths
                     step, links = "/" if target.startswith("/") else done, links + 1

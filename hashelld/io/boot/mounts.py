@@ -20,6 +20,7 @@ FSTAB: Final = "/etc/fstab"
 _TAG: Final = re.compile(r"(UUID|LABEL|PARTUUID|PARTLABEL|ID)=(.*)|(?:-([UL])|--(uuid|label))[ =]*(.*)")
 _BY_TAG: Final = "/dev/disk/by-"
 _BLKID_S: Final = 3
+"""It only ends the process: a disk that does not answer by then has no known tags."""
 
 
 class Mount(NamedTuple):
@@ -129,7 +130,7 @@ def _blkid(path: str) -> str:
             os.kill(pid, SIGKILL)
             os.waitpid(pid, os.WNOHANG)
             return ""
-        text = said.readall().decode(errors="replace")
+        text = said.read(select.PIPE_BUF).decode(errors="replace")
         os.waitpid(pid, 0)
         return text
     return ""

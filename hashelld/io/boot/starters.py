@@ -20,7 +20,7 @@ from hashelld.io.boot.walk import Walk
 from hashelld.model.units import UNIT_CLASSES, path_of_unit, unit_name
 
 
-_STARTERS_MAX: Final = 4
+_STARTERS_TOLD_MAX: Final = 4
 """For one resource."""
 
 Starters = dict[Service, tuple[Starter, ...]]
@@ -41,7 +41,7 @@ class BootWatch:
             machine = Machine(self._root, filter(None, map(_mounted_by, services)))
             boot = _Boot(machine)
             found = {one: tuple(map(_as_text, dict.fromkeys(boot.starters(one)))) for one in services}
-            self._last = services, machine, {one: each[:_STARTERS_MAX] for one, each in found.items() if each}
+            self._last = services, machine, {one: each[:_STARTERS_TOLD_MAX] for one, each in found.items() if each}
         return self._last[2]
 
 

@@ -28,7 +28,8 @@ WantedBy=multi-user.target
 RESOURCES = f"""
 primitive disk-fs ocf:heartbeat:Filesystem params device=/dev/sdb1 directory=/srv/shared fstype=ext4 \\
     op monitor interval=20s meta target-role=Stopped
-primitive db ocf:heartbeat:pgsql params pgdata={DATA} op monitor interval=20s meta target-role=Stopped
+primitive db ocf:heartbeat:pgsql params pgdata={DATA} op monitor interval=20s
+clone db-ha db meta promotable=true target-role=Stopped
 """
 RECIPE = """#: A database
 #: needs fencing
@@ -69,7 +70,9 @@ def shown(lab: HashelldLab, line: str) -> str:
 def test_it_is_reported_until_the_advice_is_followed(lab: HashelldLab, command: str, told: str) -> None:
     assert "ENABLED" not in shown(lab, "status")
     lab.run("node2", "sh", "-c", command).ok()
-    assert told in shown(lab, "cluster readiness --deep")
+    deep = shown(lab, "cluster readiness --deep")
+    assert told in deep
+    assert "may run a second copy of" in deep
     wait_until(lambda: told in shown(lab, "check"), LIMIT_S, told, 1)
     (mend,) = re.findall(r"run ((?:systemctl|sed) .*?) on node2", shown(lab, "status full"))
     lab.run("node2", "sh", "-c", mend).ok()

@@ -117,7 +117,7 @@ def test_a_device_is_also_known_by_its_number_and_by_the_disks_below_it(tree: Tr
         assert bool(tree.starters("Filesystem device=/dev/mapper/mpatha directory=/srv")) is is_same
 
 
-@pytest.mark.needs("/sbin/mkfs.ext4", "/sbin/blkid")
+@pytest.mark.needs("mkfs.ext4")
 def test_the_device_is_asked_if_udev_has_not_seen_its_file_system(tree: Tree) -> None:
     image = tree.path("/srv/disk.img")
     subprocess.run(["/sbin/mkfs.ext4", "-q", "-U", UUID, "-L", "my data", image, "1M"], check=True)
@@ -126,7 +126,7 @@ def test_the_device_is_asked_if_udev_has_not_seen_its_file_system(tree: Tree) ->
         assert bool(tree.starters("Filesystem device=/srv/disk.img directory=/srv/shared")) is is_same
 
 
-@pytest.mark.needs("systemd-escape")
+@pytest.mark.needs("systemctl")
 @pytest.mark.parametrize("path", ["/", "/srv/shared", "/srv/my-data/a b", "/.snap/é:1_.x"])
 def test_mount_units_are_named_as_systemd_names_them(path: str) -> None:
     said = subprocess.run(["systemd-escape", "-p", "--suffix=mount", path], capture_output=True, text=True, check=True)

@@ -213,7 +213,7 @@ def debian(tree: Tree) -> Tree:
     return tree
 
 
-@pytest.mark.needs("pg_ctlcluster")
+@pytest.mark.needs("pg_createcluster")
 def test_debian_starts_the_servers_whose_start_conf_says_so_whatever_its_generator_has_left(debian: Tree) -> None:
     for name in ("main", "reports"):
         debian.write(f"/etc/postgresql/15/{name}/postgresql.conf", f"data_directory = '/var/lib/postgresql/15/{name}'")
@@ -227,7 +227,7 @@ def test_debian_starts_the_servers_whose_start_conf_says_so_whatever_its_generat
     assert not any(map(debian.mends, resources))
 
 
-@pytest.mark.needs("nginx", "apache2", "mariadbd", "redis-server", "rpc.nfsd", "boothd", "drbdadm")
+@pytest.mark.needs("nginx", "apache2", "mariadbd", "redis-server", "exportfs", "heartbeat:nginx")
 def test_each_agent_of_debian_is_started_only_by_the_units_of_its_server(debian: Tree) -> None:
     for unit in Path("/lib/systemd/system").glob("*.service"):
         debian.enable(unit.name.replace("@", "@second"))
