@@ -92,6 +92,8 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
         # A command may run other lines. It learns what they have committed, and which goals are still open.
         caller.committed, caller.goals = running.committed or caller.committed, running.goals
         session.running = caller
+        for free in running.at_end:
+            free()
 
 
 def _run(session: Session, wanted: Call | Target | None) -> Ran:

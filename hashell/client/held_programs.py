@@ -28,6 +28,9 @@ class HeldPrograms:
         """Not done."""
         self._stop(f"run {shlex.join(command)}")
 
+    def start(self, command: Sequence[str]) -> None:
+        """Not done."""
+
     def run_agent(self, call: AgentCall) -> Ended:
         """Not done."""
         self._stop(f"run the agent {shlex.join(call.command)}")

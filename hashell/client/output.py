@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import select
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from subprocess import PIPE, Popen, TimeoutExpired  # noqa: TID251 - the shell runs what its user asks for
 from typing import IO, Final
 
@@ -15,6 +15,8 @@ from hashelld.config.reading import TooLong
 
 BYTES_MAX: Final = 64 << 20
 _PIECE_BYTES: Final = 1 << 16
+_LOOK_S: Final = 0.25
+_OF_SSH: Final = 255
 
 
 def output_of(
@@ -52,9 +54,8 @@ def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: fl
     ends = time.monotonic() + timeout_s
     try:
         with source, out, err:
-            printed = _drained(
-                (out.fileno(), err.fileno()), ends, limit, (source, text.encode(errors="surrogateescape"))
-            )
+            feed = (source, text.encode(errors="surrogateescape"))
+            printed = _drained((out.fileno(), err.fileno()), ends, limit, feed, lambda: _is_aborted(process))
         code = process.wait(None if ends == float("inf") else max(0.0, ends - time.monotonic()))
     except (TimeoutError, TimeoutExpired, TooLong) as error:
         process.kill()
@@ -68,8 +69,16 @@ def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: fl
     return Ended(code=code, out=printed[0], err=printed[1])
 
 
-def _drained(pipes: Sequence[int], ends: float, limit: int, feed: tuple[IO[bytes], bytes]) -> list[str]:
-    """Read pipes until they end; meanwhile `feed`, a pipe, gets its content and is closed.
+def _is_aborted(process: Popen[bytes]) -> bool:
+    """Has a signal ended it? ssh exits with 255 then, and a shared connection keeps its pipes open."""
+    code = process.poll()
+    return code is not None and (code < 0 or code == _OF_SSH)
+
+
+def _drained(
+    pipes: Sequence[int], ends: float, limit: int, feed: tuple[IO[bytes], bytes], is_aborted: Callable[[], bool]
+) -> list[str]:
+    """Read pipes until they end, or are silent once `is_aborted`. Meanwhile `feed` gets its content and is closed.
 
     Raises `TooLong` if one gives more than the limit, and `TimeoutError` when `time.monotonic` reaches `ends`.
     """
@@ -82,7 +91,11 @@ def _drained(pipes: Sequence[int], ends: float, limit: int, feed: tuple[IO[bytes
         left_s = ends - time.monotonic()
         if left_s <= 0:
             raise TimeoutError
-        for pipe, _event in poll.poll(min(left_s, 3600) * 1000):
+        was_aborted = is_aborted()
+        events = poll.poll(min(left_s, _LOOK_S) * 1000)
+        if was_aborted and not events:
+            break
+        for pipe, _event in events:
             if pipe not in contents:
                 unwritten = _written(feed[0], unwritten)
                 is_open = bool(unwritten)

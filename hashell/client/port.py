@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import Enum
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 import msgspec
 
@@ -14,6 +14,10 @@ from hashelld.model.ids import Version
 from hashelld.model.resource import Agent
 from hashelld.model.secret import Parameters
 from hashelld.wire.client import Answer, Changed, Request
+
+
+if TYPE_CHECKING:
+    from subprocess import Popen  # noqa: TID251 - only the type
 
 
 class Client(Protocol):
@@ -182,6 +186,9 @@ class Programs(Protocol):
         timeout_s: float = 60.0,
     ) -> Ended:
         """Run a program with `text` as its standard input, and wait until it ends."""
+
+    def start(self, command: Sequence[str]) -> Popen[bytes] | None:
+        """Start a program that changes nothing, with three pipes, and do not wait. None if that is not possible."""
 
     def agent_call(
         self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import socket
 from collections.abc import Callable, Mapping, Sequence
+from subprocess import PIPE, Popen  # noqa: TID251 - the shell runs what its user asks for
 from time import monotonic
 from typing import Final
 
@@ -42,6 +43,13 @@ class LocalPrograms:
             return output_of(command, text=text, environment=environment, timeout_s=timeout_s)
         except OSError as error:
             return Ended(code=None, err=f"{command[0]}: {error.strerror}")
+
+    def start(self, command: Sequence[str]) -> Popen[bytes] | None:
+        """Start a program with three pipes, and do not wait. None if it cannot be started."""
+        try:
+            return Popen(list(command), stdin=PIPE, stdout=PIPE, stderr=PIPE)  # noqa: S603 - no shell
+        except OSError:
+            return None
 
     def run_agent(self, call: AgentCall) -> Ended:
         """Run an agent with the secrets that it needs; they are removed from its output."""

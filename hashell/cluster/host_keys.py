@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.cluster.config_files import Member
-from hashell.cluster.ssh.logins import destination
+from hashell.cluster.ssh.routes import destination
 
 
 def with_host_key_advice(error: str, member: Member) -> str:

@@ -12,7 +12,7 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, ref
 
 from hashell.client.demo_client import DemoClient
 from hashell.client.demo_control import order
@@ -21,6 +21,7 @@ from hashell.client.device_calls import DeviceCaller, hashelld_caller, pacemaker
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
 from hashell.cluster.service import PLAIN, UNIT, Service, service_script
+from hashell.cluster.ssh.history import history_folder
 from hashell.cluster.ssh.logins import Logins
 from hashell.cluster.ssh.runner import NO_LIMIT, Runner
 from hashell.cluster.ssh.users import ssh_users
@@ -178,8 +179,6 @@ class Machines:
 
     def runner(self, own: str | None = None, new: Iterable[config_files.Member] = ()) -> Runner:
         """What runs scripts on the nodes. `own` names this node, and `new` are nodes that hashelld.toml lacks yet."""
-        if self._session not in _LOGINS:
-            _LOGINS[self._session] = Logins(ssh_users(os.environ))
         return Runner(
             own=self.own_node() if own is None else own,
             probes=self._session.probes,
@@ -187,7 +186,7 @@ class Machines:
             unread_here=self._why_unread(is_own=True),
             unread_there=self._why_unread(is_own=False),
             is_root=os.geteuid() == 0,
-            logins=_LOGINS[self._session],
+            logins=_logins_of(self._session),
             addresses=partial(self._addresses, tuple(new)),
         )
 
@@ -389,6 +388,19 @@ class DemoMachines(Machines):
         self._session.intend(f"kill the process {pid}")
         order(self._demo, "crash", self.own_node())
         return ""
+
+
+def _logins_of(session: Session) -> Logins:
+    """They end with the command that asks first, so the lines that it runs itself share its connections."""
+    if session not in _LOGINS:
+        _LOGINS[session] = Logins(ssh_users(os.environ), history_folder(), partial(_warn, ref(session)))
+        session.running.at_end += (lambda: _LOGINS.pop(session).close(),)
+    return _LOGINS[session]
+
+
+def _warn(reference: ref[Session], text: str) -> None:
+    if (session := reference()) is not None:
+        session.progress.warn(text)
 
 
 def _refuse_without_cluster(session: Session, doing: str) -> None:

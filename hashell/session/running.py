@@ -57,6 +57,8 @@ class Running(msgspec.Struct, Generic[S], kw_only=True):
     has_waited: bool = False
     """Has it waited until the cluster had carried out its change?"""
     stages: tuple[Stage, ...] = ()
+    at_end: tuple[Callable[[], None], ...] = ()
+    """What frees the things that it holds, such as its connections to the nodes."""
 
     @property
     def open_stage(self) -> Stage | None:

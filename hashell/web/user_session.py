@@ -29,6 +29,9 @@ def session_for(client: Client, agents: AgentSource | None = None, ask: Callable
 class NoPrograms:
     """Starts no program, whatever a command asks for."""
 
+    def start(self, command: Sequence[str]) -> None:
+        """Not done."""
+
     def run_agent(self, call: AgentCall) -> Ended:
         """Refused."""
         self._refuse()

@@ -26,6 +26,7 @@ export PYTHONPATH=/build
 python3 -c 'from hatchling.build import build_sdist, build_wheel; build_sdist("/dist"); build_wheel("/dist")'
 """
 GUIDE_PACKAGES = "nginx-light fence-agents-ipmilan"
+MORE_PACKAGES = "needrestart sudo ufw firewalld"
 
 
 @pytest.fixture(scope="session")
@@ -80,7 +81,7 @@ def bare13(memory: Path, debian13: Debian, package: Path) -> Debian:
     made = debian13.copy(memory / "bare13")
     made.give(package, f"/root/{package.name}")
     made.install("ipmitool locales tzdata")
-    made.run(f"apt-get install -q -y --download-only /root/{package.name} {GUIDE_PACKAGES} needrestart sudo").ok()
+    made.run(f"apt-get install -q -y --download-only /root/{package.name} {GUIDE_PACKAGES} {MORE_PACKAGES}").ok()
     return made
 
 

@@ -145,10 +145,10 @@ class Lan(Network):
 
 def addresses_of(lan: Lan, bmcs: Bmcs) -> dict[str, str]:
     """The name or address in the test for each one in the guide."""
-    controllers = [bmc.address for (bmc,) in bmcs.of.values()]
+    controllers = [bmc.address for (bmc,) in bmcs.of.values()][:2]
     written = ("10.0.0.1", "10.0.0.2", "10.0.0.100", "10.0.0.201", "10.0.0.202")
-    nodes = [host.address for host in lan.hosts.values()]
-    names = dict(zip(("node1", "node2"), lan.hosts, strict=True))
+    nodes = [host.address for host in lan.hosts.values()][:2]
+    names = dict(zip(("node1", "node2"), lan.hosts, strict=False))
     in_url = {"//10.0.0.100": f"//[{lan.world.floating}]"} if lan.world.is_ipv6 else {}
     return names | in_url | dict(zip(written, (*nodes, lan.world.floating, *controllers), strict=True))
 

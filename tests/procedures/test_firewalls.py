@@ -74,7 +74,7 @@ def test_a_stateful_firewall_does_not_pass_for_an_open_one(site: Site) -> None:
     assert "node1: port 5409 (TCP) at 10.211.55.45 cannot be reached from node2: Connection refused" in ran.out
     assert "node2: port 5409 (UDP) at 10.211.55.46 cannot be reached from node1" in ran.out
     assert (ran.code, "port and service are fine" in ran.out, site.sh(HERE, "ls /etc/hashell")) == (1, False, "")
-    assert logins(site, "node2") - before == 2, "the trial needs no login of its own"
+    assert logins(site, "node2") - before == 1
 
 
 def test_the_zone_of_the_interface_counts_and_ufw_may_have_two_rules(site: Site) -> None:

@@ -325,6 +325,9 @@ class TestPrograms:
         """The problems of secrets, by their names."""
         self.kept: dict[str, str] = {}
 
+    def start(self, command: Sequence[str]) -> None:
+        """There is no server to keep a connection to."""
+
     def run(
         self,
         command: Sequence[str],

@@ -72,6 +72,7 @@ In the shell:
 - Ask a machine for its networks: `hashell/cluster/networks.py`
 - Choose the links of an imported cluster: `hashell/migration/links/settle.py`
 - Choose the login for a node: `hashell/cluster/ssh/logins.py`
+- Open, share and pace the connections of ssh: `hashell/cluster/ssh/peer.py`
 - Make a machine a node, an arbiter or a replacement: `hashell/cluster/init/steps.py`
 - Ask whether a firewall is in the way of the daemons: `hashell/cluster/firewall/check.py`
 - Change a file on a node: `hashell/cluster/ssh/put.sh`

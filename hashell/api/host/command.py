@@ -28,7 +28,8 @@ from hashelld.model.text import COMMANDS
 
 
 BOOT_LIMIT_S: Final = 1800.0
-_PAUSE_S: Final = 2.0
+_PAUSE_S: Final = 7.0
+"""Between the logins to a host that reboots. `ufw limit ssh` would shut out a faster pace, for as long as it lasts."""
 _SOCKET: Final = "HASHELL_SOCKET"
 _KEPT: Final = ("--json", "--yes")
 """The options that a command keeps when it goes on after a reboot."""

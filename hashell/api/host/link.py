@@ -31,7 +31,9 @@ from hashell.api.host.frames import (
 )
 from hashell.api.host.needs import Needs
 from hashell.client.output import output_of
+from hashell.cluster.ssh import lockouts
 from hashell.cluster.ssh.options import SSH, age_question, hashell_line, is_too_old, ssh_options
+from hashell.cluster.ssh.routes import server_in, settings_in
 from hashell.errors import HashellError, Refused, TimedOut, Unreachable, Usage
 from hashell.settings import SERVE
 from hashelld.model.names import DESTINATION
@@ -68,16 +70,20 @@ class Manner(msgspec.Struct, frozen=True, kw_only=True):
     limit_s: float = 120.0
     """For each host, until it is ready. This includes the time to type a password."""
     tell: Callable[[str], None] | None = None
-    """Is told why a host is passed over."""
+    """Is told why a host is passed over, or waited for."""
+    may_pause: bool = True
+    """Is a host that shuts this address out tried again after a pause, if no other is left?"""
 
 
 class NotBegun(Exception):
     """A host has certainly not started the command."""
 
-    def __init__(self, host: str, why: str, *, is_up: bool = False) -> None:
+    def __init__(self, host: str, why: str, *, is_up: bool = False, errors: str | None = None) -> None:
         super().__init__(f"{host}: {why}")
         self.is_up = is_up
         """It could run commands, but no cluster answers there."""
+        self.errors = errors
+        """What ssh has said, if it could not log in; empty if that went to the terminal."""
 
 
 def names_of(hosts: str) -> tuple[str, ...]:
@@ -205,7 +211,7 @@ class Link:
         """Why there was no greeting."""
         said, code = self.last_words(), self._process.returncode
         if code == _OF_SSH:
-            return NotBegun(self.host, said or "ssh could not log in.")
+            return NotBegun(self.host, said or "ssh could not log in.", errors=self._said.decode(errors="replace"))
         if f"unknown option {SERVE}" in printed:
             why = (
                 "its hashell is too old for --host. Upgrade it to 0.2.0 or later, or run the command with: "
@@ -222,6 +228,30 @@ class Link:
 def _is_old(ssh: str) -> bool:
     """Asked beforehand: the errors of a login may go to the user's terminal."""
     return is_too_old(output_of((ssh, *age_question()), timeout_s=_END_S).err)
+
+
+def _outwaited(failures: Mapping[str, NotBegun], manner: Manner) -> dict[str, str]:
+    """If no host is up, pause for those that shut this address out. Returns the likely cause for each."""
+    if not manner.may_pause or any(failure.is_up for failure in failures.values()):
+        return {}
+    causes = {host: cause for host, failure in failures.items() if (cause := _lockout_of(host, failure.errors))}
+    if causes:
+        if manner.tell is not None:
+            manner.tell(f"{'; '.join(map(': '.join, causes.items()))}. Waiting {lockouts.PAUSE_S:g} s.")
+        time.sleep(lockouts.PAUSE_S)
+    return causes
+
+
+def _lockout_of(host: str, errors: str | None) -> str:
+    """The likely cause, if a host to which ssh could not log in shuts this address out."""
+    if errors is None:
+        return ""
+    if lockouts.is_dropped(errors):
+        return lockouts.DROPS
+    if errors:
+        return lockouts.REJECTS * lockouts.is_rejected(errors)
+    server = server_in(settings_in(output_of((SSH, "-G", "--", host), timeout_s=_END_S).out))
+    return lockouts.REJECTS * (server is not None and not server.proxy and lockouts.rejects(server.host, server.port))
 
 
 def _last_of(said: bytes) -> str:
@@ -268,10 +298,13 @@ def begun(hosts: Sequence[str], request: Request, needs: Needs, manner: Manner) 
             return link
         if manner.tell is not None and host != tried[-1]:
             manner.tell(f"{str(failures[host]).rstrip('.')}. Trying {tried[at + 1]}.")
+    causes = _outwaited(failures, manner)
     for host in tried:
-        if failures[host].is_up and (link := attempt(host, needs_cluster=False)):
+        if (failures[host].is_up or host in causes) and (link := attempt(host, needs_cluster=False)):
             return link
-    told = [str(failure) for failure in failures.values()]
+    told = [
+        f"{str(one).rstrip('.')}: {causes[host]}." if host in causes else str(one) for host, one in failures.items()
+    ]
     if len(tried) < len(hosts):
         told.append(f"No other host was tried, because {needs.only_first} acts on the machine where it runs.")
     raise Unreachable("\n  ".join(("The command could not be started on any host.", *told)) if told[1:] else told[0])

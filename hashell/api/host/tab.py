@@ -38,7 +38,7 @@ class Elsewhere:
 def answer_from(hosts: Hosts, argv: Sequence[str], limit_s: float) -> str | None:
     """What the same call prints on the host; None if it does not answer in time. ssh never asks the user."""
     needs = Needs()
-    manner = Manner(connect_s=_CONNECT_S, last_connect_s=_CONNECT_S, limit_s=limit_s)
+    manner = Manner(connect_s=_CONNECT_S, last_connect_s=_CONNECT_S, limit_s=limit_s, may_pause=False)
     try:
         link = begun(hosts.names, request_for(argv, needs, Screen(), hosts.variables), needs, manner)
         ended = gathered(link, needs, ends=time.monotonic() + limit_s)

@@ -1,7 +1,6 @@
 """Has the machines try their ports, all at the same time.
 
-A firewall may limit the number of logins (`ufw limit ssh`). So a caller that has a question of its own for a machine
-sends that in the same login.
+A caller that has a question of its own for a machine sends that in the same call, which saves it a round.
 """
 
 from __future__ import annotations

@@ -36,7 +36,7 @@ from hashell.cluster.secrets import secrets_folder, secrets_in, secrets_of_devic
 from hashell.cluster.service import PLAIN, Service, service_script
 from hashell.cluster.ssh.answer import OF_SSH, Answer, time_ms_in
 from hashell.cluster.ssh.frame import Rights
-from hashell.cluster.ssh.logins import destination
+from hashell.cluster.ssh.routes import destination
 from hashell.cluster.ssh.runner import COMMAND_S, NOTHING, READ_S
 from hashell.cluster.ssh.script import Script
 from hashell.cluster.stores import setting_aside

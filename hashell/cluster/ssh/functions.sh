@@ -8,8 +8,12 @@ frame_locale=${LC_ALL-}
 export PATH="$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:$frame_programs" LC_ALL=C
 
 # restore_environment: go back to the PATH and locale of the login, for a command of the user. Use it in a subshell.
+# Root's login has /usr/local on its PATH, but the secure_path of Red Hat's sudo has not.
 restore_environment() {
     PATH=$frame_path
+    for frame_folder in ${SUDO_UID:+/usr/local/sbin /usr/local/bin}; do
+        case :$PATH: in *":$frame_folder:"*) ;; *) PATH=$PATH:$frame_folder ;; esac
+    done
     if [ -n "$frame_locale" ]; then LC_ALL=$frame_locale; else unset LC_ALL; fi
 }
 

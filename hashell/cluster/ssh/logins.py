@@ -1,21 +1,24 @@
 """Finds the login that reaches a node, and remembers it.
 
-- Each of `ssh_users` is tried in turn.
+- Each of `ssh_users` is tried in turn. The login that has worked for the last command comes first.
 - A node has a name and an address. If ssh cannot resolve the one that it was given, or knows no host key for it, the
   other is tried. ssh checks the host key in every case, and one that has changed ends that user's attempts.
-- Another login is tried only if the script has certainly not begun.
+- Another login is tried only if the script has certainly not begun, and not if one has worked for this command.
 """
 
 from __future__ import annotations
 
-import os
 import re
+import threading
 from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 
 import msgspec
 
 from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.history import LoginHistory
+from hashell.cluster.ssh.peer import Peer
+from hashell.cluster.ssh.routes import Login
 from hashell.cluster.ssh.users import OWN, SshUser
 
 
@@ -24,20 +27,18 @@ _UNVERIFIED: Final = "Host key verification failed"
 _CHANGED: Final = re.compile(r"Host key for .* has changed")
 
 
-class Login(msgspec.Struct, frozen=True):
-    """One way to call ssh for a node."""
-
-    user: SshUser
-    host: str
-    options: tuple[str, ...] = ()
-
-
 class Logins:
-    """The logins of one session. Any thread may use it."""
+    """The logins and the connections of one command. Any thread may use it."""
 
-    def __init__(self, users: tuple[SshUser, ...] = (OWN,)) -> None:
-        self._users = users
+    def __init__(
+        self, users: tuple[SshUser, ...] = (OWN,), folder: str = "", tell: Callable[[str], None] = lambda _text: None
+    ) -> None:
+        """`folder` has the histories, and `tell` shows a warning."""
+        self._users, self._folder, self._tell = users, folder, tell
         self._working: dict[str, Login] = {}
+        self._peers: dict[str, Peer] = {}
+        """By the first address of the node."""
+        self._lock = threading.Lock()
 
     @property
     def sudo_user(self) -> SshUser | None:
@@ -48,44 +49,52 @@ class Logins:
         """The user whose ssh has reached this name or address; else the one who should get a key for it."""
         return self._working[way].user if way in self._working else self.sudo_user or OWN
 
-    def call(self, way: str, addresses: Callable[[], Mapping[str, str]], attempt: Callable[[Login], Answer]) -> Answer:
+    def peer(self, way: str, addresses: Mapping[str, str]) -> Peer:
+        """The machine that this name or address stands for."""
+        address = addresses.get(way, way)
+        name = next((name for name in addresses if addresses[name] == address), way)
+        with self._lock:
+            if address not in self._peers:
+                self._peers[address] = Peer(name, address, self._folder, self._tell)
+            return self._peers[address]
+
+    def call(self, way: str, addresses: Mapping[str, str], attempt: Callable[[Peer, Login], Answer]) -> Answer:
         """The answer of the first login on which the script begins; else why none works."""
-        known = self._working.get(way)
+        peer = self.peer(way, addresses)
         failures: dict[Login, Answer] = {}
-        for login in self._candidates(way, addresses, known, failures):
+        for login in self._candidates(way, addresses, peer.history, failures):
             if login not in failures:
-                answer = attempt(login)
+                answer = attempt(peer, login)
                 if not answer.is_unbegun:
                     self._working[way] = login
+                    peer.note_working(way, login)
                     return answer
                 failures[login] = answer
         return _most_telling(failures)
 
+    def close(self) -> None:
+        """End all connections."""
+        for peer in tuple(self._peers.values()):
+            peer.close()
+
     def _candidates(
-        self,
-        way: str,
-        addresses: Callable[[], Mapping[str, str]],
-        known: Login | None,
-        failures: Mapping[Login, Answer],
+        self, way: str, addresses: Mapping[str, str], history: LoginHistory, failures: Mapping[Login, Answer]
     ) -> Iterator[Login]:
         """Each login has its entry in `failures` before the next one is asked for."""
-        if known is not None:
+        if (known := self._working.get(way)) is not None:
             yield known
-            if failures[known].is_unreachable:  # The node is off, or reboots.
+            if not (_is_unknown(failures[known].err) or failures[known].no_root):  # The node is off, or reboots.
                 return
-        for user in self._users:
+        for user in sorted(self._users, key=lambda user: user.name != history.user):
+            others = tuple(_other_spellings(user, way, addresses))
+            if user.name == history.user:
+                yield from (one for one in others if (one.host, *one.options) == history.spellings.get(way))
             yield (first := Login(user, way))
             if _is_unknown(failures[first].err):
-                for other in _other_spellings(user, way, addresses()):
+                for other in others:
                     yield other
                     if _CHANGED.search(failures[other].err):
                         break
-
-
-def destination(host: str) -> str:
-    """The word for ssh: HOST or USER@HOST."""
-    user = os.environ.get("HASHELL_SSH_USER", "")
-    return f"{user}@{host}" if user else host
 
 
 def _is_unknown(error: str) -> bool:

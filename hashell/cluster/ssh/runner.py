@@ -21,8 +21,10 @@ from hashell.client.port import Ended, Programs
 from hashell.cluster.ssh.answer import OF_SSH, Answer, read_answer
 from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.frame import Rights, framed
-from hashell.cluster.ssh.logins import Login, Logins, destination
-from hashell.cluster.ssh.options import SSH, is_too_old, key_copying, ssh_options
+from hashell.cluster.ssh.logins import Logins
+from hashell.cluster.ssh.options import is_too_old, key_copying
+from hashell.cluster.ssh.peer import Peer
+from hashell.cluster.ssh.routes import Login, destination
 from hashell.cluster.ssh.script import Script
 from hashell.refusals import refuse
 from hashelld.model.names import DESTINATION
@@ -40,23 +42,14 @@ _TYPING_S: Final = 120.0
 """A user may have to type a password."""
 _MAKE_KEY: Final = Script.beside(__file__, "make_key.sh")
 _KNOW_KEY: Final = Script.beside(__file__, "know_key.sh")
-_OPTIONS: Final = (
-    "BatchMode=yes",
-    "ConnectTimeout=5",
-    "ControlMaster=no",
-    "ServerAliveInterval=5",
-    "ServerAliveCountMax=24",
-)
-"""ssh fails rather than asks for a password: a spinner may be on the terminal, or nobody may be there. It uses a shared
-connection, but opens none: it could not end while others use that. A machine that reboots or loses its power leaves the
-connection open: ssh notices that as soon as the machine is back, or after two minutes of silence."""
 
 
 class Runner(msgspec.Struct, frozen=True, kw_only=True):
     """`Machines.runner` makes one. Any thread may use it.
 
     A `way` is a name or address for ssh. None, and the name of this node, mean this machine. There, too, a script gets
-    root by sudo, so its rights say nothing about those of this process. `Logins` finds the login for a way.
+    root by sudo, so its rights say nothing about those of this process. `Logins` finds the login for a way,
+    and all calls of a command share one connection to each machine (`Peer`).
 
     What is root here is root there. A login of the user behind sudo runs nothing without the rights of root. One of
     root itself, as another user who has no sudo, runs the script as that user, and says so if it fails.
@@ -131,6 +124,7 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
         prefix = self.logins.user_for(way).prefix
         self._here(self.programs(), _MAKE_KEY, COMMAND_S, Rights.LOGIN, prefix)
         self.programs().run((*prefix, *key_copying(destination(way))), timeout_s=_TYPING_S)
+        self.logins.peer(way, self.addresses()).forget_failures()
 
     def know_host(self, name: str, address: str) -> None:
         """Let the ssh that has reached an address know its host key under the name of the node, too."""
@@ -165,20 +159,19 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
         if flaw := DESTINATION.flaw(way):
             return Answer(code=None, err=flaw)
 
-        def attempt(login: Login) -> Answer:
+        def attempt(peer: Peer, login: Login) -> Answer:
             words, text = framed(script, self._rights_of(login, rights), has_attachment=bool(source))
 
-            def by_ssh(*, is_old: bool) -> Ended:
-                ssh = (*login.user.prefix, SSH, *ssh_options(*_OPTIONS, *login.options, is_old=is_old))
-                command = (*feeding, *ssh, destination(login.host), shlex.join(words))
-                return programs.run(command, text=text, timeout_s=limit_s)
+            def by_ssh(options: Sequence[str], *, is_old: bool = False) -> Ended:
+                command = (*feeding, *login.user.prefix, *login.words(options, is_old=is_old), shlex.join(words))
+                ended = programs.run(command, text=text, timeout_s=limit_s)
+                is_refused = ended.code == OF_SSH and not ended.out and is_too_old(ended.err)
+                return by_ssh(options, is_old=True) if is_refused and not is_old else ended
 
-            ended = by_ssh(is_old=False)
-            if ended.code == OF_SSH and not ended.out and is_too_old(ended.err):
-                ended = by_ssh(is_old=True)
-            return read_answer(ended)
+            is_dry = programs is not self.probes
+            return read_answer(by_ssh(())) if is_dry else peer.call(programs, login, by_ssh, limit_s)
 
-        return self.logins.call(way, self.addresses, attempt)
+        return self.logins.call(way, self.addresses(), attempt)
 
     def _rights_of(self, login: Login, asked: Rights) -> Rights:
         if login.user.name:

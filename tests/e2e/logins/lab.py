@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import sys
 import sysconfig
@@ -29,6 +30,7 @@ ENVIRONMENT = "/opt/hashell"
 HASHELL = f"{ENVIRONMENT}/bin/hashell"
 APP = "primitive app ocf:heartbeat:Dummy op monitor interval=60s timeout=120s\nrsc_defaults resource-stickiness=100\n"
 _COUNTED = "/var/log/logins"
+_CONNECTED = re.compile(r"sshd\S*: (?:Accepted publickey|.*\[preauth\]$)", re.MULTILINE)
 _START_FILE = f"""\
 echo >>{_COUNTED}
 echo {GREETING}
@@ -66,13 +68,16 @@ class Walk:
                 self.lab[name].write(f"{ENVIRONMENT}/bin/{program}", text, 0o755)
 
     def attempt(self, *words: str, on: str = "node1") -> Ran:
-        """Run `hashell --yes WORDS…`. No greeting may be in what it prints."""
-        before = self._logins()
+        """Run `hashell --yes WORDS…`. It may print no greeting, and open one connection to each boot of a node."""
+        before, earlier = self._logins(), self._connections()
         ran = self.lab.run(on, "env", f"HASHELL_SSH_USER={USER}", HASHELL, "--yes", *words, limit_s=2 * LIMIT_S)
         print("$ hashell", *words, f"\n{ran.out}{ran.err}")  # pytest shows this if the test fails.
         assert GREETING not in ran.out + ran.err
+        opened = {name: count - earlier[name] for name, count in self._connections().items()}
+        assert max(opened.values()) <= 1, opened
         for name, count in self._logins().items():
             if count > before[name]:
+                assert opened[name] == 1, opened
                 self._met[row_of(words, self._rows)] |= LOGINS[name]
         return ran
 
@@ -107,6 +112,16 @@ class Walk:
 
     def _logins(self) -> dict[str, int]:
         return {name: self.lab[name].path(_COUNTED).stat().st_size for name in NAMES}
+
+    def _connections(self) -> dict[str, int]:
+        """How many connections the sshd of each node has logged, less one for each boot."""
+        counts = {}
+        for name in NAMES:
+            host = self.lab[name]
+            if host.is_up():
+                host.run("journalctl", "--sync")
+            counts[name] = len(_CONNECTED.findall(host.journal().read_text())) - host.boots
+        return counts
 
     def _set_login_up(self, name: str) -> None:
         host, kinds = self.lab[name], LOGINS[name]

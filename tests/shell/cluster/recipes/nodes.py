@@ -47,6 +47,9 @@ class Nodes(LocalPrograms):
         path.chmod(0o755)
         self.profile += f"PATH={path.parent}:$PATH\n"
 
+    def start(self, command: Sequence[str]) -> None:
+        """There is no server to keep a connection to."""
+
     def run(
         self,
         command: Sequence[str],

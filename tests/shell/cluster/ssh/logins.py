@@ -65,6 +65,9 @@ class Login(LocalPrograms):
         """Run a script on node2."""
         return self.runner.run("node2", Script("test", text).given(**values))
 
+    def start(self, command: Sequence[str]) -> None:
+        """There is no server to keep a connection to."""
+
     def run(
         self,
         command: Sequence[str],
