@@ -17,7 +17,7 @@ from hashell.cluster.by_hand import RESTARTS, table_of
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, RECORD_NAME, Member
 from hashell.cluster.daemon_config import config_of
 from hashell.cluster.host_names import reachable_address_of
-from hashell.cluster.init.checks import is_same_cluster
+from hashell.cluster.init.checks import has_own_files
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.joining import NOT_COPIED, await_members, reported_lacks
 from hashell.cluster.init.steps import InitPlan, Steps
@@ -232,7 +232,7 @@ class _Addition:
     def _start(self, member: Member, facts: Facts) -> None:
         """A daemon that an earlier run has started keeps its files."""
         toml = machines_of(self._session).toml()
-        if facts.is_running:
+        if (facts.is_running or facts.is_unsettled) and has_own_files(member.name, facts, toml):
             self._steps.copy_secrets(member, toml, replaces=False)
         else:
             self._steps.give_files(member, toml, is_fresh=True)
@@ -271,11 +271,8 @@ class _Addition:
 
     def _other_clusters(self, name: str, facts: Facts) -> Iterator[str]:
         """Two cluster managers must never act on one machine; --force does not change that."""
-        if facts.config and not is_same_cluster(facts.config, self._plan.toml):
-            if facts.is_running:
-                yield f"{name}: hashelld runs there with another {CONFIG_NAME}: stop it first"
-            elif not self._session.options.force:
-                yield f"--force replaces the files on {name}"
+        if facts.is_running and not has_own_files(name, facts, self._plan.toml):
+            yield f"{name}: hashelld runs there with another {CONFIG_NAME}: stop it first"
         for unit in facts.rivals:
             yield f"{name}: {unit} runs there: take the machine out of that cluster first"
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# A function for look_at_stores.sh and set_aside.sh.
+# A function for facts.sh, look_at_stores.sh and set_aside.sh.
 : "${unit?}"
 
 # is_busy STATE: does a daemon run? It locks its state directory, however it was started.

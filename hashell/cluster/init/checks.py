@@ -12,15 +12,19 @@ from hashell.cluster.config_files import (
     DEFAULT_DIR,
     addresses_in,
     cluster_name_in,
+    own_name_in,
     timer_set_in,
     timers_in,
 )
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
+from hashelld.model.address import without_domain
 
 
 CLOCKS_APART_MS: Final = 1_000
 ALLOW_SUDO: Final = "Allow that user sudo without a password there, or name another one in HASHELL_SSH_USER."
+UNDO_COPY: Final = f"systemctl disable --now hashelld; mv {DEFAULT_DIR}/{CONFIG_NAME} /root"
+"""Makes a fresh machine of the copy of a node."""
 
 
 class Defect(msgspec.Struct, frozen=True, kw_only=True):
@@ -45,6 +49,7 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     replaces: bool = False
     """Replace the files of another cluster (--force)."""
     checks_files: bool = True
+    service: str = "hashelld"
 
 
 def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -> Iterator[Defect]:
@@ -58,8 +63,10 @@ def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -
         )
     if not facts.has_systemd:
         yield Defect(node=node, text="systemd is missing", mend="install it, and boot with it", is_blocking=True)
+    yield from _unusable(node, facts, wanted)
     yield from _other_program(node, facts, wanted)
     if wanted.checks_files:
+        yield from _other_name(node, facts, wanted)
         yield from _other_files(node, facts, wanted)
         yield from _other_timers(node, facts, wanted)
     apart_ms = max(span_ms[0] - facts.time_ms, facts.time_ms - span_ms[1])
@@ -68,21 +75,58 @@ def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -
         yield Defect(node=node, text=text, mend="timedatectl set-ntp true")
 
 
+def _unusable(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
+    if facts.is_masked:
+        text = f"the service {wanted.service} is masked"
+        yield Defect(node=node, text=text, mend=f"systemctl unmask {wanted.service}", is_blocking=True)
+    for folder in facts.unwritable if facts.user == "0" else ():
+        mend = "make room there, or mount it for writing"
+        yield Defect(node=node, text=f"{folder} is read-only or full", mend=mend, is_blocking=True)
+
+
 def _other_program(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
-    if facts.listener and not facts.is_running:
-        program = facts.listener.partition('users:(("')[2].partition('"')[0] or "another program"
+    if facts.is_running:
+        return
+    program = facts.listener.partition('users:(("')[2].partition('"')[0] or "another program"
+    if facts.is_busy and not facts.is_unsettled and facts.user == "0":
+        text = "a hashelld runs that systemd has not started"
+        yield Defect(node=node, text=text, mend="stop that process", is_blocking=True)
+    elif facts.listener and not (facts.is_unsettled and program.startswith(("hashelld", "python"))):
         text = f"port {wanted.port} is used by {program}"
         yield Defect(node=node, text=text, mend="cluster init --port NUMBER (here)", is_blocking=True)
 
 
+def _other_name(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
+    """Agents and DRBD go by the host name."""
+    others = {name.casefold() for name in wanted.addresses}
+    names = {facts.host.casefold(), without_domain(facts.host).casefold()}
+    if node.casefold() not in names and names & others:
+        text = f"its host name is {facts.host}, which is the name of another node"
+        yield Defect(node=node, text=text, mend=f"hostnamectl set-hostname {node}", is_blocking=not wanted.replaces)
+
+
 def _other_files(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
-    if facts.config and not is_same_cluster(facts.config, wanted.toml) and not wanted.replaces:
-        yield Defect(
-            node=node,
-            text=f"{DEFAULT_DIR}/{CONFIG_NAME} is that of another cluster, or names other nodes",
-            mend="cluster init --force (here) replaces it",
-            is_blocking=True,
-        )
+    path, original = f"{DEFAULT_DIR}/{CONFIG_NAME}", original_of(node, facts)
+    text = f"{path} is that of another cluster, or names other nodes"
+    if original:
+        text = f"{path} is that of {original}, so the machine seems to be a copy of {original}"
+    if original and node == own_name_in(wanted.toml) and is_same_cluster(facts.config, wanted.toml):
+        mend = f"{UNDO_COPY}; then, on a running node: cluster replace {node}"
+        yield Defect(node=node, text=text, mend=mend, is_blocking=True)
+    elif facts.config and not has_own_files(node, facts, wanted.toml) and not wanted.replaces:
+        mend = f"--force (here) replaces it{', and stops the daemon that keeps failing' * facts.is_unsettled}"
+        yield Defect(node=node, text=text, mend=mend, is_blocking=True)
+
+
+def original_of(node: str, facts: Facts) -> str:
+    """The other node whose hashelld.toml and store a machine has; empty if it has none."""
+    named = own_name_in(facts.config)
+    return "" if named.casefold() == node.casefold() else named
+
+
+def has_own_files(node: str, facts: Facts, toml: str) -> bool:
+    """Has a machine the hashelld.toml of this node in this cluster?"""
+    return is_same_cluster(facts.config, toml) and not original_of(node, facts)
 
 
 def _other_timers(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from hashell.cluster.init.checks import is_same_cluster
+from hashell.cluster.init.checks import is_same_cluster, original_of
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.steps import InitPlan
 from hashell.cluster.instances import is_of_cluster
@@ -16,7 +16,7 @@ def with_files(plan: InitPlan, facts: Mapping[str, Facts]) -> list[str]:
     """The nodes that have a file of this cluster and a key in common with this node. Empty if this one has no files."""
     holders = _holders(plan, facts, is_same_cluster)
     own_keys = facts[plan.own].keys if plan.own in holders else frozenset()
-    return [node for node in holders if facts[node].keys & own_keys]
+    return [node for node in holders if facts[node].keys & own_keys and not original_of(node, facts[node])]
 
 
 def question_before_overwriting(plan: InitPlan, facts: Mapping[str, Facts], *, is_forced: bool) -> str:

@@ -13,10 +13,13 @@ from hashell.cluster.networks import LOOK_AT_NETWORKS, Networks, networks_in
 from hashell.cluster.service import UNIT, Service
 from hashell.cluster.ssh.answer import Answer, time_ms_in
 from hashell.cluster.ssh.script import Script
+from hashell.cluster.stores import IS_BUSY
 from hashelld.model.address import is_address
 
 
 _FACTS: Final = Script.beside(__file__, "facts.sh")
+_BYTES_MIN: Final = 1 << 20
+"""With less room, not even the files and an empty store can be written."""
 
 
 class Facts(msgspec.Struct, frozen=True, kw_only=True):
@@ -31,6 +34,14 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
     has_systemd: bool = False
     is_running: bool = False
     """Does hashelld run?"""
+    is_unsettled: bool = False
+    """Is its service starting or ending? One that fails again and again always is."""
+    is_busy: bool = False
+    """Is there a daemon in any of these states, or one that systemd has not started?"""
+    is_masked: bool = False
+    host: str = ""
+    unwritable: tuple[str, ...] = ()
+    """The folders of hashelld that take no files."""
     listener: str = ""
     """What uses the cluster's port, as `ss` shows it."""
     unknown: tuple[str, ...] = ()
@@ -47,13 +58,18 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
 
 def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT, instance: str = "") -> Script:
     """The script that tells the facts. A node that is named by an address needs no line in /etc/hosts."""
-    return LOOK_AT_NETWORKS + _FACTS.given(
-        names=[name for name in names if not is_address(name)],
-        port=port,
-        config=config,
-        unit=unit,
-        key=Service(instance).own_file(KEY_NAME) if instance else config.with_name(KEY_NAME),
-        state=Service(instance).state,
+    return (
+        LOOK_AT_NETWORKS
+        + IS_BUSY.given(unit=unit)
+        + _FACTS.given(
+            bytes_min=_BYTES_MIN,
+            names=[name for name in names if not is_address(name)],
+            port=port,
+            config=config,
+            unit=unit,
+            key=Service(instance).own_file(KEY_NAME) if instance else config.with_name(KEY_NAME),
+            state=Service(instance).state,
+        )
     )
 
 
@@ -66,6 +82,11 @@ def facts_of(answer: Answer) -> Facts:
         version=answer.text("version"),
         has_systemd=bool(answer.text("systemd")),
         is_running=answer.text("service") == "active",
+        is_unsettled=answer.text("service") in ("activating", "deactivating", "reloading"),
+        is_busy=answer.has("busy"),
+        is_masked=answer.text("enabled").startswith("masked"),
+        host=answer.text("host"),
+        unwritable=tuple(answer.texts("unwritable")),
         listener=answer.text("listener"),
         unknown=tuple(answer.texts("unknown")),
         rivals=tuple(answer.texts("rival")),

@@ -23,7 +23,7 @@ from hashell.cluster.firewall.check import check_ports
 from hashell.cluster.firewall.flows import Flow, entries_of, flows_of
 from hashell.cluster.firewall.verdict import PortFlaw, PortVerdict
 from hashell.cluster.host_keys import with_host_key_advice
-from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, is_same_cluster
+from hashell.cluster.init.checks import ALLOW_SUDO, Defect, Wanted, defects, has_own_files, is_same_cluster, original_of
 from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.init.packages import can_install, install, reason_of
 from hashell.cluster.init.timers import timer_settings
@@ -194,7 +194,9 @@ class Steps:
             if (answer := check.answers[name]).code != 0:
                 raise Refused(f"{name}: {answer.error}")
             facts[name], (before_ms, after_ms) = facts_of(answer), spans_ms[name]
-            wanted = msgspec.structs.replace(self._wanted, port=member.port or self._plan.port)
+            wanted = msgspec.structs.replace(
+                self._wanted, port=member.port or self._plan.port, service=self._plan.service_of(member).name
+            )
             found = list(defects(name, facts[name], wanted, (before_ms + check.reports[name].lasted_ms, after_ms)))
             wrong += found
             if not found:
@@ -270,11 +272,22 @@ class Steps:
 
     def install(self, member: Member, facts: Facts) -> None:
         """Give a machine the names of the nodes, and the hashell of this one unless it has the same version."""
+        if member.name in self._new:
+            self._undo_copy(member, facts)
         self.add_names(member, facts)
         if member.name != self._plan.own:
             self._runner.know_host(member.name, member.addresses[0])  # Later commands log in by name.
             self._install_software(member, facts, f"hashell {__version__}")
         self._try_ports_with_python(member.name)
+
+    def _undo_copy(self, member: Member, facts: Facts) -> None:
+        """Stop a daemon that keeps failing with files that are to be replaced, and take away another node's store."""
+        service = self._plan.service_of(member)
+        if facts.is_unsettled and not has_own_files(member.name, facts, self._plan.toml):
+            self.run(member, f"stopping {service.name}", service_script("stop", service))
+            self._progress.event(f"{member.name}: stopped {service.name}, which did not come up with its old files")
+        if original_of(member.name, facts):
+            self.set_store_aside(member)
 
     def _install_software(self, member: Member, facts: Facts, version: str) -> None:
         if facts.version == version or (facts.version and member.is_arbiter and self._plan.shares_host):

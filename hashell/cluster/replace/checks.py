@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from hashell.cluster import config_files
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
+from hashell.cluster.init.checks import UNDO_COPY
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.instances import cluster_of, is_of_cluster
 from hashell.errors import Refused
@@ -64,6 +65,7 @@ def of_machine(member: Member, facts: Facts, host: str, toml: str) -> Iterator[s
     elif named.casefold() != member.name.casefold() and (
         named or {host.casefold(), without_domain(host).casefold()} & others
     ):
-        yield f"{place} is {named or host}, not {member.name}: check its address, its name and its {CONFIG_NAME}"
+        copy = f". If it is a copy of {named}, run there: {UNDO_COPY}" * bool(named)
+        yield f"{place} is {named or host}, not {member.name}: check its address, its name and its {CONFIG_NAME}{copy}"
     for unit in facts.rivals:
         yield f"{member.name}: {unit} runs there: take the machine out of that cluster first"

@@ -27,6 +27,11 @@ def plan_in(folder: Path) -> InitPlan:
     return InitPlan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
 
 
+def as_on_node2(toml: str) -> str:
+    """The file of node1 with the other name under [node]."""
+    return toml.replace('name = "node1"', 'name = "node2"', 1)
+
+
 def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
     """A shell whose programs report these facts of this machine and of the others."""
     shell = Shell()

@@ -10,7 +10,7 @@ from hashell.cluster.config_files import Member, with_member
 from hashell.cluster.init.run import carry_out
 from hashell.errors import Refused
 from tests.shell.cluster.frames import fact
-from tests.shell.cluster.new_machines import FACTS, plan_in, shell_with
+from tests.shell.cluster.new_machines import FACTS, as_on_node2, plan_in, shell_with
 from tests.shell.memory import Shell
 
 
@@ -63,6 +63,6 @@ def test_a_daemon_is_noticed_where_ssh_does_not_reach(tmp_path: Path) -> None:
 def test_a_node_that_has_run_keeps_its_files_also_during_a_change_of_keys(service: str, tmp_path: Path) -> None:
     plan = plan_in(tmp_path)
     carry_out(shell_with().session, plan, None)
-    shell = shell_with(holding(plan.toml, "old"), holding(plan.toml, "old", "new", service=service))
+    shell = shell_with(holding(plan.toml, "old"), holding(as_on_node2(plan.toml), "old", "new", service=service))
     carry_out(shell.session, plan, None)
     assert not has_joined(shell)

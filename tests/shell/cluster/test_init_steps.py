@@ -24,7 +24,7 @@ from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.config.file import load
 from tests.shell.cluster.frames import fact, values_in
-from tests.shell.cluster.new_machines import FACTS, MEMBERS, NOW_MS, plan_in, shell_with
+from tests.shell.cluster.new_machines import FACTS, MEMBERS, NOW_MS, as_on_node2, plan_in, shell_with
 from tests.shell.cluster.ssh.logins import Login
 from tests.shell.memory import Shell
 
@@ -61,8 +61,8 @@ def test_the_port_is_tried_later_on_a_machine_that_gets_python_with_hashell(tmp_
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
     first = carry_out(shell_with().session, plan_in(tmp_path), None)
     config = (tmp_path / "hashelld.toml").read_text().replace('deadtime = "3s"', 'deadtime = "2s"')
-    facts = FACTS + fact("config", config)
-    second = carry_out(shell_with(here=facts, there=facts).session, plan_in(tmp_path), None)
+    here, there = (FACTS + fact("config", text) for text in (config, as_on_node2(config)))
+    second = carry_out(shell_with(here, there).session, plan_in(tmp_path), None)
     assert isinstance(first, Message)
     assert isinstance(second, Message)
     tokens = [config_files.read_token(str(one.data["token"])) for one in (first, second)]
