@@ -43,7 +43,10 @@ _OF_DEVICE: Final = (
     "pcmk_delay_base=node1:15s pcmk_monitor_timeout=60s op monitor interval=60s timeout=60s meta failure-timeout=10min"
 )
 _RACE: Final = "The delay lets node1 win if two nodes fence each other"
-_TEST: Final = ("Test it; later, `cluster crash-test fence node2` really reboots a node", "cluster health --fencing")
+_TEST: Final = (
+    "Test it. Only `cluster crash-test fence node2`, a real reboot, proves the right to switch",
+    "cluster health --fencing",
+)
 
 # fmt: off
 DEVICE_TOPICS: Final = {
@@ -59,6 +62,7 @@ DEVICE_TOPICS: Final = {
              "configure primitive fence-pve stonith:fence_pve params ip=pve.example.com username=hafence@pve "
              f'password=PASSWORD pve_node_auto=true pcmk_host_map="node1:101;node2:102" {_OF_DEVICE}'),
             _TEST,
+            ("Proxmox does not stop a guest that a backup has locked. To cover that, see", "help cluster sbd"),
         ),
         manual="hashell-fencing",
     ),
@@ -252,7 +256,7 @@ TOPICS: Final = (
              "script run ipmi-fencing node=node2 ip=192.0.2.102 user=ha password=PASSWORD"),
             ("For a hypervisor or another board (with neither: `help cluster sbd`), see",
              *(f"help {one.name}" for one in DEVICE_TOPICS.values())),
-            ("Test the devices; this powers nothing off", "stonith test"),
+            ("Test the devices; only a crash test proves their right to switch", "stonith test"),
             ("Switch fencing on", "configure property stonith-enabled=true"),
             ("Fence a node, and see how that went", "stonith fence node2", "stonith history"),
             ("Only if no device works, and you know that the node is off", "stonith confirm node2"),

@@ -134,6 +134,17 @@ def does_switch_off(parameters: Mapping[str, str], operation: str) -> bool:
     return verb_of(parameters, operation) == "off"
 
 
+def does_cut_power(parameters: Mapping[str, str], operation: str) -> bool:
+    """Does the device report its target as off at some time of this operation? A reset leaves it on."""
+    verb = verb_of(parameters, operation)
+    return verb == "off" or (verb == "reboot" and parameters.get("method", "").lower() != "cycle")
+
+
+def pauses_ms(parameters: Mapping[str, str]) -> Millis:
+    """How long the agent sleeps in a reboot: before it, and after each of its two commands."""
+    return sum(parse_duration(parameters.get(name, "")) or 0 for name in ("delay", "power_wait", "power_wait"))
+
+
 def has_not_waited(agent: Agent, output: str) -> bool:
     """Has fence_sbd reported an `off` although it has not delivered a pill and waited for msgwait?
 

@@ -25,6 +25,9 @@ _VAGUE: Final = re.compile(r"(Operation|validate-all) failed\s*\Z|Parse error: I
 
 _NO_LOGIN: Final = "Unable to connect/login to fencing device"
 _NO_STATE: Final = "Failed: Unable to obtain correct plug status or plug is not available"
+_NOT_OFF: Final = "Failed: Timed out waiting to power OFF"
+_NO_CONNECTION: Final = "Connection failed"
+"""fence_pve logs this, and goes on as if the guest were on."""
 _GENERAL: Final = frozenset({_NO_LOGIN, _NO_STATE, "Connection lost", "Connection timed out"})
 _NOT_IN_ANSWER: Final = re.compile(r"KeyError: ('[^-].*')")
 """The agent has taken an error for the data that it asked for. A key with a hyphen is one of its own options."""
@@ -33,6 +36,8 @@ _NOT_IN_ANSWER: Final = re.compile(r"KeyError: ('[^-].*')")
 def device_cause(agent_type: str, stdout: str, stderr: str) -> str:
     """Like `cause_in`, but a message that would mislead is replaced with what it can mean."""
     cause = cause_in(stdout, stderr)
+    if has_waited_in_vain(stdout, stderr):
+        return unswitched(agent_type, cause)
     if cause in _GENERAL:
         details = [text for text, is_error in _lines(stderr) if is_error and text not in _GENERAL]
         if details:
@@ -43,6 +48,25 @@ def device_cause(agent_type: str, stdout: str, stderr: str) -> str:
         guess = "refuse the user or password" if is_board(agent_type) else "refuse the login, or not know the plug"
         return f"the answer of the device lacks {missing[1]}: it may {guess}"
     return cause
+
+
+def unswitched(agent_type: str, failure: str) -> str:
+    """A failure after which the device says that the node is on, with its likely causes.
+
+    The agent cannot tell them: most agents ignore the reply to a power command, and only watch the state.
+    """
+    lock = "" if is_board(agent_type) else ", or a backup may have locked the guest"
+    return f"{failure}; the device answers, but does not switch (its user may lack the rights{lock})"
+
+
+def has_waited_in_vain(stdout: str, stderr: str) -> bool:
+    """Has the agent asked the device for the state until its own `power_timeout`, and was never told "off"?"""
+    return cause_in(stdout, stderr) == _NOT_OFF and _NO_CONNECTION not in stderr
+
+
+def may_hide_refusal(stdout: str, stderr: str) -> bool:
+    """Does the agent complain of the state? fence_vmware_rest also does so if the power command is refused."""
+    return cause_in(stdout, stderr) == _NO_STATE
 
 
 def fails_at_login(agent_type: str, stdout: str, stderr: str) -> bool:

@@ -9,6 +9,8 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
   target's watchdog begins then, too, and goes on beside later requests. The first success counts.
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
   attempt has failed. After a `reboot` that has timed out, the state "off" counts as a success.
+- If a call fails and the state is then "on", the reason says that the device does not switch. A question that serves
+  only this reason is asked last, when no other level or member is left, and the wait for the watchdog has begun.
 - A distrusted device comes last, and is called only for a target that is heard: only then would a mistake be noticed.
 - A poison pill has failed if its target said at any time during the call that it reads none.
 - A request is for one incarnation of the target, and its result names it. If `cancel` reports a later one, an agent
@@ -25,6 +27,7 @@ from collections.abc import Callable, Mapping
 from typing import TypeAlias
 
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON, does_switch_off, has_not_waited
+from hashelld.agents.fence_errors import has_waited_in_vain, unswitched
 from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
 from hashelld.core.effects import Effect, KillAgent, Note, RunAgent, Urgency
@@ -376,7 +379,8 @@ class Fencer:
             runs = self._call(now, request)
         except AgentRefused as refusal:
             return [self._device_failed(request, str(refusal)), *self._next_level(now, request)]
-        request.tries += request.stage is not Stage.VERIFYING
+        request.tries += not request.is_checking
+        request.started_ms = now
         is_act = request.stage is Stage.ACTING
         request.is_called = request.is_called or is_act
         return [request.note("fence.called" if is_act else "fence.asked", {"attempt": request.tries}), *runs]
@@ -400,6 +404,10 @@ class Fencer:
                 return self._on_act(now, request, event)
             case Stage.VERIFYING:
                 return self._on_status(now, request, event)
+            case Stage.EXPLAINING:
+                notes = self._explain(now, request, event)
+                request.end_turn()
+                return [*notes, *self._stop(now, request, request.told_failures)]
 
     def _on_act(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:
         """A device has answered `off`, `reboot` or `on`."""
@@ -419,7 +427,9 @@ class Fencer:
             return self._step_done(now, request)
         if request.is_killed:
             return self._stop(now, request, BACK)
-        failed = self._device_failed(request, why_failed(device, step.operation, event))
+        why = why_failed(device, step.operation, event)
+        failed = self._device_failed(request, why, is_unswitched=has_waited_in_vain(event.stdout, event.stderr))
+        request.unexplained = why if request.may_be_refused(event) else ""
         if event.rc is None and not event.error and request.may_hang_at_power_on:
             request.stage = Stage.VERIFYING
             self._queue.insert(0, request)
@@ -434,13 +444,21 @@ class Fencer:
         request.stage = Stage.ACTING
         if request.may_hang_at_power_on:
             if event.rc != STATUS_OFF:  # There was no report, so only "off" counts.
-                return self._try_again(now, request)
+                return [*self._explain(now, request, event), *self._try_again(now, request)]
             if request.device.restores_power:  # The reboot may not have come so far.
                 request.steps += (Step(request.device, "on", is_afterwards=True),)
         if event.rc != STATUS_ON:
             return self._step_done(now, request)
-        failed = self._device_failed(request, f"reported success, but {request.target} is still on")
-        return [failed, *self._try_again(now, request)]
+        why = unswitched(request.device.agent.type, f"reported success, but {request.target} is still on")
+        return [self._device_failed(request, why, is_unswitched=True), *self._try_again(now, request)]
+
+    def _explain(self, now: Millis, request: Request, state: AgentEnded) -> list[Note]:
+        """Add to a failure that the device does not switch, unless it is slow, or the target has started again."""
+        why, request.unexplained = request.unexplained, ""
+        if not why or state.rc != STATUS_ON or request.is_void or not request.has_had_time(now):
+            return []
+        why = unswitched(request.device.agent.type, f"{why}, and {request.target} is still on")
+        return [self._device_failed(request, why, is_unswitched=True)]
 
     def _try_again(self, now: Millis, request: Request) -> list[StonithOutput]:
         if request.may_try_again(now):
@@ -458,14 +476,18 @@ class Fencer:
         if request.level + 1 < len(request.levels):
             request.level += 1
             return self._enter(now, request)
-        request.failures[request.delegate] = request.failure
+        request.end_turn()
         if self._watchdog_fencing is not None:
             self._watchdog_fencing.follow(now, request)
         delegate = None if self._delegates is None else self._delegates.next_for(request)
         is_silent_path = request.path is not None and request.moves_on(now)  # Then the node itself is fenced next.
+        if delegate is None and request.unexplained and request.path is None and not request.is_withdrawn:
+            request.stage = Stage.EXPLAINING
+            self._queue.append(request)
+            return []
         if delegate is None or is_silent_path:
             return self._stop(now, request, request.told_failures)
-        request.delegate, request.level = delegate, 0
+        request.delegate, request.level, request.unswitched = delegate, 0, {}
         return self._enter(now, request)
 
     def _step_done(self, now: Millis, request: Request) -> list[StonithOutput]:
@@ -515,8 +537,10 @@ class Fencer:
 
     # Reports.
 
-    def _device_failed(self, request: Request, reason: str) -> Note:
-        request.failure = f"{request.device.id}: {reason}"
+    def _device_failed(self, request: Request, reason: str, *, is_unswitched: bool = False) -> Note:
+        request.failure, request.unexplained = f"{request.device.id}: {reason}", ""
+        if is_unswitched:
+            request.unswitched[request.device.id] = request.failure
         return request.note("fence.device-failed", {"reason": request.failure})
 
     def _failed(self, now: Millis, request: Request, reason: str) -> FencingDone:

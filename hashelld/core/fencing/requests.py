@@ -14,7 +14,8 @@ from typing import Final, TypeAlias
 
 import msgspec
 
-from hashelld.agents.fence import does_switch_off, fencing, listing, reason_of
+from hashelld.agents.fence import does_cut_power, does_switch_off, fencing, listing, pauses_ms, reason_of
+from hashelld.agents.fence_errors import may_hide_refusal
 from hashelld.agents.kinds import Invocation
 from hashelld.core import effects
 from hashelld.core.effects import Note
@@ -38,6 +39,8 @@ LIST_AGE_MAX_MS: Final = 60_000
 """A device's list of nodes is used again for so long, as in Pacemaker. Then the device is asked."""
 VERIFY_TIMEOUT_MS: Final = 5_000
 """If a device does not answer by then, its report is believed: to wait longer would prolong the outage."""
+QUERIES_PER_REBOOT: Final = 5
+"""A reboot takes about as many requests to a device as so many queries of the state."""
 
 
 class FencingDone(msgspec.Struct, frozen=True, kw_only=True):
@@ -77,6 +80,8 @@ class Stage(Enum):
     ACTING = "acting"
     VERIFYING = "verifying"
     """Is the target off, as the device reported? This does nothing to the target."""
+    EXPLAINING = "explaining"
+    """Everything has failed: does the last device answer? This changes only the reason."""
 
 
 @dataclass(slots=True, eq=False)
@@ -101,6 +106,8 @@ class Request:
     tries: int = 0
     tried_ms: Millis = 0
     """When the first of these tries began."""
+    started_ms: Millis = 0
+    """When its latest agent was started."""
     watchdog_epoch: Epoch | None = None
     """In this epoch, the target's watchdog may follow the devices. None: it may not."""
     is_overtaken: bool = False
@@ -124,6 +131,10 @@ class Request:
     never get a result.
     """
     failure: str = ""
+    unexplained: str = ""
+    """The last failure, if the device may have refused to switch, and was not asked for the state since."""
+    unswitched: dict[ResourceId, str] = field(default_factory=dict)
+    """The failures of the devices that answer the present caller, but do not switch."""
     unread: str = ""
     """Why the pill of the call under way may not be read. It stays set, because a new sbd erases a pill that waits."""
     is_trial: bool = False
@@ -155,9 +166,14 @@ class Request:
         return self.device.checks[self.asked]
 
     @property
+    def is_checking(self) -> bool:
+        """Is the next agent asked for the state after a call?"""
+        return self.stage in (Stage.VERIFYING, Stage.EXPLAINING)
+
+    @property
     def is_harmless(self) -> bool:
         """Does the next agent only verify, or restore power? Then it runs even if the node must not be fenced now."""
-        return self.stage is Stage.VERIFYING or self.current.is_afterwards
+        return self.is_checking or self.current.is_afterwards
 
     @property
     def is_pill(self) -> bool:
@@ -169,8 +185,23 @@ class Request:
         """Is the state asked for after a timeout? In a reboot, agents wait forever for a broken machine to start."""
         device = self.device
         is_reboot = self.current.operation == "reboot" and not does_switch_off(device.parameters, "reboot")
-        is_state = device.tells_status and "pcmk_status_action" not in device.parameters and not device.is_pill
-        return is_reboot and is_state
+        return is_reboot and self._tells_power
+
+    @property
+    def _tells_power(self) -> bool:
+        device = self.device
+        return device.tells_status and "pcmk_status_action" not in device.parameters and not device.is_pill
+
+    def may_be_refused(self, failed: AgentEnded) -> bool:
+        """Could the state "on" after this failure of a call show that the device does not switch?"""
+        is_stuck = failed.rc is None and not failed.error and "Success: " not in failed.stdout
+        is_unclear = is_stuck or may_hide_refusal(failed.stdout, failed.stderr)
+        return is_unclear and self._tells_power and does_cut_power(self.device.parameters, self.current.operation)
+
+    def has_had_time(self, now: Millis) -> bool:
+        """Has the device told the state so quickly that the call before has not failed for its slowness?"""
+        needed_ms = QUERIES_PER_REBOOT * (now - self.started_ms) + pauses_ms(self.device.parameters)
+        return needed_ms < self.device.timeout_ms(self.current.operation)
 
     @property
     def key(self) -> Key:
@@ -221,9 +252,9 @@ class Request:
     def timeout_ms(self) -> Millis:
         """The timeout of its next agent."""
         timeout_ms = self.device.timeout_ms(self.doing)
-        if self.stage is not Stage.VERIFYING:
+        if not self.is_checking:
             return timeout_ms
-        if self.is_repeat and self.may_hang_at_power_on:
+        if self.is_repeat and self.stage is Stage.VERIFYING and self.may_hang_at_power_on:
             return timeout_ms // 2  # Nothing else has worked, and a slow device needs longer for its answer.
         return min(timeout_ms, VERIFY_TIMEOUT_MS)
 
@@ -245,6 +276,10 @@ class Request:
     def is_reset(self) -> bool:
         """Is its next agent to send a reset, whatever the operation is?"""
         return self.is_resent and self.stage is Stage.ACTING
+
+    def end_turn(self) -> None:
+        """The present caller has tried all levels. A device that does not switch is named even if it was not last."""
+        self.failures[self.delegate] = "; ".join(dict.fromkeys((*self.unswitched.values(), self.failure)))
 
     @property
     def told_failures(self) -> str:

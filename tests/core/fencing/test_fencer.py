@@ -60,7 +60,7 @@ def test_a_failed_device_is_retried_before_the_next_one(rig):
     ],
 )
 def test_the_reason_of_a_failure(rig, ended, reason):
-    rig.request(cib(device("d1", pcmk_off_retries="1")))
+    rig.request(cib(device("d1", pcmk_off_retries="1", pcmk_status_action="none")))
     rig.end(**ended)
     assert rig.done[0].reason == reason
 
