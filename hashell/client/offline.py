@@ -210,12 +210,13 @@ class OfflineClient:
         """
         if self._is_language:
             from hashelld.cib.lang.lower import read_cib
+            from hashelld.cib.new_names import as_pacemaker_reads
 
             cib, found = read_cib(text)
             if wrong := errors(found):
                 said = "\n".join((f"{self._path}:", *all_rendered(wrong, lambda one: render(one, text))))
                 raise Refused(said, problems=problems_of(wrong, text, self._path))
-            return cib, None
+            return as_pacemaker_reads(cib), None
         from hashelld.cib.opening import opened
         from hashelld.cib.xml.document import read_any
 

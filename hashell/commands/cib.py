@@ -29,6 +29,7 @@ from hashelld.cib.edit import apply
 from hashelld.cib.lang.diagnostic import errors, render
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.procedures import with_records_of, without_records
 from hashelld.model.ids import is_id
 from hashelld.model.wording import counted
@@ -295,7 +296,7 @@ def _configuration(path: str) -> tuple[Cib, tuple[str, ...]]:
     if wrong := errors(found):
         said = "\n".join(f"{path}:{one.line}: {render(one, text)}" for one in wrong)
         raise Refused(said, problems=problems_of(wrong, text, path))
-    return cib, ()
+    return as_pacemaker_reads(cib), ()
 
 
 def _foreseen(session: Session, name: str, saved: SavedDraft) -> Planned:

@@ -22,6 +22,7 @@ from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.merging import merge_properties
 from hashelld.cib.lang.parse import parse_text
+from hashelld.cib.new_names import agreeing
 from hashelld.cib.opening import opened
 from hashelld.cib.spelling import respelled
 from hashelld.cib.upgrade import accepted
@@ -77,7 +78,8 @@ def with_objects(session: Session, before: Cib, base: Cib, read: Cib, origin: Or
         base, tuple(Put(_merged(base, found)) for found in read.objects), session.agents.metadata
     )
     after, left_out = accepted(apply(base, edits))
-    loaded = Loaded(after, tuple(map(key_of, read.objects)), origin, (*spelled, *left_out))
+    after, overruled = agreeing(before, after, read.objects)
+    loaded = Loaded(after, tuple(map(key_of, read.objects)), origin, (*spelled, *left_out, *overruled))
     return _with_remote_nodes(session, before, loaded)
 
 
@@ -87,8 +89,9 @@ def with_statements(session: Session, before: Cib, base: Cib, origin: Origin, fo
     refuse(sorted((*found, *more), key=lambda d: (d.line, d.column)), origin)
     edits, spelled = respelled(base, edits, session.agents.metadata)
     after, left_out = accepted(apply(base, edits))
+    after, overruled = agreeing(before, after, (found for one in origin.statements for found in one.objects))
     refuse_stars(before, after.objects)
-    loaded = Loaded(after, _named(origin), origin, (*told((*found, *more), origin), *spelled, *left_out))
+    loaded = Loaded(after, _named(origin), origin, (*told((*found, *more), origin), *spelled, *left_out, *overruled))
     return _with_remote_nodes(session, before, loaded)
 
 

@@ -202,7 +202,12 @@ sets the oldest schema that allows them.
 """
 PROPERTIES: Final = """
 Some properties have several names. Setting one name updates the others in the same set, and removing one removes them
-all. If their values conflict, the name in the first column wins. An invalid value is treated as the default.
+all. An invalid value is treated as the default.
+
+The other names with hyphens are those of Pacemaker 3.0.2, and win as they do there. If you enter or load two names with
+different values, both get the value of the new one, with a warning. Older versions of Pacemaker ignore the new names,
+and so does the shell in XML with their `dc-version`. Only in a conflict that hashelld has already stored does the name
+in the first column win. `verify` reports it; set the property again to end it.
 
 If several sets define a property, `cib-bootstrap-options` wins, then the set with the highest score, then the last set.
 

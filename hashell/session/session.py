@@ -520,17 +520,21 @@ class Session:
             )
 
     def _to_store(self, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
-        """The edits without the properties that Pacemaker's tools only show, by whichever way they have come back."""
+        """The edits without what Pacemaker's tools only show, and without marks for its new names."""
         if not self.client.has_cluster or not any(isinstance(one, Properties) for one in _put(edits)):
             return edits
         from hashelld.answers.own_properties import was_shown, without_own
 
-        if not any(map(was_shown, _put(edits))):
+        is_marked = any(isinstance(one, Properties) and one.new_names for one in _put(edits))
+        is_marked = is_marked and self.client.software == "hashelld"
+        if not is_marked and not any(map(was_shown, _put(edits))):
             return edits
         from hashelld.cib.diff import difference
+        from hashelld.cib.new_names import to_store
 
         stored = self.applied().cib
-        return difference(stored, without_own(stored, edited(stored, edits), self.status().cluster))
+        after = without_own(stored, edited(stored, edits), self.status().cluster)
+        return difference(stored, to_store(stored, after) if is_marked else after)
 
     def enter(self, level: str) -> None:
         """Go to a level. To leave `configure` with uncommitted changes, `on_leave` must commit or discard them."""

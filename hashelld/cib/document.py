@@ -25,6 +25,8 @@ class Properties(Written, frozen=True, omit_defaults=True, kw_only=True, tag="pr
     """`property`, `rsc_defaults` or `op_defaults`."""
     set: AttributeSet = AttributeSet()
     unknown: Unknown | None = None
+    new_names: str = ""
+    """How the Pacemaker that the set is from reads new names, if hashelld would not. Never stored: see `new_names`."""
 
 
 Object = (

@@ -9,6 +9,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.properties import FENCING, is_set
 from hashelld.cib.xml.tree import Element, read_tree, text_of
 from hashelld.model.administration import Unmodelled
@@ -52,7 +53,7 @@ def opened(text: str, read: Callable[[Element], Cib], into: Cib | None = None) -
 
         has_fencing = into is not None and is_set(into, FENCING)
         is_first, changes = upgrade(root, has_fencing=has_fencing)
-    cib = read(root)
+    cib = as_pacemaker_reads(read(root), root.get("crm_feature_set") or "")
     if is_first:
         from hashelld.cib.upgrade import accepted, upgraded
 

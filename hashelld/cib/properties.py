@@ -1,7 +1,8 @@
 """The one reader of cluster properties, for the daemon's core, the policy engine and the shell.
 
 Names, other names and defaults come from the table in `model/options.py`. The usual name of a property wins over its
-other names, whichever sets they are in. A value that is not valid counts as the default.
+other names, whichever sets they are in; `new_names` has the exception for Pacemaker's configurations. A value that is
+not valid counts as the default.
 
 Only the policy engine evaluates rules: it merges the sets that apply at its time, and passes the result to
 `read_properties`. Everything else calls `properties`, whose answer does not change with time.
@@ -21,7 +22,7 @@ from hashelld.cib.attribute_sets import AttributeSets, ranked
 from hashelld.cib.document import PROPERTY, Cib, Properties
 from hashelld.model.duration import parse_duration
 from hashelld.model.option import Option, parse_boolean
-from hashelld.model.options import cluster_property, property_names
+from hashelld.model.options import NEW_NAMES, cluster_property, property_names
 from hashelld.model.resource import NvPair
 from hashelld.model.score import Score, parse_score
 
@@ -29,6 +30,7 @@ from hashelld.model.score import Score, parse_score
 FENCING: Final = "stonith-enabled"
 FENCING_ACTION: Final = "stonith-action"
 FENCING_TIMEOUT: Final = "stonith-timeout"
+FENCE_REACTION: Final = "fence-reaction"
 RECHECK: Final = "cluster-recheck-interval"
 MAINTENANCE: Final = "maintenance-mode"
 MANAGED_BY_DEFAULT: Final = "is-managed-default"
@@ -45,11 +47,14 @@ WRITTEN_BY_CLUSTER: Final = frozenset({INFRASTRUCTURE, CLUSTER_NAME, DC_VERSION,
 """The properties that Pacemaker sets itself."""
 READ_WITHOUT_RULES: Final = frozenset(
     {
-        *(FENCING, MAINTENANCE, NO_QUORUM_POLICY, WATCHDOG_TIMEOUT, ACLS, "transition-delay", "fence-reaction"),
+        *(FENCING, MAINTENANCE, NO_QUORUM_POLICY, WATCHDOG_TIMEOUT, ACLS, "transition-delay", FENCE_REACTION),
         *(FENCING_ACTION, FENCING_TIMEOUT, "stonith-max-attempts", "concurrent-fencing", "priority-fencing-delay"),
     }
 )
 """The properties that daemons read through `properties`, where no rule is evaluated."""
+NEW_WIN: Final = "win"
+NEW_IGNORED: Final = "ignored"
+"""The values of `Properties.new_names`: as in Pacemaker since 3.0.2, and as in earlier ones."""
 _DIGITS_MAX: Final = 18
 
 
@@ -68,10 +73,11 @@ class Values(msgspec.Struct, frozen=True):
 
     written: Mapping[str, str]
     """By the names under which they are written."""
+    new_names: str = ""
 
     def name_in_use(self, name: str) -> str | None:
         """The name under which the value that counts is written; None if the property is not set."""
-        return next((spelling for spelling in property_names(name) if spelling in self.written), None)
+        return next((spelling for spelling in _by_rank(name, self.new_names) if spelling in self.written), None)
 
     def given(self, name: str) -> str | None:
         """The value as it is written, valid or not; None if the property is not set."""
@@ -157,7 +163,7 @@ def properties(cib: Cib) -> ClusterProperties:
 def unconditional_properties(cib: Cib) -> ClusterProperties:
     """The properties from the sets without rules alone."""
     sets = AttributeSets(cib)
-    return read_properties(sets.merge(each for each in sets.cluster_wide(PROPERTY) if not each.rules))
+    return read_properties(sets.merge(each for each in sets.cluster_wide(PROPERTY) if not each.rules), _new_names(cib))
 
 
 def enforces_acls(cib: Cib) -> bool:
@@ -168,7 +174,7 @@ def enforces_acls(cib: Cib) -> bool:
 def occurrences(cib: Cib, name: str) -> Iterator[tuple[Properties, NvPair]]:
     """Each place where a property is written under any of its names, the highest priority first."""
     sets = sorted(ranked(cib, PROPERTY), key=lambda each: bool(each.set.rules))
-    for spelling in property_names(name):
+    for spelling in dict.fromkeys((*_by_rank(name, _new_names(cib)), *property_names(name))):
         yield from ((each, pair) for each in sets for pair in each.set.pairs if pair.name == spelling)
 
 
@@ -198,14 +204,14 @@ def with_property(holder: Properties, name: str, value: str | None) -> Propertie
     return replace(holder, set=replace(holder.set, pairs=pairs))
 
 
-def read_properties(written: Mapping[str, str]) -> ClusterProperties:
+def read_properties(written: Mapping[str, str], new_names: str = "") -> ClusterProperties:
     """Parse the merged values of the sets that apply."""
-    return _parsed(tuple(written.items()))
+    return _parsed(tuple(written.items()), new_names)
 
 
 @lru_cache(maxsize=8)  # Each plan and each commit reads them, and they rarely change.
-def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
-    values = Values(dict(written))
+def _parsed(written: tuple[tuple[str, str], ...], new_names: str) -> ClusterProperties:
+    values = Values(dict(written), new_names)
     policy = _word(values, NO_QUORUM_POLICY)
     return ClusterProperties(
         values=values,
@@ -227,7 +233,7 @@ def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
         is_fencing_concurrent=_flag(values, "concurrent-fencing"),
         startup_fencing=_flag(values, "startup-fencing"),
         priority_fencing_delay_ms=_span_ms(values, "priority-fencing-delay"),
-        panics_when_fenced=_word(values, "fence-reaction") == "panic",
+        panics_when_fenced=_word(values, FENCE_REACTION) == "panic",
         has_watchdog=_flag(values, HAVE_WATCHDOG),
         watchdog_timeout_ms=_signed_span_ms(values, WATCHDOG_TIMEOUT),
         pending_timeout_ms=_span_ms(values, "node-pending-timeout"),
@@ -255,10 +261,24 @@ def _parsed(written: tuple[tuple[str, str], ...]) -> ClusterProperties:
 def _without_time(cib: Cib) -> ClusterProperties:
     sets = AttributeSets(cib)
     in_order = sets.cluster_wide(PROPERTY)
-    certain = Values(sets.merge(each for each in in_order if not each.rules))
+    certain = Values(sets.merge(each for each in in_order if not each.rules), _new_names(cib))
     conditional = sets.merge(each for each in in_order if each.rules)
     others = {name: value for name, value in conditional.items() if certain.given(name) is None}
-    return read_properties({**certain.written, **others})
+    return read_properties({**certain.written, **others}, certain.new_names)
+
+
+def _new_names(cib: Cib) -> str:
+    return next((one.new_names for one in cib.objects if isinstance(one, Properties) and one.new_names), "")
+
+
+def _by_rank(name: str, new_names: str) -> tuple[str, ...]:
+    """The names of a property that count, the winning one first."""
+    names = property_names(name)
+    new = NEW_NAMES.get(names[0])
+    if new is None or not new_names:
+        return names
+    others = tuple(one for one in names if one != new)
+    return (new, *others) if new_names == NEW_WIN else others
 
 
 def _option(name: str) -> Option:

@@ -121,12 +121,14 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         "0",
         "How long to delay fencing of the node with the higher priority, so that it wins a fencing race.",
     ),
-    _enum(
-        "fence-reaction",
-        "stop",
-        "stop panic",
-        "How a node reacts when it learns that it was fenced. With panic, it resets itself if hashelld.toml has a "
+    Option(
+        name="fence-reaction",
+        kind=OptionKind.ENUM,
+        default="stop",
+        values=("stop", "panic"),
+        help="How a node reacts when it learns that it was fenced. With panic, it resets itself if hashelld.toml has a "
         "[watchdog] section, and otherwise leaves the cluster.",
+        aliases=("fencing-reaction",),
     ),
     _duration(
         "node-pending-timeout",
@@ -516,6 +518,10 @@ ROLES: Final[tuple[str, ...]] = ("Started", "Stopped", "Promoted", "Unpromoted",
 
 STANDARDS: Final[tuple[str, ...]] = ("ocf", "systemd", "stonith", "lsb", "service", "heartbeat", "upstart", "nagios")
 """Classes of agents."""
+
+
+NEW_NAMES: Final = {row.name: name for row in CLUSTER_PROPERTIES for name in row.aliases if "_" not in name}
+"""The names that Pacemaker 3.0.2 has given to properties, by their usual ones. Aliases with underscores are older."""
 
 
 def _index(options: tuple[Option, ...]) -> dict[str, Option]:

@@ -41,6 +41,7 @@ class Attributes:
         "_templates",
         "action_timeout_ms",
         "has_own_timeouts",
+        "new_names",
         "now_ms",
         "wake_ms",
     )
@@ -52,6 +53,7 @@ class Attributes:
         """The timeout of operations without op_defaults. Old configurations set it as a cluster property."""
         self.has_own_timeouts = is_own and not properties(cib).has_action_timeout
         """Have units and agents a default timeout of their own? Only on hashelld (`is_own`)."""
+        self.new_names = properties(cib).values.new_names
         self._sets = AttributeSets(cib)
         self._templates = {o.id: o for o in cib.objects if isinstance(o, Template)}
         self._defaults: dict[str, tuple[tuple[AttributeSet, ...], dict[str, str] | None]] = {}

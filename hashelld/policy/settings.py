@@ -21,7 +21,7 @@ DEFAULT_TIMEOUT_MS: Final = 20_000
 
 def read_settings(attributes: Attributes, *, has_watchdog: bool | None = None) -> ClusterProperties:
     """The cluster properties, with rules evaluated. `has_watchdog` overrides what they say about watchdogs."""
-    settings = read_properties(attributes.defaults(PROPERTY))
+    settings = read_properties(attributes.defaults(PROPERTY), attributes.new_names)
     return settings if has_watchdog is None else msgspec.structs.replace(settings, has_watchdog=has_watchdog)
 
 

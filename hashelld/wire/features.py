@@ -51,6 +51,8 @@ FAILURE_RECORDS: Final = "failure-records"
 """It knows the records `OUTPUT` and `CLEANUP` of `model.incident`. An older daemon would show them as incidents."""
 WATCHES_NETWORKS: Final = PING_NODES
 """It notices that it is cut off from the network of an address, and as DC it moves the address."""
+REACTION_NAME: Final = "reaction-name"
+"""It knows the new name of the property fence-reaction."""
 
 # These have no name of their own in heartbeats. Each came in the same release as the feature that stands for it.
 ACKNOWLEDGEMENTS: Final = ADDRESS_AND_PROCESS
@@ -85,6 +87,7 @@ FEATURES: Final = frozenset(
         FAILURE_RECORDS,
         FORECASTS,
         LARGE_PACKETS,
+        REACTION_NAME,
         RETRIES,
         SELF_CHECK,
         WATCHDOG_LEVEL,

@@ -68,7 +68,10 @@ class Reader:
             version = version_of(root)
             if self._last is not None and self._last.version == version:
                 return Snapshot(root, self._last.cib, version)
-            return Snapshot(root, read_configuration(root, is_strict=False), version)
+            from hashelld.cib.new_names import as_pacemaker_reads  # A shell of 0.1 imports this file, but not that.
+
+            cib = as_pacemaker_reads(read_configuration(root, is_strict=False), root.get("crm_feature_set") or "")
+            return Snapshot(root, cib, version)
         except XmlRefused as refusal:
             raise Refused(f"The configuration of this Pacemaker cannot be read: {refusal}") from None
 

@@ -21,6 +21,7 @@ from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.lang.tree import Statement
+from hashelld.cib.new_names import agreeing
 from hashelld.cib.properties import properties
 from hashelld.cib.setting import unset_property
 from hashelld.cib.spelling import respelled
@@ -51,6 +52,10 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     edits, left_out = _accepted(base, edits)
     origin = Origin(text, tuple(statements))
     refuse((*found, *more), origin)
+    if keyword == PROPERTY:
+        after = apply(base, edits)
+        agreed, overruled = agreeing(base, after, (item for one in statements for item in one.objects))
+        edits, left_out = edits if agreed == after else difference(base, agreed), (*left_out, *overruled)
     refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
     done = _done(session, keyword, statements, edits, is_again=bool(again))
     more_edits = following(session.draft.cib, edits)

@@ -24,6 +24,7 @@ from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
+from hashelld.cib.new_names import agreeing
 
 
 @command(
@@ -70,11 +71,13 @@ def take_text(session: Session, visible: Cib, text: str) -> Outcome:
         warnings = told((*found, *more), origin)
     after = {key_of(o): o for o in apply(others, edits).objects}
     kept = [after.pop(key_of(o)) for o in cib.objects if key_of(o) in after]
-    held, notes = with_left_behind(session, cib, Cib((*kept, *after.values())))
+    entered = (edit.object for edit in edits if isinstance(edit, Put))
+    agreed, overruled = agreeing(cib, Cib((*kept, *after.values())), entered)
+    held, notes = with_left_behind(session, cib, agreed)
     said = replace_draft(
         session, held, "Your edits are applied.", origin=origin, drafted="The draft contains your edits."
     )
-    return replace(said, notes=notes, warnings=(*warnings, *said.warnings))
+    return replace(said, notes=notes, warnings=(*warnings, *overruled, *said.warnings))
 
 
 Program = Annotated[str, program("a command that reads the text and writes the changed text", "program")]

@@ -100,7 +100,8 @@ def _apply_plainly(session: Session, path: str, *, prune: bool, dry_run: bool) -
     if dry_run and not session.is_interactive and session.level != CONFIGURE:
         listing = _as_diff(session, before, after, loaded.origin.name or path)
         return msgspec.structs.replace(listing, data={"changed": True, "objects": results})
-    return Message(text=said.text, data={"changed": True, "objects": results}, warnings=said.warnings, notes=notes)
+    warnings = (*loaded.warnings, *said.warnings)
+    return Message(text=said.text, data={"changed": True, "objects": results}, warnings=warnings, notes=notes)
 
 
 def _as_diff(session: Session, before: Cib, after: Cib, name: str) -> Listing:

@@ -16,6 +16,7 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.edit import Edit
+from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.reasons import heard_nodes
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.document import raise_epoch
@@ -43,7 +44,9 @@ class CibFile:
             view = read_view(self._read(), None)
         except XmlRefused as refusal:
             raise ToolFailed(INVALID, f"{self._path}: {refusal}") from None
-        return replace(view, nodes=heard_nodes(view.nodes, view.cib))
+        return replace(
+            view, cib=as_pacemaker_reads(view.cib, view.feature_set), nodes=heard_nodes(view.nodes, view.cib)
+        )
 
     def status(self) -> None:
         """A file has no daemon."""

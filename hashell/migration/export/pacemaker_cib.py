@@ -12,6 +12,7 @@ from hashell.migration.export.addresses import with_ipaddr2
 from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.holds import OPTION, holding
+from hashelld.cib.new_names import with_old_names
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
@@ -37,7 +38,7 @@ def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, m
             _check(found, messages)
         objects.append(found)
     name_holding_clones(cib, messages)
-    return Cib(tuple(objects))
+    return with_old_names(Cib(tuple(objects)))
 
 
 def name_holding_clones(cib: Cib, messages: Messages) -> None:

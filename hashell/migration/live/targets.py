@@ -44,6 +44,7 @@ from hashelld.agents.shims import ASKED, SHOWN
 from hashelld.agents.shims.scripts import MARK
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.new_names import marked
 from hashelld.cib.unsupported import unsupported, unsupported_diagnostics
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.address import is_address
@@ -278,7 +279,8 @@ class ToPacemaker:
     def adapted(self, text: str) -> str:
         """The nodes have the ids of corosync.conf, and each remote node has its connection."""
         ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if is_number(number)}
-        cib = for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Messages())
+        as_stored = marked(from_xml(text, "the configuration")[0], "")
+        cib = for_pacemaker(as_stored, ids, None, Messages())
         return as_xml(with_connections(cib, {one.name: one.addresses[0] for one in self.members if one.is_remote}))
 
 
