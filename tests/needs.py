@@ -66,6 +66,7 @@ PACKAGES = {
     "pacemaker:booth-site": "booth-pacemaker",
     "gcc": "gcc",
     "strace": "strace",
+    "/usr/lib/cargo/bin/coreutils/*": "rust-coreutils",
     "spin": "spin",
     "keepalived": "keepalived",
     "cl_status": "heartbeat",

@@ -60,8 +60,10 @@ tell() {
 		exit 1
 	done
 }
+# The timeout of uutils looks for the end of its program only every 0.1 s. Ubuntu has that of GNU beside it.
+if command -v gnutimeout >/dev/null; then timeout=gnutimeout; else timeout=timeout; fi
 # This ends only the waiting for a job, with the code 124.
-briefly="timeout --foreground $((timeout_ms / 3000 + 1))"
+briefly="$timeout --foreground $((timeout_ms / 3000 + 1))"
 continue_later() { [ -z "$may_continue" ] || { echo hashell-waits-for-systemd && exit 1; }; }
 # Sets `daemon` to the service that this script runs in.
 find_daemon() {
@@ -71,7 +73,7 @@ find_daemon() {
 	done </proc/self/cgroup
 }
 # A systemd that hangs has not answered after D-Bus's usual time. A start would fail for that, so it waits on.
-case $0 in start) in_time= ;; *) in_time='timeout --foreground 25' ;; esac
+case $0 in start) in_time= ;; *) in_time="$timeout --foreground 25" ;; esac
 # Asks for the properties of units, and sets a variable for each property of the first one.
 show() {
 	echo "$asking"
@@ -110,7 +112,7 @@ print_exit_status() {
 	core-dump:*) how=dumped ;;
 	*) return 0 ;;
 	esac
-	timeout --foreground 2 systemctl show -p ExecStartPre,ExecStart,ExecStartPost,ExecMount -- "$unit" 2>/dev/null |
+	$timeout --foreground 2 systemctl show -p ExecStartPre,ExecStart,ExecStartPost,ExecMount -- "$unit" 2>/dev/null |
 		sed -n "s/.* ignore_errors=no .* code=$how ; status=\([1-9][0-9]*\).*/ExitStatus=\1/p"
 }
 write_order() {
@@ -319,7 +321,7 @@ report
 [ -z "$running$left" ] && exit 0
 # The node may be fenced before anybody has asked for its journal. So the usual cause is a part of the result.
 case $unit:$run in *.mount:?*)
-	timeout 1 sh -c 'journalctl --sync; journalctl --quiet --lines=20 --output=cat "_SYSTEMD_INVOCATION_ID=$1"' \
+	$timeout 1 sh -c 'journalctl --sync; journalctl --quiet --lines=20 --output=cat "_SYSTEMD_INVOCATION_ID=$1"' \
 		journal "$run" 2>/dev/null | grep -q 'target is busy' && echo Busy=yes ;;
 esac
 printf '%s\n' "$complaint" >&2

@@ -27,6 +27,5 @@ of_node='^[[:space:]]*primary_\(conninfo\|slot_name\)'
 as_owner touch "$new/standby.signal" "$new/postgresql.auto.conf"
 as_owner sed -i "/$of_node/d" "$new/postgresql.auto.conf"
 as_owner grep -s "$of_node" "$data/postgresql.auto.conf" | as_owner tee -a "$new/postgresql.auto.conf" >/dev/null
-[ ! -d "$new/conf.d" ] || as_owner find "$new/conf.d" ! -type l -exec sync {} +
-as_owner find "$new" -maxdepth 1 ! -type l -exec sync {} +
+as_owner sync -f "$new"
 mv -T "$new" "$ready"

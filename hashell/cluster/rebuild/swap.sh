@@ -11,6 +11,6 @@ if [ -e "$data" ]; then
     while [ -e "$old" ]; do old=$old+; done
     mv -T "$data" "$old" || exit
 fi
-mv -T "$ready" "$data" && sync "${data%/*}/" || exit
+mv -T "$ready" "$data" && sync -f "${data%/*}/" || exit
 [ -z "$lock_file" ] || rm -f "$lock_file" || exit
 for old in "$data".old-*; do [ ! -e "$old" ] || say kept "$old"; done

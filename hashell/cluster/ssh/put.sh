@@ -63,7 +63,7 @@ put() (
         fi
     fi
     if [ -z "$in_place" ]; then
-        frame_set_rights "$new" && sync "$new" || exit 1
+        frame_set_rights "$new" && frame_sync "$new" || exit 1
         if ! refusal=$(mv -fT "$new" "$target" 2>&1); then
             # A file that is a mount point, such as /etc/hosts in a container, can only be overwritten.
             case $refusal in *busy*) in_place=yes ;; *) fail "$refusal" ;; esac
@@ -72,7 +72,7 @@ put() (
     if [ -n "$in_place" ]; then
         frame_overwrite || exit 1
     else
-        sync "$folder" || exit 1
+        frame_sync "$folder" || exit 1
     fi
     say changed "$1"
 )
@@ -98,6 +98,11 @@ append_lines() (
 
 # The rest are parts of put, and use its variables.
 
+# Without an option, the sync of uutils waits for all file systems, also for one that hangs.
+frame_sync() {
+    case $(sync --version 2>&1) in *GNU*) sync "$1" ;; *) sync -f "$1" ;; esac
+}
+
 frame_is_same() {
     if command -v cmp >/dev/null; then cmp -s "$1" "$2"; else [ "$(sha256sum <"$1")" = "$(sha256sum <"$2")" ]; fi
 }
@@ -118,7 +123,8 @@ frame_keep() {
         copy=$copies$target
     fi
     (umask 077 && mkdir -p "$(dirname -- "$copy")") && fresh=$(mktemp "$copy.XXXXXX") || return
-    if cp -p "$target" "$fresh" && sync "$fresh" && mv -fT "$fresh" "$copy" && sync "$(dirname -- "$copy")"; then
+    if cp -p "$target" "$fresh" && frame_sync "$fresh" && mv -fT "$fresh" "$copy" &&
+        frame_sync "$(dirname -- "$copy")"; then
         say kept "$1" "$copy"
     else
         rm -f "$fresh"
@@ -127,5 +133,5 @@ frame_keep() {
 }
 
 frame_overwrite() {
-    frame_set_rights "$target" && cat "$new" >"$target" && sync "$target"
+    frame_set_rights "$target" && cat "$new" >"$target" && frame_sync "$target"
 }
