@@ -7,7 +7,6 @@ import stat
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
-from hashlib import blake2b
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -31,6 +30,7 @@ from hashelld.config.programs import base_variables
 from hashelld.config.reading import content_of
 from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.checksum import checksum
 from hashelld.model.device import USELESS_PLUGINS, told_to_device
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.metadata import METADATA_LENGTH_MAX, Metadata, MetadataRefused, Parameter, parse_metadata
@@ -387,7 +387,7 @@ class InstalledAgents:
             mtime_ns = path.stat().st_mtime_ns
         except OSError:
             return None
-        key = blake2b(f"{_CACHE_FORMAT}\0{path}\0{mtime_ns}".encode(), digest_size=16).hexdigest()
+        key = checksum(f"{_CACHE_FORMAT}\0{path}\0{mtime_ns}".encode(), 16).hex()
         return self._places.cache / f"{key}.json"
 
 

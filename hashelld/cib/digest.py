@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from _blake2 import blake2b  # The same as in `hashlib`, whose OpenSSL would cost every `status` 5 % more.
-
 import msgspec
 
+from hashelld.model.checksum import checksum
 from hashelld.model.resource import Agent
 
 
@@ -14,7 +13,7 @@ _ENCODER = msgspec.msgpack.Encoder(order="deterministic")
 
 def digest(value: object) -> str:
     """The digest of any model value: 16 bytes of BLAKE2b over its canonical encoding, in hexadecimal."""
-    return blake2b(_ENCODER.encode(value), digest_size=16).hexdigest()
+    return checksum(_ENCODER.encode(value), 16).hex()
 
 
 def restart_digest(agent: Agent | None, parameters: dict[str, str], reloadable: str) -> str:

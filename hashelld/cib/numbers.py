@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from hashlib import blake2b
-
 from hashelld.cib.document import Cib
+from hashelld.model.checksum import checksum
 from hashelld.model.ids import NodeId
 
 
@@ -31,4 +30,4 @@ def node_numbers(cib: Cib, *others: NodeId) -> dict[NodeId, str]:
 
 
 def _number_of(name: NodeId) -> int:
-    return int.from_bytes(blake2b(name.encode(), digest_size=4).digest(), "big") % _BITS + 1
+    return int.from_bytes(checksum(name.encode(), 4), "big") % _BITS + 1

@@ -12,12 +12,12 @@ from __future__ import annotations
 
 from bisect import bisect_left, insort
 from collections.abc import Iterable
-from hashlib import blake2b
 from typing import Final
 
 from msgspec.structs import replace
 
 from hashelld.core.effects import Record
+from hashelld.model.checksum import checksum
 from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.model.incident import ACKNOWLEDGEMENT, CLEANUP, DISTRUST, FAILURE, OUTPUT, Incident, failure_id
 from hashelld.wire.said import Said
@@ -150,7 +150,7 @@ class Incidents:
         """Equal on two nodes if they know the same."""
         if not self._digest:
             told = "\n".join(sorted(self._lines.values()))
-            self._digest = blake2b(told.encode(), digest_size=8).hexdigest()
+            self._digest = checksum(told.encode(), 8).hex()
         return self._digest
 
     def merge(self, others: Iterable[Incident], *, is_first: bool = False) -> Record | None:

@@ -7,7 +7,6 @@ import select
 import signal
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from hashlib import blake2b
 from pathlib import Path
 from typing import Final
 
@@ -19,6 +18,7 @@ from hashelld.config.reading import content_of, start_of, text_in
 from hashelld.io.clock import Clock
 from hashelld.io.stored.disk_errors import is_broken_disk, is_disk_error
 from hashelld.io.writer import Writer
+from hashelld.model.checksum import checksum
 from hashelld.model.ids import Millis
 
 
@@ -289,7 +289,7 @@ def _is_pipe(handle: Path) -> bool:
 
 
 def _signature(argv: Sequence[bytes]) -> str:
-    return "-" + blake2b(b"\0".join(argv[-_WORDS_SIGNED:]), digest_size=8).hexdigest()
+    return "-" + checksum(b"\0".join(argv[-_WORDS_SIGNED:]), 8).hex()
 
 
 def _is_marked(pid: int, token: str) -> bool:

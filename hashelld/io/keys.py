@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import stat
 from base64 import b64decode, b64encode
-from hashlib import blake2b
 from hmac import compare_digest
 from typing import Final
 
@@ -45,7 +45,9 @@ class ClusterKey(msgspec.Struct, frozen=True):
     def tag(self, receiver: str, payload: bytes) -> bytes:
         """The signature (tag) of a beat's payload. It is only valid for this receiver."""
         name = receiver.encode()
-        return blake2b(len(name).to_bytes(2) + name + payload, key=self.beat_key, digest_size=BEAT_TAG_BYTES).digest()
+        return hashlib.blake2b(
+            len(name).to_bytes(2) + name + payload, key=self.beat_key, digest_size=BEAT_TAG_BYTES
+        ).digest()
 
     def fits(self, receiver: str, payload: bytes, tag: bytes) -> bool:
         """Is this tag correct? Compared in constant time."""
@@ -55,9 +57,11 @@ class ClusterKey(msgspec.Struct, frozen=True):
 def derive(secret: bytes) -> ClusterKey:
     """Derive the keys from a secret of 32 bytes."""
     assert len(secret) == KEY_BYTES
-    curve_secret = z85.encode(blake2b(b"messages", key=secret, digest_size=32, person=b"hashell-curve").digest())
-    beat_key = blake2b(b"beats", key=secret, digest_size=32, person=b"hashell-beats").digest()
-    mark = blake2b(b"mark", key=secret, digest_size=BEAT_MARK_BYTES, person=b"hashell-mark").digest()
+    curve_secret = z85.encode(
+        hashlib.blake2b(b"messages", key=secret, digest_size=32, person=b"hashell-curve").digest()
+    )
+    beat_key = hashlib.blake2b(b"beats", key=secret, digest_size=32, person=b"hashell-beats").digest()
+    mark = hashlib.blake2b(b"mark", key=secret, digest_size=BEAT_MARK_BYTES, person=b"hashell-mark").digest()
     return ClusterKey(curve_secret, zmq.curve_public(curve_secret), beat_key, mark)
 
 
@@ -81,12 +85,24 @@ def generate(path: str) -> None:
 
 def load(paths: tuple[str, ...]) -> tuple[ClusterKey, ...]:
     """Load the accepted keys, in the order of the files and their lines. The first one is the active key."""
+    _check_blake2()
     secrets: list[bytes] = []
     for path in paths:
         secrets.extend(secret for secret in _secrets_of(path) if secret not in secrets)
     if len(secrets) > KEYS_MAX:
         raise KeyFileError(f"{paths[0]}: {len(secrets)} keys; at most {KEYS_MAX} can be in use at once")
     return tuple(derive(secret) for secret in secrets)
+
+
+def _check_blake2() -> None:
+    """The keys do protect the cluster, so a system that forbids their algorithm is obeyed."""
+    try:
+        hashlib.blake2b(key=bytes(KEY_BYTES))
+    except (AttributeError, TypeError, ValueError):
+        raise KeyFileError(
+            "this system forbids BLAKE2, with which nodes sign their messages: hashelld cannot run in FIPS mode "
+            "(use a machine without it)"
+        ) from None
 
 
 def _secrets_of(path: str) -> list[bytes]:

@@ -7,7 +7,6 @@ Another name, password, delay or timeout changes nothing.
 
 from __future__ import annotations
 
-from _blake2 import blake2b  # As in `cib.digest`: `hashlib` would load OpenSSL.
 from collections.abc import Iterable
 from typing import Final
 
@@ -15,6 +14,7 @@ import msgspec
 
 from hashelld.agents.outlet import plug_of, what_is_switched
 from hashelld.cib.document import Cib
+from hashelld.model.checksum import checksum
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.incident import Incident
 from hashelld.model.secrecy.texts import masked_value
@@ -82,4 +82,4 @@ def _mark(device: Configured, node: NodeId) -> str:
     parameters = {name: masked_value(name, value) for name, value in device.parameters.items()}
     fixed = Described(device.id, device.agent, parameters, assume(device.agent)).machine(node)
     switched = what_is_switched(device.agent.type, parameters, fixed or plug_of(parameters, node))
-    return blake2b(repr((switched, *map(parameters.get, _HOW))).encode(), digest_size=8).hexdigest()
+    return checksum(repr((switched, *map(parameters.get, _HOW))).encode(), 8).hex()

@@ -31,6 +31,7 @@ In the daemon and the library that both programs share:
 - Say which errors show a dead disk, and when they have lasted: `hashelld/model/dead_disks.py`
 - Keep a private JSON file for the next daemon: `hashelld/io/agents/state_folder.py`
 - Ask a network who has an address: `hashelld/io/addresses/duplicates.py`
+- Make a checksum, which also works in FIPS mode: `hashelld/model/checksum.py`
 - Make a number of digits: `hashelld/model/number.py`
 - Count the outages of a group or a crash loop as one: `hashelld/policy/incident_text.py`
 

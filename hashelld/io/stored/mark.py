@@ -12,11 +12,11 @@ from __future__ import annotations
 import errno
 import os
 import struct
-from hashlib import blake2b
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from hashelld.io.stored.files import sync_directory
+from hashelld.model.checksum import checksum
 
 
 _NUMBERS: Final = struct.Struct(">QQ")
@@ -72,4 +72,4 @@ class Mark:
 
 
 def _sum(numbers: bytes) -> bytes:
-    return blake2b(numbers, digest_size=_SUM_BYTES).digest()
+    return checksum(numbers, _SUM_BYTES)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import sqlite3
 from collections.abc import Iterable
 from contextlib import closing, suppress
-from hashlib import blake2b
 from typing import Final, TypeVar
 
 import msgspec
@@ -20,6 +19,7 @@ from hashelld.core.effects import KeepTokens, Persist, Record, Remembered, Store
 from hashelld.core.quorum.upgrades import in_use
 from hashelld.io.stored.files import Damaged
 from hashelld.io.stored.mark import Position
+from hashelld.model.checksum import checksum
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import AccessToken
@@ -298,4 +298,4 @@ def _decoded(name: str, body: bytes, kind: type[_Value]) -> _Value:
 
 
 def _sum(name: str, body: bytes) -> bytes:
-    return blake2b(body, digest_size=16, key=name.encode()[:64]).digest()
+    return checksum(body, 16, name.encode()[:64])
