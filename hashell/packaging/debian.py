@@ -89,14 +89,20 @@ def _pip(*words: str) -> None:
 
 
 def _add_python(tree: Path, wheels: Path, minor: int) -> None:
-    """Give one version of Python its libraries, and let it find our code."""
+    """Give one version of Python its libraries, and let it find our code.
+
+    No library lies in `CODE`. Scripts put that folder first in the path of any Python, which would then find the
+    compiled modules of another version.
+    """
     site = tree / HOME / f"lib/python3.{minor}/site-packages"
     if minor == sys.version_info.minor:
         _pip("wheel", "-w", str(wheels), *VENDORED)
     else:
         _pip("download", "-d", str(wheels), f"--python-version=3.{minor}", "--only-binary=:all:", *VENDORED)
     for wheel in wheels.glob("*.whl"):
-        _unpack(wheel, site)
+        _unpack(wheel, site.with_name("libraries"))
+    site.mkdir(exist_ok=True)
+    (site / "libraries.pth").write_text("../libraries\n", encoding="utf-8")
     if site == tree / CODE:
         return
     (site / "hashell.pth").write_text(f"{os.path.relpath(tree / CODE, site)}\n", encoding="utf-8")
