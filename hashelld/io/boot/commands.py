@@ -19,6 +19,14 @@ _WORDS_TRIED_MAX: Final = 20_000
 """So many words are read for one unit, however often its scripts include each other."""
 _CHARACTERS_TRIED_MAX: Final = 4096
 _TOKEN: Final = re.compile(r"""#.*|[\n;&|()`]|(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;&|()`'"\\])+""")
+_NO_COMMANDS: Final = re.compile(
+    r"""^[ \t]*(?:
+        [-\w*"']+ (?:[ ]?\|[ ]?[-\w*"']+)* (?:[ ]?\()? \)          # a label of `case`, or the name of a function
+        | (?:\w+[ ])? \w+ \+?= \([^()]*\)                           # an array
+        | cat\b [^\n<]* <<-?[ ]?["']?(\w+) (?s:.*?) (?:^\t*\1$|\Z)  # a text
+    )""",
+    re.MULTILINE | re.VERBOSE,
+)
 _QUOTED: Final = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)""")
 _VARIABLE: Final = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?[-=]([^{}]*))?\})")
 _ASSIGNMENT: Final = re.compile(r"([A-Za-z_]\w*)=(.*)", re.DOTALL)
@@ -60,7 +68,7 @@ class Reader:
 
     def _simple_commands(self, text: str) -> Iterator[list[str]]:
         words: list[str] = []
-        for token in _TOKEN.findall(text.replace("\\\n", " ") + "\n"):
+        for token in _TOKEN.findall(_NO_COMMANDS.sub("", text.replace("\\\n", " ")) + "\n"):
             if self._words_left <= 0:
                 return
             self._words_left -= 1
@@ -92,7 +100,7 @@ class Reader:
                 else:
                     yield from (Command(("sh", text), is_main), *found)
                 return
-            words = _wrapped(name, words[1:])
+            words = () if name == "su" else _wrapped(name, words[1:])
         if words[:1] in (["."], ["source"]):
             for path in (path for path in words[1:2] if path.startswith("/etc/")):
                 yield from self.commands(self._machine.text(path), depth + 1, is_main=False)
@@ -112,7 +120,8 @@ class Reader:
 def is_no_start(words: Sequence[str]) -> bool:
     """Does a command only stop, reload or test a server?"""
     verbs = ("stop", "status", "reload", "graceful", "configtest", "test", "version", "reopen")
-    return tuple(words[1:2]) in (("-t",), ("-v",), ("-V",)) or any(word.lstrip("-") in verbs for word in words[1:])
+    only_tells = re.fullmatch(r"-[vV]|-[tT]( -.*)?", " ".join(words[1:]))
+    return bool(only_tells) or any(word.lstrip("-") in verbs for word in words[1:])
 
 
 def program_path(machine: Machine, program: str) -> str:

@@ -14,7 +14,7 @@ from typing import Final
 BYTES_MAX: Final = 256 * 1024
 """So much of a unit, a script or a table is read."""
 _LINKS_TRIED_MAX: Final = 40
-_MAY_HANG: Final = re.compile(r"nfs|cifs|smb|fuse|autofs|ceph|gfs|ocfs|9p|lustre")
+_MAY_HANG: Final = re.compile(r"nfs|cifs|smb|fuse|autofs|ceph|gfs|ocfs|9p|lustre|gpfs|beegfs|afs")
 """The types of file systems that wait for other machines."""
 
 
@@ -30,12 +30,15 @@ class Machine:
         self._statuses: dict[str, os.stat_result | None] = {}
         self._real: dict[str, str] = {}
         self._watched: dict[str, tuple[int, ...] | None] = {}
-        self._avoided.update(set(self._network_mounts()) - {"/"})
+        self._of_network = self._network_mounts()
+        self._avoided.update(set(self._of_network) - {"/"})
         self._avoided.update({self._resolved(path) for path in avoided} - {"/"})
         self._statuses.clear()
 
     def has_changed(self) -> bool:
         """Would any question so far get another answer now?"""
+        if self._network_mounts() != self._of_network:  # A watched path may be on one of them now.
+            return True
         return any(_looks(_lstat(self.root + path)) != looks for path, looks in self._watched.items())
 
     def real(self, path: str) -> str:

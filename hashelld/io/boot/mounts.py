@@ -6,6 +6,7 @@ import os
 import re
 import select
 import stat
+from _thread import start_new_thread
 from collections.abc import Iterator
 from contextlib import suppress
 from signal import SIGKILL
@@ -44,6 +45,12 @@ class Mount(NamedTuple):
         found = (re.fullmatch(r"x-systemd\.(?:wanted|required)-by=(.*)", option) for option in self.options)
         return [one[1] for one in found if one]
 
+    @property
+    def needs(self) -> list[str]:
+        """The units, and the paths with the mounts above them, that systemd starts first, even with `noauto`."""
+        found = (re.fullmatch(r"x-systemd\.(?:requires|wants)(?:-mounts-for)?=(.*)", option) for option in self.options)
+        return [self.source, self.folder, *(one[1] for one in found if one)]
+
 
 def read_fstab(machine: Machine) -> Iterator[Mount]:
     """The lines that mount something, but not the system itself."""
@@ -59,6 +66,8 @@ class Devices:
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
         self._tags: dict[str, set[str]] = {}
+        self._has_hung = False
+        """Disks hang together, so no other one is asked then: the rest of the self-check waits meanwhile."""
 
     def is_same(self, ours: Mount, other: Mount) -> bool:
         """The mount point counts, too: a node that stands by may be unable to see the device, as with DRBD."""
@@ -98,8 +107,9 @@ class Devices:
         if found is None or not (stat.S_ISBLK(found.st_mode) or stat.S_ISREG(found.st_mode)):
             return False
         if device not in self._tags:
-            said = _blkid(self._machine.root + self._machine.real(device))
-            lines = re.findall(r"(?m)^(?:UUID|LABEL)=.*", re.sub(r"\\(.)", r"\1", said))
+            said = None if self._has_hung else _blkid(self._machine, device)
+            self._has_hung = said is None
+            lines = re.findall(r"(?m)^(?:UUID|LABEL)=.*", re.sub(r"\\(.)", r"\1", said or ""))
             self._tags[device] = set(map(_path_of, lines))
         return tag in self._tags[device]
 
@@ -118,18 +128,20 @@ def _number(device: os.stat_result) -> str:
     return f"{os.major(device.st_rdev)}:{os.minor(device.st_rdev)}"
 
 
-def _blkid(path: str) -> str:
-    """Its few lines come in one write. A disk that hangs keeps only this process waiting."""
+def _blkid(machine: Machine, device: str) -> str | None:
+    """What it says; None if the disk hangs. Only that process then waits for the disk, and may outlast its kill."""
+    program, path = (machine.root + one for one in (program_path(machine, "blkid"), machine.real(device)))
     read_end, write_end = os.pipe()
     with os.fdopen(read_end, "rb", 0) as said, os.fdopen(write_end, "wb", 0) as out, suppress(OSError, ValueError):
-        pid = spawn((program_path(Machine(), "blkid"), "-p", "-o", "export", path), {}, [out.fileno()] * 3)
+        pid = spawn((program, "-p", "-o", "export", path), {}, [out.fileno()] * 3)
         out.close()
         poller = select.poll()
-        poller.register(said)
+        poller.register(said, select.POLLHUP)
         if not poller.poll(_BLKID_S * 1000):
             os.kill(pid, SIGKILL)
-            os.waitpid(pid, os.WNOHANG)
-            return ""
+            with suppress(RuntimeError):
+                start_new_thread(os.waitpid, (pid, 0))
+            return None
         text = said.read(select.PIPE_BUF).decode(errors="replace")
         os.waitpid(pid, 0)
         return text

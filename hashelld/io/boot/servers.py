@@ -33,7 +33,21 @@ They are written without the endings that `_name` cuts off: `bin` is bind, and `
 """
 _NAMES: Final = {other: name for name, others in _SPELLINGS.items() for other in others.split()}
 _INSIDE_OF_DAEMON: Final = frozenset(
-    {"docker", "podman", "rkt", "lxc", "iscsi", "ipsec", "xinet", "xen", "zfs", "lvm", "route", "ping", "vmware"}
+    {
+        "dockercompose",
+        "exportfs",
+        "rkt",
+        "lxc",
+        "iscsi",
+        "ipsec",
+        "xinet",
+        "xen",
+        "zfs",
+        "lvm",
+        "route",
+        "ping",
+        "vmware",
+    }
 )
 """These agents manage one thing by means of a program of their name, which may well run at boot."""
 _PLACEHOLDERS: Final = frozenset({"true", "false", "sleep", "echo", "tail", "cat", "exit", ":"})
@@ -41,6 +55,7 @@ _CLIENTS: Final = frozenset({"mysql", "mariadb"})
 _USUAL: Final = "usual"
 """Stands for all the places that a server uses unless it is told otherwise."""
 _USUAL_FOLDER: Final = re.compile(r"(?:/usr/local)?/(?:etc|var/lib)(?:/([^/]+)(?:/(?:conf|data|slapd\.d))?)?")
+_INCLUDED_BY_MYSQL: Final = re.compile(r"/etc/(my\.cnf|mysql/[\w.]*conf)\.d/")
 _STATE: Final = re.compile(r"^/(dev|proc|sys|run|var/(run|lock|log))/|\.(pid|log|sock|lock)$")
 _NAMES_PLACE: Final = re.compile(r"(?i:conf|cfg|data|defaults|catalina_base)|^(-[cdfD]|--dir|\d*)$")
 """The options, variables and parameters whose values are configuration or data."""
@@ -108,7 +123,24 @@ def servers_of_agent(machine: Machine, agent_type: str, parameters: Mapping[str,
     for name in {_name(agent_type), *map(_program_name, programs)} - _INSIDE_OF_DAEMON:
         given = {"config": "/etc/my.cnf", "datadir": "/var/lib/mysql"} if name == _MYSQL else {}
         places = _places(machine, name, [*(given | dict(parameters)).items(), *options])
-        yield Server(name, places or frozenset({_USUAL}), ports)
+        implied = _places(machine, name, (("", path) for path in _implied(name, parameters)))
+        yield Server(name, (places or frozenset({_USUAL})) | implied, ports)
+
+
+def _implied(name: str, parameters: Mapping[str, str]) -> Iterator[str]:
+    """The places by which a unit may know the server of an agent, although no parameter names them as such."""
+    for key, value in parameters.items():
+        if re.fullmatch(r"config|.*_(resource|name)", key) and "/" not in value:
+            yield _of_instance(name, value)
+        elif key == "config" and name == _MYSQL and _INCLUDED_BY_MYSQL.match(value):
+            yield "/etc/my.cnf"
+        elif key == "catalina_home" and "catalina_base" not in parameters:
+            yield value
+
+
+def _of_instance(name: str, instance: str) -> str:
+    """A place that stands for an instance of a template. Debian calls the usual instance `-`."""
+    return f"/etc/{name}/{name if instance == '-' else instance}.conf"
 
 
 def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str = "") -> Server:
@@ -118,7 +150,7 @@ def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str 
     places = _places(machine, name, arguments) or _places(machine, name, variables.items())
     paths = [value for _, value in arguments if value.startswith("/")]
     if not places and instance:
-        places = _places(machine, name, [("", f"/etc/{name}/{instance}.conf")])
+        places = _places(machine, name, [("", _of_instance(name, instance))])
     own = {_place(machine, name, path) for path in paths}
     call = own | {value for _, value in arguments if not value.startswith("/") and value not in ("yes", "no", "start")}
     call |= {f"{key}={value}" for key, value in variables.items() if value.isdecimal() and len(value) > 1}

@@ -22,6 +22,7 @@ from hashelld.model.units import UNIT_CLASSES, path_of_unit, unit_name
 
 _STARTERS_TOLD_MAX: Final = 4
 """For one resource."""
+_ENGINES: Final = ("docker", "podman")
 
 Starters = dict[Service, tuple[Starter, ...]]
 
@@ -54,7 +55,7 @@ class _Boot:
     def starters(self, service: Service) -> Iterator[Starter]:
         agent, given = service.agent, dict(service.parameters)
         if agent.standard != "ocf":
-            yield from self._of_unit(self._units.get(unit_name(agent.type)), is_named=agent.standard in UNIT_CLASSES)
+            yield from self._of_unit(unit_name(agent.type), is_named=agent.standard in UNIT_CLASSES)
         if agent.standard not in ("ocf", "heartbeat"):
             return
         if agent.type == "Filesystem":
@@ -66,18 +67,21 @@ class _Boot:
             yield from self._of_servers(servers_of_start(self._machine, start, only_main=True))
         elif agent.type == "VirtualDomain":
             yield from self._of_guest(given.get("config", ""))
-        else:
+        elif agent.type in _ENGINES:
+            yield from self._containers.get((agent.type, given.get("name", "")), ())
+        elif agent.provider != "hashell":
             yield from self._of_servers(servers_of_agent(self._machine, agent.type, given))
 
-    def _of_unit(self, unit: Unit, *, is_named: bool) -> Iterator[Starter]:
+    def _of_unit(self, name: str, *, is_named: bool) -> Iterator[Starter]:
         """Without systemd, enabled units start nothing. But a resource that names one expects systemd."""
         started = self._walk.started if is_named else self._started
+        unit = self._units.get(name)
         for one in (unit, *self._parts(unit)):
-            if one.name in started:
-                yield _for_own_unit(one, started[one.name][1])
-            if one.mount is not None:
-                yield from (_for_own_unit(one, other) for other in self._of_mount(one.mount))
-            yield from self._of_servers(servers_of_start(self._machine, self._units.start(one), only_main=True))
+            found = [started[one.name][1]] if one.name in started else []
+            found += self._of_mount(one.mount) if one.mount else ()
+            found += self._of_servers(servers_of_start(self._machine, self._units.start(one), only_main=True))
+            is_link = self._units.is_link(name) or self._units.is_link(one.name)
+            yield from (_for_own_unit(one, starter, is_link=is_link) for starter in found)
 
     def _parts(self, unit: Unit) -> Iterator[Unit]:
         """The unit that it triggers. A unit that runs nothing, such as a target, stands for its parts."""
@@ -123,12 +127,27 @@ class _Boot:
     @cached_property
     def _mounts(self) -> list[tuple[Mount, Starter]]:
         found = [(unit.mount, starter) for unit, starter in self._started.values() if unit.mount is not None]
-        for unit, starter in self._started.values():
-            for words in (command.words for command in self._units.start(unit).commands):
-                if posixpath.basename(words[0]) == "mount" and len(words) > 2 and words[-1].startswith("/"):
-                    tag = f"{words[-3]} " if words[-3] in ("-U", "-L") else ""
-                    found.append((Mount(tag + words[-2], words[-1]), starter))
+        for words, starter in self._calls_of("mount"):
+            if len(words) > 2 and words[-1].startswith("/"):
+                tag = f"{words[-3]} " if words[-3] in ("-U", "-L") else ""
+                found.append((Mount(tag + words[-2], words[-1]), starter))
         return found
+
+    @cached_property
+    def _containers(self) -> dict[tuple[str, str], list[Starter]]:
+        found: dict[tuple[str, str], list[Starter]] = {}
+        for engine in _ENGINES:
+            for words, starter in self._calls_of(engine):
+                if named := re.match(
+                    r"\S+ (?:container )?(?:start(?: -\S+)* |run .*?--name[ =])(\S+)", " ".join(words)
+                ):
+                    found.setdefault((engine, named[1]), []).append(starter)
+        return found
+
+    def _calls_of(self, program: str) -> Iterator[tuple[tuple[str, ...], Starter]]:
+        for unit, starter in self._started.values():
+            commands = self._units.start(unit).commands
+            yield from ((one.words, starter) for one in commands if posixpath.basename(one.words[0]) == program)
 
 
 def _mounted_by(service: Service) -> str:
@@ -137,8 +156,10 @@ def _mounted_by(service: Service) -> str:
     return "" if service.agent.type == "symlink" else provided_path(service.agent.type, dict(service.parameters))
 
 
-def _for_own_unit(unit: Unit, starter: Starter) -> Starter:
-    """A resource that is made of a line of fstab needs that line."""
+def _for_own_unit(unit: Unit, starter: Starter, *, is_link: bool) -> Starter:
+    """A resource needs the line of fstab that its unit is made of, and the link that gives the unit its name."""
+    if is_link and starter.name == unit.name and starter.why.startswith("/etc/systemd/"):
+        return starter._replace(mend=f"run rm {quote(starter.why)}")
     if unit.line is None or not starter.name.startswith(f"the mount of {unit.line.source} "):
         return starter
     return starter._replace(mend=f"give {unit.line.folder} the option noauto in /etc/fstab, and no x-systemd option")

@@ -11,14 +11,16 @@ from typing import Final, NamedTuple
 from hashelld.agents.lsb import INIT_DIR
 from hashelld.io.boot.commands import Reader
 from hashelld.io.boot.machine import Machine
-from hashelld.io.boot.mounts import Mount, read_fstab
+from hashelld.io.boot.mounts import FSTAB, Mount, read_fstab
 from hashelld.io.boot.servers import Start
 from hashelld.model.units import UNIT_PATH, path_of_unit, unit_files, unit_of_path
 
 
 GENERATED: Final = "/run/systemd/generator"
+LINKED: Final = ("wants", "requires", "upholds")
 _LASTING: Final = tuple(one for one in UNIT_PATH if not one.startswith("/run/") or one == GENERATED)
 """The rest of /run is gone after a boot, or is made of init scripts."""
+_UNQUOTED: Final = re.compile(r"^(\w+)=([^\"'\n]*)$", re.MULTILINE)
 _SETTING: Final = re.compile(r"^[ \t]*(\w+)[ \t]*=(.*)$", re.MULTILINE)
 
 
@@ -80,9 +82,25 @@ class Units:
         found: dict[str, list[str]] = {}
         for folder in folders.values():
             for name in self._machine.names(folder):
-                if folder != GENERATED or not name.endswith((".mount", ".automount")):  # fstab may have changed.
-                    found.setdefault(name, []).append(f"{folder}/{name}")
+                path = f"{folder}/{name}"
+                if folder != GENERATED or f"SourcePath={FSTAB}" not in self._machine.text(path):  # It may have changed.
+                    found.setdefault(name, []).append(path)
         return found
+
+    @cached_property
+    def _folders(self) -> dict[str, list[str]]:
+        """Those such as `app.service.wants`. Each is listed under the unit's own name, also if it has an alias."""
+        found: dict[str, list[str]] = {}
+        for entry, paths in self._entries.items():
+            name, _, suffix = entry.rpartition(".")
+            if suffix in ("d", *LINKED):
+                found.setdefault(f"{self._own_name(name)}.{suffix}", []).extend(paths)
+        return found
+
+    def is_link(self, name: str) -> bool:
+        """Does the unit have this name only through a link in /etc? `systemctl disable` removes such links."""
+        path = self._file(name)
+        return path.startswith("/etc/") and self._machine.real(path) != path
 
     def get(self, name: str) -> Unit:
         """A unit, which need not exist."""
@@ -93,7 +111,7 @@ class Units:
     def entries(self, unit: Unit, suffix: str) -> Iterator[str]:
         """The paths in the folders of a unit that have this suffix, such as `wants`."""
         for name in unit_files(unit.name):
-            for folder in self._entries.get(f"{name}.{suffix}", ()):
+            for folder in self._folders.get(f"{name}.{suffix}", ()):
                 yield from (f"{folder}/{entry}" for entry in self._machine.names(folder))
 
     def start(self, unit: Unit) -> Start:
@@ -103,26 +121,32 @@ class Units:
             reader.assign("\n".join(unit.values("Environment")))
             for file in unit.values("EnvironmentFile"):
                 if not file.lstrip("-").startswith("/run/"):
-                    reader.assign(re.sub(r"(?m)^(\w+)=([^\"'\n]*)$", r'\1="\2"', self._machine.text(file.lstrip("-"))))
+                    text = self._machine.text(file.lstrip("-"))
+                    reader.assign(_UNQUOTED.sub(lambda one: f'{one[1]}="{one[2].strip()}"', text))
             variables, lines = dict(reader.variables), (one.lstrip("-@:+!") for one in unit.values("ExecStart"))
             commands = [command for line in lines for command in reader.commands(line)]
             self._starts[unit.name] = Start(commands, variables, unit.value("WorkingDirectory").lstrip("-"), unit.name)
         return self._starts[unit.name]
 
+    def _file(self, name: str) -> str:
+        return next((path for one in unit_files(name) for path in self._entries.get(one, ())), "")
+
+    def _own_name(self, name: str) -> str:
+        """The unit that an alias stands for; otherwise the name itself."""
+        real = posixpath.basename(self._machine.real(self._file(name)))
+        return real if "@" not in name + real and real in self._entries else name
+
     def _load(self, name: str) -> Unit:
-        machine = self._machine
-        file = next((path for one in unit_files(name) for path in self._entries.get(one, ())), "")
+        machine, name = self._machine, self._own_name(name)
+        file = self._file(name)
         if name in self.fstab and not file.startswith("/etc/"):
             return Unit(name, line=self.fstab[name])
         if not file:
             script = f"{INIT_DIR}/{name.removesuffix('.service')}"
             is_script = name.endswith(".service") and "@" not in name and machine.status(script) is not None
             return of_script(name, script) if is_script else Unit(name)
-        real = posixpath.basename(machine.real(file))
         if machine.real(file) == "/dev/null":
             return Unit(name, is_masked=True)
-        if "@" not in name and real != name and "@" not in real and real in self._entries:
-            name, file = real, self._entries[real][0]  # It is an alias.
         drop_ins = {posixpath.basename(path): path for path in reversed(list(self.entries(Unit(name), "d")))}
         files = (file, *(path for entry, path in sorted(drop_ins.items()) if entry.endswith(".conf")))
         return Unit(name, file, self._settings(name, files))

@@ -16,7 +16,7 @@ from hashelld.agents.lsb import INIT_DIR
 from hashelld.agents.needs import Starter
 from hashelld.io.boot.machine import Machine
 from hashelld.io.boot.mounts import FSTAB, Mount
-from hashelld.io.boot.units import GENERATED, Unit, Units, of_script
+from hashelld.io.boot.units import GENERATED, LINKED, Unit, Units, of_script
 from hashelld.model.units import unit_name, unit_of_path
 
 
@@ -24,8 +24,12 @@ _TARGETS: Final = (
     "default", "graphical", "multi-user", "basic", "sysinit", "sockets", "timers", "paths", "swap", "local-fs",
     "remote-fs", "network", "network-online",
 )  # fmt: skip
-_READ_FROM_SOURCE: Final = re.compile(r"postgresql@.*|rc-local\.service|.*\.(auto)?mount")
-_RUN_LEVELS: Final = ("S", "2", "3", "4", "5")
+_READ_FROM_SOURCE: Final = re.compile(r"postgresql@.*|rc-local\.service")
+_RUN_LEVELS: Final = tuple(f"{folder}/rc{level}.d" for folder in ("/etc", "/etc/rc.d") for level in "S2345")
+_NEEDS_UNITS: Final = ("Wants", "Requires", "BindsTo", "Upholds")
+_NEEDS_PATHS: Final = ("RequiresMountsFor", "WantsMountsFor", "WorkingDirectory", "RootDirectory")
+_UNITS_MAX: Final = 10_000
+"""A template may want ever new instances of itself."""
 _OF_CLUSTER: Final = ("hashelld.service", "pacemaker.service", "corosync.service")
 
 _Started = Iterator[tuple[Unit, Starter]]
@@ -55,14 +59,14 @@ class Walk:
         done: set[str] = set()
         while waiting := [one for name, one in self.started.items() if name not in done]:
             done.update(unit.name for unit, _ in waiting)
-            for unit, _ in waiting:
-                self._add(self._linked(unit))
+            for unit, starter in waiting:
+                self._add(self._linked(unit, starter))
             for unit, starter in waiting:
                 self._add(self._needed(unit, starter))
 
     def _add(self, found: _Started) -> None:
         for unit, starter in found:
-            if not unit.is_masked:
+            if not unit.is_masked and len(self.started) < _UNITS_MAX:
                 self.started.setdefault(unit.name, (unit, starter))
 
     def _of_fstab(self) -> _Started:
@@ -73,12 +77,14 @@ class Walk:
     def _scripts(self) -> _Started:
         """systemd ignores an init script if it has a unit of that name."""
         machine = self._machine
-        for folder in (f"/etc/rc{level}.d" for level in _RUN_LEVELS):
+        for folder in _RUN_LEVELS:
             for link in (link for link in machine.names(folder) if re.match(r"S\d\d.", link)):
                 name, script = link[3:].removesuffix(".sh"), f"{INIT_DIR}/{link[3:]}"
                 if not self.has_systemd or self._units.get(f"{name}.service").file in ("", script):
                     mend = f"systemctl disable {quote(name)}" if self.has_systemd else f"rm {quote(f'{folder}/{link}')}"
-                    starter = Starter(script, f"{folder}/{link}", f"run {mend}")
+                    starter = Starter(
+                        f"{name}.service" if self.has_systemd else script, f"{folder}/{link}", f"run {mend}"
+                    )
                     if not (self.has_systemd and self._units.get(f"{name}.service").is_masked):
                         yield of_script(f"{name}.service", script), starter
         for script in ("/etc/rc.local", "/etc/rc.d/rc.local"):
@@ -86,13 +92,13 @@ class Walk:
             if machine.text(script) and found is not None and found.st_mode & 0o100:
                 yield of_script("rc-local.service", script), Starter(script, "that", f"remove its start from {script}")
 
-    def _linked(self, unit: Unit) -> _Started:
-        for link in (link for kind in ("wants", "requires", "upholds") for link in self._units.entries(unit, kind)):
-            name = posixpath.basename(link)
-            if not (link.startswith(GENERATED) and _READ_FROM_SOURCE.fullmatch(name)):
-                one = self._units.get(name)
-                mend = f"run systemctl disable {quote(one.name)}" if link.startswith("/etc/") else ""
-                yield one, Starter(one.name, link, mend or f"change what creates {link}")
+    def _linked(self, unit: Unit, starter: Starter) -> _Started:
+        for link in (link for kind in LINKED for link in self._units.entries(unit, kind)):
+            one = self._units.get(posixpath.basename(link))
+            if link.startswith("/etc/"):
+                yield one, Starter(one.name, link, f"run systemctl disable {quote(one.name)}")
+            elif not (link.startswith(GENERATED) and _is_read_from_source(one)):
+                yield one, Starter(one.name, link, _or_disable(unit, starter, f"change what creates {link}"))
         for name, line in self._units.fstab.items():
             if unit.name in line.wanted_by:
                 yield self._units.get(name), _of_line(line)
@@ -115,15 +121,24 @@ class Walk:
         """Disabling these would not help: another unit starts them."""
         if unit.triggered:
             yield self._units.get(unit.triggered), starter
-        for setting in ("Wants", "Requires", "BindsTo", "Upholds", "RequiresMountsFor", "WantsMountsFor"):
-            for value, file in unit.settings.get(setting, ()):
-                for word in value.split():
-                    names = _mounts_for(word) if setting.endswith("MountsFor") else [word]
-                    for one in (one for one in map(self._units.get, names) if one.file or one.line):
-                        yield one, _of_dependency(unit, starter, f"remove {word} from {setting}= in {file}")
+        for setting in (*_NEEDS_UNITS, *_NEEDS_PATHS):
+            for word, file in ((word, file) for text, file in unit.settings.get(setting, ()) for word in text.split()):
+                mend = _or_disable(unit, starter, f"remove {word} from {setting}= in {file}")
+                for one in self._existing(_mounts_for(word) if setting in _NEEDS_PATHS else [word]):
+                    yield one, Starter(unit.name, "that dependency", mend)
+        for word in unit.mount.needs if unit.mount else ():
+            yield from ((one, starter) for one in self._existing(_mounts_for(word) if "/" in word else [word]))
         for command in self._units.start(unit).commands:
             for name in _started_by(command.words):
                 yield self._units.get(unit_name(name)), starter
+
+    def _existing(self, names: list[str]) -> Iterator[Unit]:
+        return (one for one in map(self._units.get, names) if one.file or one.line)
+
+
+def _is_read_from_source(unit: Unit) -> bool:
+    is_of_fstab = unit.name.endswith((".mount", ".automount")) and not unit.file.startswith(GENERATED)
+    return is_of_fstab or bool(_READ_FROM_SOURCE.fullmatch(unit.name))
 
 
 def _of_line(line: Mount) -> Starter:
@@ -134,10 +149,10 @@ def _of_line(line: Mount) -> Starter:
     return Starter(f"the mount of {line.source} in {FSTAB}", "that line", f"run sed -i {quote(program)} {FSTAB}")
 
 
-def _of_dependency(unit: Unit, starter: Starter, mend: str) -> Starter:
-    if starter.name not in _OF_CLUSTER and starter.mend.startswith("run ") and starter.name == unit.name:
-        mend = f"{mend}, or {starter.mend}"
-    return Starter(unit.name, "that dependency", mend)
+def _or_disable(unit: Unit, starter: Starter, mend: str) -> str:
+    """What a unit draws in also stays off if the unit does."""
+    may_stay_off = starter.name == unit.name and unit.name not in _OF_CLUSTER and starter.mend.startswith("run ")
+    return f"{mend}, or {starter.mend}" if may_stay_off else mend
 
 
 def _mounts_for(path: str) -> list[str]:

@@ -5,11 +5,13 @@ from __future__ import annotations
 import os
 import stat
 import subprocess
+from pathlib import Path
 
 import pytest
 
 from hashelld.model.units import path_of_unit, unit_of_path
-from tests.io.boot.trees import OWN, PACKAGED, Tree
+from tests.io.boot.trees import OWN, PACKAGED, Tree, service
+from tests.labs.waiting import wait_until
 
 
 UUID = "0b7e1c52-7f0e-4d3a-9a55-3c1d2e4f5a6b"
@@ -63,7 +65,7 @@ def test_the_advice_takes_only_that_line_out(tree: Tree, folder: str) -> None:
     kept = f"/dev/sda1 / ext4 defaults 0 1\n/dev/sdc {folder}2 ext4 defaults\n"
     tree.write("/etc/fstab", f"{kept}/dev/sdb1\t{folder} ext4 defaults 0 0\n")
     tree.link("/run/systemd/generator/local-fs.target.requires/srv-shared.mount", "../srv-shared.mount")
-    tree.write("/run/systemd/generator/srv-shared.mount", "What=/dev/sdb1")
+    tree.write("/run/systemd/generator/srv-shared.mount", "SourcePath=/etc/fstab\nWhat=/dev/sdb1")
     (starter,) = tree.starters(FS)
     assert starter.name == "the mount of /dev/sdb1 in /etc/fstab"
     command = starter.mend.removeprefix("run ").removesuffix("/etc/fstab") + "etc/fstab"
@@ -96,6 +98,36 @@ def test_noauto_does_not_hold_against_a_unit_or_a_script_that_asks_for_the_mount
     ]
 
 
+@pytest.mark.parametrize(
+    ("line", "is_mounted"),
+    [
+        ("/dev/sdc /srv/shared/logs ext4 defaults", True),
+        ("/srv/shared/www /var/www none bind", True),
+        ("/dev/sdc /mnt ext4 x-systemd.requires=/srv/shared", True),
+        ("/dev/sdc /mnt ext4 x-systemd.requires=srv-shared.mount", True),
+        ("/dev/sdc /mnt ext4 x-systemd.requires-mounts-for=/srv/shared/a", True),
+        ("/dev/sdc /mnt ext4 x-systemd.after=/srv/shared", False),
+        ("/srv/shared/www /var/www none bind,noauto", False),
+        ("/dev/sdc /srv ext4 defaults", False),
+    ],
+)
+def test_noauto_does_not_hold_against_a_line_that_needs_the_mount(tree: Tree, line: str, is_mounted: bool) -> None:
+    tree.write("/etc/fstab", f"/dev/sdb1 /srv/shared ext4 noauto 0 0\n{line}\n")
+    assert [one.name for one in tree.starters(FS)] == [f"the mount of {line.split()[0]} in /etc/fstab"] * is_mounted
+
+
+def test_a_unit_needs_the_mount_of_its_working_directory(tree: Tree) -> None:
+    tree.write("/etc/fstab", "/dev/sdb1 /srv/shared ext4 noauto 0 0\n")
+    tree.enable("app.service", "WorkingDirectory=/srv/shared/app")
+    assert [one.name for one in tree.starters(FS)] == ["app.service"]
+
+
+def test_a_mount_that_another_generator_makes_counts(tree: Tree) -> None:
+    tree.write("/run/systemd/generator/tank.mount", "SourcePath=/etc/zfs/zfs-list.cache/tank\nWhat=tank")
+    tree.link("/run/systemd/generator/local-fs.target.wants/tank.mount", "../tank.mount")
+    assert tree.starters("systemd:tank.mount")
+
+
 def test_a_resource_that_is_a_line_of_fstab_keeps_its_line(tree: Tree) -> None:
     tree.write("/etc/fstab", "/dev/sdb1 /srv/shared ext4 defaults 0 0\n")
     assert tree.mends("systemd:srv-shared.mount") == [
@@ -120,10 +152,23 @@ def test_a_device_is_also_known_by_its_number_and_by_the_disks_below_it(tree: Tr
 @pytest.mark.needs("mkfs.ext4")
 def test_the_device_is_asked_if_udev_has_not_seen_its_file_system(tree: Tree) -> None:
     image = tree.path("/srv/disk.img")
+    tree.write("/sbin/blkid", '#!/bin/sh\nexec /sbin/blkid "$@"\n')
     subprocess.run(["/sbin/mkfs.ext4", "-q", "-U", UUID, "-L", "my data", image, "1M"], check=True)
     for source, is_same in ((f"UUID={UUID}", True), ("LABEL=my\\040data", True), ("LABEL=other", False)):
         tree.write("/etc/fstab", f"{source} /mnt ext4 defaults\n")
         assert bool(tree.starters("Filesystem device=/srv/disk.img directory=/srv/shared")) is is_same
+
+
+@pytest.mark.slow
+def test_disks_that_hang_are_waited_for_once_and_leave_no_process(tree: Tree) -> None:
+    pids = tree.path("/pids")
+    tree.write("/sbin/blkid", f"#!/bin/sh\necho $$ >>{pids}\nexec /bin/sleep 20\n")
+    tree.write("/etc/fstab", f"UUID={UUID} /mnt ext4 nofail\n")
+    for name in "ab":
+        tree.write(f"/{name}.img")
+    assert tree.watch.starters([service(f"Filesystem device=/{name}.img directory=/{name}") for name in "ab"]) == {}
+    (pid,) = pids.read_text().split()
+    wait_until(lambda: not Path(f"/proc/{pid}").exists(), 10, "the end of blkid")
 
 
 @pytest.mark.needs("systemctl")

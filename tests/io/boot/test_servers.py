@@ -33,6 +33,13 @@ SAME = [
     (MYSQL, "ExecStart=/usr/libexec/mysqld --basedir=/usr $MYSQLD_OPTS"),
     (MYSQL, "ExecStart=/usr/bin/mysqld_safe --defaults-file=/srv/my.cnf --datadir=/srv/shared/mysql --port=3306"),
     ("galera", "ExecStart=/usr/sbin/mariadbd"),
+    ("mysql config=/etc/mysql/mariadb.conf.d/50-server.cnf datadir=/srv/mysql", "ExecStart=/usr/sbin/mariadbd"),
+    ("mysql config=/etc/my.cnf.d/server.cnf datadir=/srv/mysql", "ExecStart=/usr/libexec/mysqld --basedir=/usr"),
+    ("tomcat catalina_home=/opt/tomcat", "Environment=CATALINA_BASE=/opt/tomcat\nExecStart=/opt/tomcat/bin/tomcat.sh"),
+    ("podman image=shop name=web", "ExecStart=/usr/bin/podman run --rm -d --name=web shop"),
+    ("docker image=shop name=web", "ExecStart=/usr/bin/docker start -a web"),
+    ("Process 'command=memcached -t 4'", "ExecStart=memcached -t 4"),
+    ("Process 'command=/opt/app -v --port 80'", "ExecStart=/opt/app -v --port 80"),
     ("redis", "ExecStart=/usr/bin/redis-server /etc/redis.conf --supervised systemd"),
     ("redis config=/etc/valkey/valkey.conf port=6379", "ExecStart=/usr/bin/valkey-server /etc/valkey/valkey.conf"),
     ("redis config=/srv/cache.conf", "ExecStart=/opt/redis/redis-server /srv//cache.conf"),
@@ -75,6 +82,15 @@ OTHER = [
     ("nginx", "ExecStart=/usr/sbin/nginx -c /etc/nginx2/nginx.conf"),
     ("nginx", "ExecStart=/usr/sbin/nginx -s reload"),
     ("docker image=shop", "ExecStart=/usr/bin/dockerd -H fd://"),
+    ("docker image=web name=web", "ExecStart=/usr/bin/docker run --name=test web"),
+    ("docker image=web name=web", "ExecStart=/usr/bin/docker exec web start"),
+    ("docker-compose dirpath=/srv/shop", "WorkingDirectory=/srv/wiki\nExecStart=/usr/bin/docker-compose up"),
+    ("exportfs directory=/srv/a clientspec=*", "ExecStart=/usr/sbin/exportfs -ra"),
+    ("tomcat catalina_home=/opt/t catalina_base=/srv/a", "Environment=CATALINA_BASE=/opt/t\nExecStart=/opt/tomcat.sh"),
+    ("mysql config=/etc/my.cnf.d/a.cnf datadir=/srv/a", "ExecStart=mysqld --defaults-file=/etc/my.cnf.d/b.cnf"),
+    ("nginx", "ExecStart=/usr/sbin/nginx -t -c /etc/nginx/nginx.conf"),
+    ("nginx", "ExecStart=/usr/sbin/nginx -T"),
+    ("ocf:hashell:Check command=/bin/true", "ExecStart=/usr/local/bin/check.sh"),
     ("iscsi portal=10.0.0.7:3260 target=iqn.2027-01.example:a", "ExecStart=/sbin/iscsid"),
     (APP, "ExecStart=/usr/bin/python3 /opt/app.py --port 8081"),
     (APP, "ExecStart=/usr/bin/python3 /opt/other.py --port 8080"),
@@ -156,6 +172,37 @@ def test_the_instances_of_a_template_are_different(tree: Tree, start: str) -> No
     tree.enable("app@b.service", f"ExecStart={start}")
     assert tree.mends("systemd:app@a") == tree.mends("mysql") == []
     assert tree.mends("systemd:app@b") == ["run systemctl disable app@b.service"]
+
+
+def test_an_instance_of_a_template_starts_the_resource_that_it_is_named_after(tree: Tree) -> None:
+    tree.enable("drbd@r0.service", "ExecStart=/lib/drbd/scripts/drbd-service-shim.sh adjust %I")
+    assert tree.mends("drbd drbd_resource=r0") == ["run systemctl disable drbd@r0.service"]
+    assert tree.mends("drbd drbd_resource=r1") == []
+
+
+@pytest.mark.parametrize("end", ["\r\n", " \n"])
+def test_the_end_of_a_line_is_no_part_of_a_variable(tree: Tree, end: str) -> None:
+    tree.enable("db.service", "EnvironmentFile=/etc/default/db\nExecStart=/usr/bin/postgres")
+    tree.write("/etc/default/db", f"PGDATA={DATA}{end}")
+    assert tree.starters(PGSQL)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "SERVICES=(nginx postgres)",
+        "SERVICES=(\n  nginx\n  postgres\n)",
+        'case $1 in\n  nginx) tar c /etc/nginx ;;\n  "postgres" | pg) pg_dumpall ;;\nesac',
+        'echo "a) first" >"/tmp/a"\necho "nginx"',
+        "nginx() { tar c /etc/nginx; }",
+        "cat <<-'EOF' | mail root\n\tnginx is saved\n\tPostgreSQL isn't\n\tEOF",
+        "su postgres <<EOF\npg_dumpall\nEOF",
+    ],
+)
+def test_a_script_that_only_mentions_a_server_does_not_start_it(tree: Tree, text: str) -> None:
+    tree.enable("backup.service", "ExecStart=/opt/backup")
+    tree.write("/opt/backup", f"#!/bin/bash\n{text}\n(redis-server)\n")
+    assert [bool(tree.starters(agent)) for agent in ("nginx", "pgsql", "redis")] == [False, False, True]
 
 
 def test_a_unit_that_starts_its_server_through_a_helper_is_known_by_its_name(tree: Tree) -> None:

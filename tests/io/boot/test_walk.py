@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import os
+import shlex
+import subprocess
 import tempfile
 from pathlib import Path
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -24,6 +27,46 @@ def test_links_lead_to_a_unit_from_a_target_of_the_boot(tree: Tree) -> None:
     found = [bool(tree.starters(f"systemd:{name}")) for name in ("alias", "db@1", "db@2", "part")]
     assert found == [True, True, False, False]
     assert tree.starters("systemd:app")[0].why == f"{OWN}/multi-user.target.wants/app.service"
+
+
+def test_the_links_and_drop_ins_of_an_alias_count(tree: Tree) -> None:
+    tree.write(f"{PACKAGED}/graphical.target", "[Unit]")
+    tree.link(f"{PACKAGED}/default.target", "graphical.target")
+    tree.enable("app.service", APP, by="default.target")
+    assert tree.mends("systemd:app") == ["run systemctl disable app.service"]
+    tree.link(f"{PACKAGED}/old.service", "app.service")
+    tree.write(f"{OWN}/old.service.d/web.conf", "ExecStart=\nExecStart=/usr/sbin/nginx")
+    assert tree.mends("nginx") == ["run systemctl disable app.service"]
+
+
+@pytest.mark.needs("systemctl")
+@pytest.mark.parametrize(("file", "resource"), [(PACKAGED, "app"), (PACKAGED, "alias"), ("/opt", "app")])
+def test_the_advice_leaves_the_unit_of_the_resource_in_its_place(tree: Tree, file: str, resource: str) -> None:
+    tree.write(f"{file}/app.service", f"{APP}[Install]\nAlias=alias.service\nWantedBy=multi-user.target\n")
+    systemctl = ["systemctl", f"--root={tree.root}"]
+    subprocess.run([*systemctl, "enable", f"{file}/app.service"], check=True)
+    (mend,) = tree.mends(f"systemd:{resource}")
+    _, program, *words = shlex.split(mend)
+    subprocess.run([*systemctl, *words] if program == "systemctl" else [program, tree.path(*words)], check=True)
+    assert tree.mends(f"systemd:{resource}") == []
+    assert any(os.path.lexists(tree.path(f"{folder}/{resource}.service")) for folder in (OWN, PACKAGED))
+
+
+def test_what_a_generator_adds_to_a_unit_ends_with_that_unit(tree: Tree) -> None:
+    link = "/run/systemd/generator/postfix.service.wants/postfix@-.service"
+    tree.write(f"{PACKAGED}/postfix@.service", "ExecStart=/usr/sbin/postmulti -i %i -p start")
+    tree.link(link, f"{PACKAGED}/postfix@.service")
+    tree.enable("postfix.service", "ExecStart=/bin/true")
+    mend = f"change what creates {link}, or run systemctl disable postfix.service"
+    assert tree.mends("systemd:postfix@-") == tree.mends("postfix config_dir=/etc/postfix") == [mend]
+    assert tree.mends("postfix config_dir=/etc/postfix-out") == []
+
+
+@pytest.mark.parametrize("folder", ["/etc/rc3.d", "/etc/rc.d/rc3.d"], ids=["Debian", "SUSE"])
+def test_an_init_script_is_told_as_its_unit_which_older_shells_advise_to_disable(tree: Tree, folder: str) -> None:
+    tree.write("/etc/init.d/app", "#!/bin/sh\n")
+    tree.link(f"{folder}/S01app", "/etc/init.d/app")
+    assert tree.starters("systemd:app") == (("app.service", f"{folder}/S01app", "run systemctl disable app"),)
 
 
 def test_a_masked_unit_and_one_that_is_enabled_until_the_next_boot_do_not_start(tree: Tree) -> None:
@@ -86,6 +129,19 @@ def test_no_file_is_opened_that_could_hang_or_that_the_cluster_mounts(tree: Tree
     machine = Machine(str(tree.root), ["/srv/shared"])
     paths = ("/mnt/n s/up", "/srv/shared/up", "/opt/link/up", "/opt/fifo", "/opt/up")
     assert [machine.text(path) for path in paths] == ["", "", "", "", "text"]
+
+
+def test_a_file_system_of_the_network_that_is_mounted_later_is_left_alone_too(tree: Tree) -> None:
+    tree.write("/mnt/up", "#!/bin/sh\nnginx\n")
+    tree.enable("app.service", "ExecStart=/mnt/up")
+    assert tree.starters("nginx")
+    tree.write("/proc/self/mounts", "nas:/a /mnt nfs4 rw 0 0\n")
+    assert not tree.starters("nginx")
+
+
+def test_a_template_that_wants_ever_new_instances_of_itself_ends(tree: Tree) -> None:
+    tree.enable("app@a.service", "Wants=app@%ia.service app@%ib.service")
+    assert tree.starters("systemd:app@aab")
 
 
 def test_loops_and_floods_end(tree: Tree) -> None:

@@ -52,6 +52,6 @@ class Tree:
 def service(resource: str) -> Service:
     """`pgsql pgdata=/data` or `systemd:app`."""
     name, *pairs = shlex.split(resource)
-    standard, _, type_ = name.partition(":")
-    agent = Agent(standard, "", type_) if type_ else Agent("ocf", "heartbeat", name)
+    standard, *provider, type_ = name.split(":") if ":" in name else ("ocf", "heartbeat", name)
+    agent = Agent(standard, "".join(provider), type_)
     return Service(agent, tuple((key, value) for key, _, value in (pair.partition("=") for pair in pairs)))
