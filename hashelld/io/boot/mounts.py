@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import os
+import posixpath
 import re
 import select
 import stat
 from _thread import start_new_thread
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from signal import SIGKILL
 from typing import Final, NamedTuple
@@ -58,6 +59,15 @@ def read_fstab(machine: Machine) -> Iterator[Mount]:
         source, folder, _, options, *_ = [*map(unescaped, line.split()), "", "", "", ""]
         if not source.startswith("#") and folder.startswith("/") and folder.strip("/") not in ("", "usr"):
             yield Mount(source, folder, tuple(options.split(",")))
+
+
+def mounted_by(words: Sequence[str]) -> Mount | None:
+    """What a command mounts. If it names only one of device and folder, that stands for both."""
+    if posixpath.basename(words[0]) != "mount" or any("remount" in word for word in words):
+        return None
+    line = re.sub(r"(?:^| )(?:-[a-z]*[to] \S+|\d?>+ ?\S*|-(?![UL] )\S+)", "", " ".join(words[1:]))
+    operands = re.findall(r"(?:-[UL] )?\S+", line)
+    return Mount(operands[0], operands[-1]) if operands else None
 
 
 class Devices:

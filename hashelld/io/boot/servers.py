@@ -31,6 +31,8 @@ _SPELLINGS: Final = {
 
 They are written without the endings that `_name` cuts off: `bin` is bind, and `name` is named.
 """
+_OF_PROGRAMS, _OF_FILES = "server|cluster|site|start|safe|ctl|d", "server|d"
+"""The endings of names. A file such as `redis-cluster.conf` belongs to a second instance."""
 _NAMES: Final = {other: name for name, others in _SPELLINGS.items() for other in others.split()}
 _INSIDE_OF_DAEMON: Final = frozenset(
     {
@@ -50,6 +52,7 @@ _INSIDE_OF_DAEMON: Final = frozenset(
     }
 )
 """These agents manage one thing by means of a program of their name, which may well run at boot."""
+ENGINES: Final = ("docker", "podman")
 _PLACEHOLDERS: Final = frozenset({"true", "false", "sleep", "echo", "tail", "cat", "exit", ":"})
 _CLIENTS: Final = frozenset({"mysql", "mariadb"})
 _USUAL: Final = "usual"
@@ -57,6 +60,8 @@ _USUAL: Final = "usual"
 _USUAL_FOLDER: Final = re.compile(r"(?:/usr/local)?/(?:etc|var/lib)(?:/([^/]+)(?:/(?:conf|data|slapd\.d))?)?")
 _INCLUDED_BY_MYSQL: Final = re.compile(r"/etc/(my\.cnf|mysql/[\w.]*conf)\.d/")
 _STATE: Final = re.compile(r"^/(dev|proc|sys|run|var/(run|lock|log))/|\.(pid|log|sock|lock)$")
+_OF_PROCESS: Final = re.compile(r"pid|log|lock|/dev/(null|std)")
+"""State that does not tell instances apart, unlike a socket or a device."""
 _NAMES_PLACE: Final = re.compile(r"(?i:conf|cfg|data|defaults|catalina_base)|^(-[cdfD]|--dir|\d*)$")
 """The options, variables and parameters whose values are configuration or data."""
 _CHOOSES: Final = re.compile(r"--(?!.*(fork|daemon|ground|detach|systemd|verbose|quiet|debug|log|color))[-\w]+")
@@ -74,6 +79,7 @@ class Server(NamedTuple):
     call: frozenset[str] | None = None
     """Its program, and the arguments that may tell instances apart. None if only its name is known."""
     variables: Mapping[str, str] = {}
+    """What tells instances apart only if both have it: the environment, and options that name sockets or devices."""
 
     def is_same(self, other: Server) -> bool:
         """Would both run the same instance?"""
@@ -108,7 +114,7 @@ def servers_of_start(machine: Machine, start: Start, *, only_main: bool = False)
     found = [(one, _of_command(machine, start, one.words)) for one in starts]
     servers = [server for one, server in found if one.is_main or not only_main or server.name in _SPELLINGS]
     name = _name(start.unit.partition("@")[0].removesuffix(".service"))
-    if starts and (name in _SPELLINGS or not only_main) and all(one.name != name for one in servers):
+    if starts and (name in _SPELLINGS or not only_main) and all(one.name not in (name, *ENGINES) for one in servers):
         servers.append(_of_command(machine, start, starts[0].words, name)._replace(call=None))
     # A script also calls its server without arguments, as in `$DAEMON -t`.
     placed = {one.name for one in servers if _USUAL not in one.places}
@@ -145,10 +151,11 @@ def _of_instance(name: str, instance: str) -> str:
 
 def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str = "") -> Server:
     name, instance = name or _program_name(words[0]), start.unit.partition("@")[2].rpartition(".")[0]
-    arguments = [one for one in _labelled(_spelled_out(words)) if not _STATE.search(one[1])]
+    given = list(_labelled(_spelled_out(words)))
+    arguments = [one for one in given if not _STATE.search(one[1])]
     variables = {key: value for key, value in start.variables.items() if not _STATE.search(value)}
     places = _places(machine, name, arguments) or _places(machine, name, variables.items())
-    paths = [value for _, value in arguments if value.startswith("/")]
+    paths = [value for label, value in arguments if value.startswith("/") and label != "--basedir"]
     if not places and instance:
         places = _places(machine, name, [("", _of_instance(name, instance))])
     own = {_place(machine, name, path) for path in paths}
@@ -157,6 +164,7 @@ def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str 
     switches = (word for word, after in pairwise((*words, "-")) if after[:1] == "-" and _CHOOSES.fullmatch(word))
     call |= {*switches, *places, f"run {program_path(machine, words[0])}", f"in {machine.real(start.folder)}"}
     places = places or frozenset({one for one in own if not re.match(r"/usr($|/lib|/share)", one)} or {_USUAL})
+    variables |= {label: value for label, value in given if _STATE.search(value) and not _OF_PROCESS.search(value)}
     return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call - {_USUAL}), variables)
 
 
@@ -182,12 +190,22 @@ def _ports(arguments: Iterable[tuple[str, str]]) -> frozenset[str]:
 
 
 def _places(machine: Machine, name: str, values: Iterable[tuple[str, str]]) -> frozenset[str]:
-    paths = [value for label, value in values if value.startswith("/") and _NAMES_PLACE.search(label)]
+    named = (_path_of(machine, name, label, value) for label, value in values if _NAMES_PLACE.search(label))
+    paths = [path for path in named if path.startswith("/")]
     if name == _POSTGRES:  # One may name the configuration, and the other the data.
-        folders = [path.removesuffix("/postgresql.conf") for path in paths if path.startswith("/etc/")]
+        folders = [path.removesuffix("/postgresql.conf") for path in paths]
         texts = (machine.text(f"{folder}/postgresql.conf") for folder in folders)
         paths += (path for text in texts for path in re.findall(r"(?m)^[ \t]*data_directory[ \t=]+'(/[^']*)'", text))
     return frozenset(_place(machine, name, path) for path in paths if not _STATE.search(path))
+
+
+def _path_of(machine: Machine, name: str, label: str, value: str) -> str:
+    """MySQL's instances may share a file, each with a group of its own. SUSE writes `~postgres/data`."""
+    if label == "--defaults-group-suffix":
+        return _of_instance(name, value.lstrip(".@"))
+    user = re.match(r"~(\w+)", value)
+    home = user and re.search(rf"(?m)^{user[1]}:(?:[^:]*:){{4}}([^:]*)", machine.text("/etc/passwd"))
+    return home[1] + value[user.end() :] if user and home else value
 
 
 def _place(machine: Machine, name: str, path: str) -> str:
@@ -195,9 +213,9 @@ def _place(machine: Machine, name: str, path: str) -> str:
     places = []
     for spelling in (posixpath.normpath(path), machine.real(path)):
         folder, file = posixpath.split(spelling)
-        stem, dot, _ = file.partition(".")
-        places.append(folder if dot and _name(stem) == name else spelling)
-        if (usual := _USUAL_FOLDER.fullmatch(places[-1])) and _name(usual[1] or stem) == name:
+        stem = file.rpartition(".")[0]
+        places.append(folder if _name(stem, _OF_FILES) == name else spelling)
+        if (usual := _USUAL_FOLDER.fullmatch(places[-1])) and _name(usual[1] or stem, _OF_FILES) == name:
             return _USUAL
     return places[-1]
 
@@ -207,8 +225,8 @@ def _program_name(path: str) -> str:
     return _name(re.sub(r"\.sh$|\d", "", posixpath.basename(path)))
 
 
-def _name(text: str) -> str:
+def _name(text: str, endings: str = _OF_PROGRAMS) -> str:
     """What is left of a name without the usual endings: `mysqld_safe` and `redis-server` give `mysql` and `redis`."""
     word = re.sub(r"[-_.]", "", text.lower()[:64])
-    word = re.sub(r"(?<=..)(server|cluster|site|start|safe|ctl|d)+$", "", word)
+    word = re.sub(rf"(?<=..)({endings})+$", "", word)
     return _NAMES.get(word, word)

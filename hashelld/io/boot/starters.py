@@ -13,8 +13,8 @@ from hashelld.agents.needs import Service, Starter
 from hashelld.cib.resources import provided_path
 from hashelld.io.boot.commands import Reader
 from hashelld.io.boot.machine import Machine
-from hashelld.io.boot.mounts import Devices, Mount
-from hashelld.io.boot.servers import Server, Start, servers_of_agent, servers_of_start
+from hashelld.io.boot.mounts import Devices, Mount, mounted_by
+from hashelld.io.boot.servers import ENGINES, Server, Start, servers_of_agent, servers_of_start
 from hashelld.io.boot.units import Unit, Units
 from hashelld.io.boot.walk import Walk
 from hashelld.model.units import UNIT_CLASSES, path_of_unit, unit_name
@@ -22,7 +22,6 @@ from hashelld.model.units import UNIT_CLASSES, path_of_unit, unit_name
 
 _STARTERS_TOLD_MAX: Final = 4
 """For one resource."""
-_ENGINES: Final = ("docker", "podman")
 
 Starters = dict[Service, tuple[Starter, ...]]
 
@@ -39,7 +38,7 @@ class BootWatch:
         if not services:
             return {}
         if self._last is None or self._last[0] != services or self._last[1].has_changed():
-            machine = Machine(self._root, filter(None, map(_mounted_by, services)))
+            machine = Machine(self._root, filter(None, map(_folder_of, services)))
             boot = _Boot(machine)
             found = {one: tuple(map(_as_text, dict.fromkeys(boot.starters(one)))) for one in services}
             self._last = services, machine, {one: each[:_STARTERS_TOLD_MAX] for one, each in found.items() if each}
@@ -67,7 +66,7 @@ class _Boot:
             yield from self._of_servers(servers_of_start(self._machine, start, only_main=True))
         elif agent.type == "VirtualDomain":
             yield from self._of_guest(given.get("config", ""))
-        elif agent.type in _ENGINES:
+        elif agent.type in ENGINES:
             yield from self._containers.get((agent.type, given.get("name", "")), ())
         elif agent.provider != "hashell":
             yield from self._of_servers(servers_of_agent(self._machine, agent.type, given))
@@ -127,16 +126,12 @@ class _Boot:
     @cached_property
     def _mounts(self) -> list[tuple[Mount, Starter]]:
         found = [(unit.mount, starter) for unit, starter in self._started.values() if unit.mount is not None]
-        for words, starter in self._calls_of("mount"):
-            if len(words) > 2 and words[-1].startswith("/"):
-                tag = f"{words[-3]} " if words[-3] in ("-U", "-L") else ""
-                found.append((Mount(tag + words[-2], words[-1]), starter))
-        return found
+        return found + [(mount, starter) for words, starter in self._calls_of("mount") if (mount := mounted_by(words))]
 
     @cached_property
     def _containers(self) -> dict[tuple[str, str], list[Starter]]:
         found: dict[tuple[str, str], list[Starter]] = {}
-        for engine in _ENGINES:
+        for engine in ENGINES:
             for words, starter in self._calls_of(engine):
                 if named := re.match(
                     r"\S+ (?:container )?(?:start(?: -\S+)* |run .*?--name[ =])(\S+)", " ".join(words)
@@ -150,7 +145,7 @@ class _Boot:
             yield from ((one.words, starter) for one in commands if posixpath.basename(one.words[0]) == program)
 
 
-def _mounted_by(service: Service) -> str:
+def _folder_of(service: Service) -> str:
     if service.agent.type.endswith((".mount", ".automount")):
         return path_of_unit(service.agent.type)
     return "" if service.agent.type == "symlink" else provided_path(service.agent.type, dict(service.parameters))

@@ -20,6 +20,7 @@ GENERATED: Final = "/run/systemd/generator"
 LINKED: Final = ("wants", "requires", "upholds")
 _LASTING: Final = tuple(one for one in UNIT_PATH if not one.startswith("/run/") or one == GENERATED)
 """The rest of /run is gone after a boot, or is made of init scripts."""
+_PREFIXES: Final = "-@:+!"
 _UNQUOTED: Final = re.compile(r"^(\w+)=([^\"'\n]*)$", re.MULTILINE)
 _SETTING: Final = re.compile(r"^[ \t]*(\w+)[ \t]*=(.*)$", re.MULTILINE)
 
@@ -117,16 +118,22 @@ class Units:
     def start(self, unit: Unit) -> Start:
         """What its start runs."""
         if unit.name not in self._starts:
-            reader = Reader(self._machine, {})
-            reader.assign("\n".join(unit.values("Environment")))
-            for file in unit.values("EnvironmentFile"):
-                if not file.lstrip("-").startswith("/run/"):
-                    text = self._machine.text(file.lstrip("-"))
-                    reader.assign(_UNQUOTED.sub(lambda one: f'{one[1]}="{one[2].strip()}"', text))
-            variables, lines = dict(reader.variables), (one.lstrip("-@:+!") for one in unit.values("ExecStart"))
-            commands = [command for line in lines for command in reader.commands(line)]
-            self._starts[unit.name] = Start(commands, variables, unit.value("WorkingDirectory").lstrip("-"), unit.name)
+            self._starts[unit.name] = self._read_start(unit)
         return self._starts[unit.name]
+
+    def _read_start(self, unit: Unit) -> Start:
+        """Of several lines, the last starts its server. Those before and after may try that server, so few count."""
+        reader = Reader(self._machine, {"USER": unit.value("User")} if unit.value("User") else {})
+        reader.assign("\n".join(unit.values("Environment")))
+        for file in (one.lstrip("-") for one in unit.values("EnvironmentFile")):
+            if not file.startswith("/run/"):
+                reader.assign(_UNQUOTED.sub(lambda one: f'{one[1]}="{one[2].strip()}"', self._machine.text(file)))
+        variables, lines = dict(reader.variables), [one.lstrip(_PREFIXES) for one in unit.values("ExecStart")]
+        commands = [one for line in reversed(lines) for one in reader.commands(line, is_main=line == lines[-1])]
+        for line in (one.lstrip(_PREFIXES) for one in unit.values("ExecStartPre") + unit.values("ExecStartPost")):
+            around = reader.commands(line, is_main=False)
+            commands += (one for one in around if posixpath.basename(one.words[0]) in ("mount", "systemctl"))
+        return Start(commands, variables, unit.value("WorkingDirectory").lstrip("-"), unit.name)
 
     def _file(self, name: str) -> str:
         return next((path for one in unit_files(name) for path in self._entries.get(one, ())), "")

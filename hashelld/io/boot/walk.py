@@ -15,7 +15,7 @@ from typing import Final
 from hashelld.agents.lsb import INIT_DIR
 from hashelld.agents.needs import Starter
 from hashelld.io.boot.machine import Machine
-from hashelld.io.boot.mounts import FSTAB, Mount
+from hashelld.io.boot.mounts import FSTAB, Mount, mounted_by
 from hashelld.io.boot.units import GENERATED, LINKED, Unit, Units, of_script
 from hashelld.model.units import unit_name, unit_of_path
 
@@ -167,6 +167,6 @@ def _started_by(words: tuple[str, ...]) -> list[str]:
         return rest[1:]
     if program in ("service", "invoke-rc.d") and rest[1:] in (["start"], ["restart"]):
         return rest[:1]
-    if program == "mount" and len(rest) == 1:
-        return [unit_of_path(rest[0])]
+    if (mount := mounted_by(words)) and mount.source == mount.folder:
+        return [unit_of_path(mount.folder)]
     return [program] if posixpath.dirname(words[0]) == INIT_DIR and rest in (["start"], ["restart"]) else []

@@ -116,6 +116,25 @@ def test_noauto_does_not_hold_against_a_line_that_needs_the_mount(tree: Tree, li
     assert [one.name for one in tree.starters(FS)] == [f"the mount of {line.split()[0]} in /etc/fstab"] * is_mounted
 
 
+@pytest.mark.parametrize(
+    ("setting", "is_mounted"),
+    [
+        ("ExecStart=/bin/mount /dev/sdb1 /mnt -o noatime", True),
+        ("ExecStart=/bin/sh -c 'mount -o ro /dev/sdb1 /mnt 2> /dev/null'", True),
+        ("ExecStart=/bin/mount /dev/sdb1", True),
+        (f"ExecStart=/bin/mount -U {UUID} /mnt", True),
+        ("ExecStartPre=-/bin/mount -o ro /mnt\nExecStart=/opt/app", True),
+        ("ExecStart=/opt/app\nExecStartPost=/bin/systemctl start mnt.mount", True),
+        ("ExecStart=/bin/mount -o remount,ro /srv/shared", False),
+        ("ExecStart=/bin/mount -a", False),
+    ],
+)
+def test_a_unit_runs_mount(disks: Tree, setting: str, is_mounted: bool) -> None:
+    disks.write("/etc/fstab", "/dev/sdb1 /mnt ext4 noauto 0 0\n")
+    disks.enable("app.service", setting)
+    assert disks.mends(FS) == ["run systemctl disable app.service"] * is_mounted
+
+
 def test_a_unit_needs_the_mount_of_its_working_directory(tree: Tree) -> None:
     tree.write("/etc/fstab", "/dev/sdb1 /srv/shared ext4 noauto 0 0\n")
     tree.enable("app.service", "WorkingDirectory=/srv/shared/app")

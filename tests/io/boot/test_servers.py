@@ -32,6 +32,8 @@ SAME = [
     (PAF, "ExecStart=/usr/bin/pg_ctlcluster 15 main start"),
     (MYSQL, "ExecStart=/usr/libexec/mysqld --basedir=/usr $MYSQLD_OPTS"),
     (MYSQL, "ExecStart=/usr/bin/mysqld_safe --defaults-file=/srv/my.cnf --datadir=/srv/shared/mysql --port=3306"),
+    (MYSQL, "ExecStart=/usr/local/mysql/bin/mysqld --basedir=/usr/local/mysql --socket=/run/mysqld/mysqld.sock"),
+    ("mysql additional_parameters=--defaults-group-suffix=2", "ExecStart=mysqld --defaults-group-suffix=2"),
     ("galera", "ExecStart=/usr/sbin/mariadbd"),
     ("mysql config=/etc/mysql/mariadb.conf.d/50-server.cnf datadir=/srv/mysql", "ExecStart=/usr/sbin/mariadbd"),
     ("mysql config=/etc/my.cnf.d/server.cnf datadir=/srv/mysql", "ExecStart=/usr/libexec/mysqld --basedir=/usr"),
@@ -75,6 +77,11 @@ OTHER = [
     (MYSQL, "ExecStart=/usr/bin/mysql -e 'select 1'"),
     ("redis config=/etc/redis/redis.conf", "ExecStart=/usr/bin/redis-server /etc/redis/redis2.conf"),
     ("redis config=/etc/redis/redis.conf", "ExecStart=/usr/bin/redis-server /etc/redis/sentinel.conf --sentinel"),
+    ("redis config=/etc/redis/redis-cluster.conf", "ExecStart=/usr/bin/redis-server /etc/redis/redis.conf"),
+    ("redis config=/etc/redis/redis.conf", "ExecStart=/usr/bin/redis-server /etc/redis/redis.6380.conf"),
+    ("nginx configfile=/etc/nginx-site/nginx.conf", "ExecStart=/usr/sbin/nginx"),
+    ("mysql config=/etc/mysql/my-cluster.cnf datadir=/var/lib/mysql-cluster", "ExecStart=/usr/sbin/mariadbd"),
+    (MYSQL, "ExecStart=/usr/sbin/mysqld --defaults-group-suffix=2"),
     ("redis port=6379", "ExecStart=/usr/bin/redis-server --port 6380"),
     ("redis config=/etc/redis/cluster.conf", "ExecStart=/usr/bin/redis-server /etc/redis/redis.conf"),
     ("nginx configfile=/srv/shared/nginx.conf", "ExecStart=/usr/sbin/nginx"),
@@ -157,6 +164,12 @@ def test_a_drop_in_and_a_file_of_variables_decide_which_instance_it_is(tree: Tre
             "ExecStart=/bin/sh -c 'mkdir -p /srv; exec /opt/b'",
             False,
         ),
+        ("ExecStart=/opt/app --socket /run/a.sock", "ExecStart=/opt/app --socket /run/b.sock", False),
+        ("ExecStart=/opt/app --socket /run/a.sock", "ExecStart=/opt/app", True),
+        ("ExecStart=/opt/app --pid /run/a.pid", "ExecStart=/opt/app --pid /run/b.pid", True),
+        ("ExecStart=/opt/app /dev/ttyS0", "ExecStart=/opt/app /dev/ttyS1", False),
+        ("User=ann\nExecStart=/opt/app", "User=bob\nExecStart=/opt/app", False),
+        ("ExecStart=/bin/mkdir /srv\nExecStart=/opt/a", "ExecStart=/bin/mkdir /srv\nExecStart=/opt/b", False),
         ("ExecStart=/opt/app --web", "ExecStart=/opt/app --worker", False),
         ("ExecStart=/bin/true", "ExecStart=/bin/true", False),
     ],
@@ -208,6 +221,28 @@ def test_a_script_that_only_mentions_a_server_does_not_start_it(tree: Tree, text
 def test_a_unit_that_starts_its_server_through_a_helper_is_known_by_its_name(tree: Tree) -> None:
     tree.enable("mariadb.service", "ExecStart=/usr/libexec/mysql/mysql-systemd-helper start")
     assert tree.mends(MYSQL) == ["run systemctl disable mariadb.service"]
+
+
+def test_a_container_is_not_the_server_that_its_unit_is_named_after(tree: Tree) -> None:
+    tree.enable("mysql.service", "ExecStart=/usr/bin/docker run --name db mysql")
+    assert tree.mends(MYSQL) == []
+
+
+@pytest.mark.parametrize("folder", ["data", "second"])
+def test_suse_names_the_data_by_the_home_of_its_user(tree: Tree, folder: str) -> None:
+    tree.write("/etc/passwd", "root:x:0:0::/root:/bin/sh\npostgres:x:26:26:PostgreSQL:/var/lib/pgsql:/bin/bash\n")
+    tree.write("/etc/sysconfig/postgresql", f'POSTGRES_DATADIR="~postgres/{folder}"\n')
+    start = "ExecStart=/usr/share/postgresql/postgresql-script start"
+    tree.enable("postgresql.service", f"EnvironmentFile=-/etc/sysconfig/postgresql\n{start}")
+    assert [one for one in ("data", "second") if tree.starters(f"pgsql pgdata=/var/lib/pgsql/{one}")] == [folder]
+
+
+def test_the_configuration_of_postgresql_may_name_another_folder_for_the_data(tree: Tree) -> None:
+    tree.enable("postgresql-15.service", RPM.format(DATA))
+    tree.write(f"{DATA}/postgresql.conf", "#data_directory = '/srv/pg'\n")
+    assert not tree.starters("pgsql pgdata=/srv/pg")
+    tree.write(f"{DATA}/postgresql.conf", "data_directory = '/srv/pg'\n")
+    assert tree.starters("pgsql pgdata=/srv/pg")
 
 
 def test_an_init_script_counts_unless_systemd_has_a_unit_of_its_name(tree: Tree) -> None:
