@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.agents.needs import Need
+from hashelld.agents.needs import Need, Starter
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.view import ClusterView, NodeView
@@ -127,6 +127,14 @@ def test_a_full_report_keeps_the_devices_and_counts_the_rest() -> None:
     users = needs(f"{many}; primitive power stonith:fence_a").users
     lacks, unlisted = lacks_of(users, dict.fromkeys(users, ""))
     assert ([len(one.resources) for one in lacks], unlisted) == ([1, RESOURCES_TOLD_MAX - 1], 5)
+
+
+@pytest.mark.parametrize(("readable", "is_told"), [("/cib", True), ("/cib/status", False)])
+def test_only_a_user_who_may_read_a_resource_learns_what_starts_it_at_boot(readable: str, is_told: bool) -> None:
+    node = cluster(f"read xpath:{readable}")
+    asked = node.checks[-1]
+    node.take(MachineChecked(asked.number, {}, (), enabled={asked.services[0]: (Starter("telltale", "", ""),)}))
+    assert ("telltale" in repr(node.ask(ANNA, GetStatus()))) is is_told
 
 
 def test_a_restricted_user_learns_nothing_of_a_hidden_resource() -> None:

@@ -94,12 +94,13 @@ class AclFilter:
         )
 
     def _check(self, check: SelfCheck) -> SelfCheck:
-        """Only the alerts that the user may read. An address is a parameter, which may be hidden by itself."""
+        """Only of the alerts and resources that the user may read. An address may be hidden by itself."""
         cib = self._state.log.cib
         seen = (one for one in check.failed_alerts if self._visible(cib).find(one.alert))
         whole = (one for one in check.duplicates if self._visible(cib).find(one.resource) == cib.find(one.resource))
         duplicates = tuple(one for one in whole if cib.find(one.resource))
-        return msgspec.structs.replace(check, failed_alerts=tuple(seen), duplicates=duplicates)
+        enabled = tuple(one for one in check.enabled_units if any(map(self._visible(cib).find, one.resources)))
+        return msgspec.structs.replace(check, failed_alerts=tuple(seen), duplicates=duplicates, enabled_units=enabled)
 
     def _view(self, view: ClusterView | None, *, is_open: bool) -> ClusterView | None:
         """Only the tickets that the user may read."""
