@@ -31,7 +31,8 @@ _SPELLINGS: Final = {
 
 They are written without the endings that `_name` cuts off: `bin` is bind, and `name` is named.
 """
-_OF_PROGRAMS, _OF_FILES = "server|cluster|site|start|safe|ctl|d", "server|d"
+_OF_PROGRAMS: Final = re.compile(r"(?<=..)(server|cluster|site|start|safe|ctl|d)+$")
+_OF_FILES: Final = re.compile(r"(?<=..)(server|d)+$")
 """The endings of names. A file such as `redis-cluster.conf` belongs to a second instance."""
 _NAMES: Final = {other: name for name, others in _SPELLINGS.items() for other in others.split()}
 _INSIDE_OF_DAEMON: Final = frozenset(
@@ -203,9 +204,9 @@ def _path_of(machine: Machine, name: str, label: str, value: str) -> str:
     """MySQL's instances may share a file, each with a group of its own. SUSE writes `~postgres/data`."""
     if label == "--defaults-group-suffix":
         return _of_instance(name, value.lstrip(".@"))
-    user = re.match(r"~(\w+)", value)
-    home = user and re.search(rf"(?m)^{user[1]}:(?:[^:]*:){{4}}([^:]*)", machine.text("/etc/passwd"))
-    return home[1] + value[user.end() :] if user and home else value
+    user, _, rest = value.partition("/")
+    rows = (line.split(":") for line in machine.text("/etc/passwd").split("\n")) if user[:1] == "~" else ()
+    return next((f"{row[-2]}/{rest}" for row in rows if row[0] == user[1:] and len(row) > 2), value)
 
 
 def _place(machine: Machine, name: str, path: str) -> str:
@@ -225,8 +226,8 @@ def _program_name(path: str) -> str:
     return _name(re.sub(r"\.sh$|\d", "", posixpath.basename(path)))
 
 
-def _name(text: str, endings: str = _OF_PROGRAMS) -> str:
+def _name(text: str, endings: re.Pattern[str] = _OF_PROGRAMS) -> str:
     """What is left of a name without the usual endings: `mysqld_safe` and `redis-server` give `mysql` and `redis`."""
     word = re.sub(r"[-_.]", "", text.lower()[:64])
-    word = re.sub(rf"(?<=..)({endings})+$", "", word)
+    word = endings.sub("", word)
     return _NAMES.get(word, word)

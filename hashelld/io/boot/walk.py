@@ -28,7 +28,7 @@ _READ_FROM_SOURCE: Final = re.compile(r"postgresql@.*|rc-local\.service")
 _RUN_LEVELS: Final = tuple(f"{folder}/rc{level}.d" for folder in ("/etc", "/etc/rc.d") for level in "S2345")
 _NEEDS_UNITS: Final = ("Wants", "Requires", "BindsTo", "Upholds")
 _NEEDS_PATHS: Final = ("RequiresMountsFor", "WantsMountsFor", "WorkingDirectory", "RootDirectory")
-_UNITS_MAX: Final = 10_000
+_UNITS_TRIED_MAX: Final = 10_000
 """A template may want ever new instances of itself."""
 _OF_CLUSTER: Final = ("hashelld.service", "pacemaker.service", "corosync.service")
 
@@ -66,7 +66,7 @@ class Walk:
 
     def _add(self, found: _Started) -> None:
         for unit, starter in found:
-            if not unit.is_masked and len(self.started) < _UNITS_MAX:
+            if not unit.is_masked and len(self.started) < _UNITS_TRIED_MAX:
                 self.started.setdefault(unit.name, (unit, starter))
 
     def _of_fstab(self) -> _Started:
