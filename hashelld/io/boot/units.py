@@ -166,7 +166,8 @@ class Units:
         known |= {"E": "/etc", "S": "/var/lib", "t": "/run", "L": "/var/log"}
         settings: dict[str, list[tuple[str, str]]] = {}
         for file in files:
-            text = re.sub(r"(?m)^[ \t]*[#;].*\n|\r", "", self._machine.text(file)).replace("\\\n", " ")
+            lines = re.sub(r"\r\n?", "\n", self._machine.text(file))
+            text = re.sub(r"(?m)^[ \t]*[#;].*\n", "", lines).replace("\\\n", " ")
             for key, written in _SETTING.findall(text):
                 if value := re.sub(r"%(.)", lambda code: known.get(code[1], code[0]), written.strip()):
                     settings.setdefault(key, []).append((value, file))

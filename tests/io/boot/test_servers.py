@@ -25,6 +25,7 @@ SAME = [
     ("pgsql", "Environment=PGPORT=5432 PGDATA=/var/lib/pgsql/data\nExecStart=/bin/pg_ctl start -D ${PGDATA} -p 5432"),
     (PGSQL, f"Environment=PGDATA={DATA}\nExecStart=/usr/pgsql-15/bin/postgres"),
     (PGSQL, f"ExecStart=/usr/bin/postgres \\\n# the data\n  -D{DATA} -p 5433"),
+    (PGSQL, f"User=postgres\rExecStart=/usr/bin/postgres \\\r\n -D {DATA}\rType=notify"),
     (PGSQL, f"ExecStart=/bin/su - postgres -c 'pg_ctl --pgdata={DATA} start'"),
     (PGSQL, f"ExecStart=-/usr/bin/sudo -u postgres nice -n 5 postgres -c config_file={DATA}/postgresql.conf"),
     (PGSQL, f'ExecStart=/bin/sh -c "sleep 1; exec postgres -D {DATA} >/var/log/pg.log 2>&1"'),
