@@ -25,16 +25,21 @@ def text(path):
         return file.read(4096)
 
 # After a boot, postmaster.pid may name any process. A server in single-user mode writes a negative number.
-# The owner of the data writes that file, so only a process that the owner may look into counts.
+# The owner of the data writes that file, so only a process that the owner may look into counts. For that, Linux also
+# asks for the group of the process, which need not be that of the data.
 def primary():
     user, group, owner = os.geteuid(), os.getegid(), os.stat(data)
-    try:
+    def become(its_group):
         if user == 0:
-            os.setegid(owner.st_gid)
+            os.seteuid(0)
+            os.setegid(its_group)
             os.seteuid(owner.st_uid)
+    try:
+        become(owner.st_gid)
         pid, _, _, its_port, *_ = text(data + "/postmaster.pid").splitlines()
         is_server = pid.isdecimal() and text(f"/proc/{{pid}}/comm").strip() in ("postgres", "postmaster")
         follows = {{"standby.signal", "recovery.signal", "recovery.conf"}} & set(os.listdir(data))
+        become(os.stat(f"/proc/{{pid}}").st_gid if is_server else owner.st_gid)
         is_it = is_server and its_port.strip() == port and os.path.samefile(f"/proc/{{pid}}/cwd", data)
         return int(pid) if is_it and not follows else 0
     except (OSError, ValueError):

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import signal
 import subprocess
+import tempfile
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -21,13 +24,19 @@ pytestmark = pytest.mark.gate
 
 @pytest.fixture
 def server(tmp_path: Path) -> Iterator[subprocess.Popen[bytes]]:
-    program = tmp_path / "postgres"
+    with serving(tmp_path) as process:
+        yield process
+
+
+@contextmanager
+def serving(data: Path, user: int | None = None) -> Iterator[subprocess.Popen[bytes]]:
+    program, pipe = data / "postgres", subprocess.PIPE
     program.write_text("#!/bin/sh\necho\nread -r line\n")
     program.chmod(0o755)
-    with subprocess.Popen([program], cwd=tmp_path, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+    with subprocess.Popen([program], cwd=data, stdin=pipe, stdout=pipe, user=user, group=user) as process:
         assert process.stdout is not None
         process.stdout.readline()
-        (tmp_path / "postmaster.pid").write_text(f"{process.pid}\n{tmp_path}\n1\n5432\n")
+        (data / "postmaster.pid").write_text(f"{process.pid}\n{data}\n1\n5432\n")
         yield process
         process.kill()
 
@@ -78,3 +87,17 @@ def test_another_instance_may_have_the_pid_of_a_crashed_server(server: subproces
     shutil.copy(tmp_path / "postmaster.pid", crashed)
     assert (call("monitor", pgdata=crashed), call("stop", pgdata=crashed)) == (OCF_NOT_RUNNING, OCF_OK)
     assert server.poll() is None
+
+
+@pytest.mark.needs("root")
+@pytest.mark.parametrize(
+    ("owner", "expected"),
+    [((4242, 4242), OCF_RUNNING_PROMOTED), ((4242, 0), OCF_RUNNING_PROMOTED), ((4343, 4242), OCF_NOT_RUNNING)],
+)
+def test_a_server_has_the_user_of_its_data_but_any_group(owner: tuple[int, int], expected: int) -> None:
+    with tempfile.TemporaryDirectory(dir="/tmp") as name:
+        data = Path(name)
+        data.chmod(0o755)
+        os.chown(data, *owner)
+        with serving(data, 4242):
+            assert call("monitor", pgdata=data) == expected
