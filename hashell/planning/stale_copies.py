@@ -105,6 +105,17 @@ def unconfirmed(view: ClusterView) -> Iterator[str]:
                 yield f"the primary of {copies.clone} has not checked the copy on {node} yet"
 
 
+def lacks_successor(cib: Cib, nodes: Sequence[NodeView], clone: str) -> bool:
+    """Has pgsql not offered any standby for promotion yet? It makes one synchronous, and rates it a monitor later.
+
+    With asynchronous replication, it offers one only in a pair.
+    """
+    for copies in (one for one in _all(cib, nodes) if (one.clone, one.agent) == (clone, PGSQL) and one.followers):
+        if copies.params.get("rep_mode") == "sync" or len(copies.params.get("node_list", "").split()) == 2:
+            return all((copies.score(node) or 0) <= 0 for node in copies.followers)
+    return False
+
+
 def unchecked(view: ClusterView) -> Iterator[str]:
     """A sentence for each clone whose replicas may be behind without a sign."""
     for copies in (one for one in _all(view.cib, view.nodes) if one.followers):

@@ -45,6 +45,7 @@ def test_the_survivor_accepts_writes_and_has_every_acknowledged_row(role: str, t
         if role == "primary":
             assert f"resource rebuild db-ha {lost}" in hashell(day.stack, "--json", "status").out
             day.database.rebuild(lost)
+            assert day.database.successors(day.primary, [lost]) == [lost]
         day.live("return", Day.settle)
         assert day.successors == [lost]
         day.await_readiness()

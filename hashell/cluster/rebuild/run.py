@@ -21,7 +21,7 @@ from hashell.cluster.waiting import await_status
 from hashell.configuration.releasing import release
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.outcomes import Message
-from hashell.planning.stale_copies import stale_copies
+from hashell.planning.stale_copies import lacks_successor, stale_copies
 from hashell.planning.wait import settle_resources
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
@@ -217,13 +217,15 @@ class Rebuild:
         """The standby can take over only when the primary's monitor has seen it."""
 
         def judge(status: StatusIs) -> NotYet | None:
-            stale = stale_copies(self._session.applied().cib, status.nodes)
-            return next((NotYet(one.why) for one in stale if (one.clone, one.node) == (self._clone, node)), None)
+            cib = self._session.applied().cib
+            whys = [one.why for one in stale_copies(cib, status.nodes) if (one.clone, one.node) == (self._clone, node)]
+            whys += ["no standby may be promoted yet"] * lacks_successor(cib, status.nodes, self._clone)
+            return NotYet(whys[0]) if whys else None
 
         if late := await_status(
             self._session, f"waiting until the agent has seen {node}", judge, WAIT_S, Clock(LOOK_S)
         ):
-            raise TimedOut(f"{node} replicates, but counts as behind: {late.reason}. See: status")
+            raise TimedOut(f"{node} replicates, but cannot take over: {late.reason}. See: status")
 
     def _is_begun(self, node: NodeId) -> bool:
         """Has an earlier run, or the recipe, taken the node out for a rebuild?"""

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError, Refused
 from hashell.outcomes import Readiness
+from hashell.planning.stale_copies import lacks_successor
 from hashell.views.as_json import to_json
 from tests.shell.cluster.rolling.site import Site
 from tests.shell.memory import NODES
@@ -216,3 +217,18 @@ def test_a_standby_of_paf_is_a_ready_home(score: str) -> None:
     cluster.run("node online node1")
     cluster.run("failback")
     assert cluster.places("db", "Promoted") == ["node1"]
+
+
+@pytest.mark.parametrize(
+    ("params", "score", "is_lacking"),
+    [
+        ("rep_mode=sync node_list='node1 node2 node3'", "-INFINITY", True),
+        ("rep_mode=sync node_list='node1 node2 node3'", "100", False),
+        ("rep_mode=async node_list='node1 node2'", "-INFINITY", True),
+        ("rep_mode=async node_list='node1 node2 node3'", "-INFINITY", False),
+    ],
+)
+def test_a_rebuild_waits_for_a_score_only_where_pgsql_gives_one(params: str, score: str, is_lacking: bool) -> None:
+    kind = replace(KINDS["pgsql"], agent=f"ocf:heartbeat:pgsql params {params}")
+    client = kind.cluster(f"{score} {STATUS}='STREAMING|ASYNC'").client
+    assert lacks_successor(client.cib, client.views, "dbs") == is_lacking
