@@ -37,13 +37,15 @@ def held(facts: Facts) -> Iterator[Finding]:
 def running(facts: Facts) -> Iterator[Finding]:
     """Former primaries that run on their held nodes. Only those nodes know of them."""
     for node, check in facts.status.online_checks.items():
+        alike: dict[tuple[str, str], list[str]] = {}
         for one in check.held_primaries:
-            clone = placed_as(facts.cib, one.resource)
+            alike.setdefault((placed_as(facts.cib, one.resource), one.obstacle), []).append(one.resource)
+        for (clone, obstacle), names in alike.items():
             text = f"the former primary of {clone} runs on {node} with old data"
-            kind = "stray" if one.obstacle == ALONE else "double"
-            text += ", although it is held there" if one.obstacle == ALONE else ", beside the present primary"
-            advice = _ADVICE.get(one.obstacle, "stop it on {node}").format(node=node)
-            yield Finding(CRITICAL, kind, kind.upper(), text, one.resource, node, (one.resource,), advice=advice)
+            kind = "stray" if obstacle == ALONE else "double"
+            text += ", although it is held there" if obstacle == ALONE else ", beside the present primary"
+            advice = _ADVICE.get(obstacle, "stop it on {node}").format(node=node)
+            yield Finding(CRITICAL, kind, kind.upper(), text, names[0], node, tuple(names), advice=advice)
 
 
 def without_hold(facts: Facts) -> Iterator[Finding]:

@@ -84,8 +84,8 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
     often = counts_of(incidents, facts.status, facts.cib).total()
     span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
     if last.is_found:
-        end = f" and stopped on {last.node}" * (last.outcome == DONE)
-        span = f"for an unknown time, found{end} at {local_time(last.at_ms)}"
+        end = f" and then stopped on {last.node}" * (last.outcome == DONE)
+        span = f"for an unknown time, found at {local_time(last.at_ms)}{end}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
     command = f"acknowledge double {service}" if can_use(facts.status, ACKNOWLEDGEMENTS) else "history splits"
     return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from hashelld.agents import classes, postgresql_look
 from hashelld.agents.kinds import AgentRefused, agent_type
-from hashelld.agents.ocf import OCF_DEGRADED_PROMOTED
+from hashelld.agents.ocf import OCF_DEGRADED, OCF_DEGRADED_PROMOTED
 from hashelld.cib.document import Cib
 from hashelld.cib.holds import LOST, marks_of, primitives_with
 from hashelld.cib.view import NodeView
@@ -27,7 +27,7 @@ from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.constraint import Location
 from hashelld.model.databases import POSTGRESQL
-from hashelld.model.history import OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, NodeStatus, Role
+from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, NodeStatus, Role
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import DONE, DOUBLE, Incident
 from hashelld.policy.history.report import active
@@ -59,6 +59,7 @@ class _Watched:
     found: HeldPrimary | None = None
     incident: Incident | None = None
     is_stopped_by_cluster: bool = False
+    has_stop_failed: bool = False
 
 
 class HeldPrimaries:
@@ -115,19 +116,21 @@ class HeldPrimaries:
                 self._go_on(now, name, watched)
 
     def on_agent_ended(self, now: Millis, event: AgentEnded) -> None:
-        """Take a result. Only "promoted" counts as running: an error is what a crashed server leaves."""
+        """Take a result. An error is what a crashed server leaves, so it counts as running only after a failed stop."""
         name = self._runs.pop(event.run)
         watched = self._watched.get(name)
         if watched is None or watched.run != event.run:
             return
         watched.run, watched.due_ms = None, now
         if watched.operation != "monitor":
-            if watched.operation == "stop" and event.rc == OCF_OK:
+            watched.has_stop_failed = watched.operation != "stop" or event.rc != OCF_OK
+            if not watched.has_stop_failed:
                 watched.steps, watched.is_stopped_by_cluster = [], True
-            elif not watched.steps:
-                watched.due_ms = now + LOOK_MS
+            elif event.rc is None or not watched.steps:
+                watched.steps, watched.due_ms = [], now + LOOK_MS
             return
-        if event.rc in (OCF_RUNNING_PROMOTED, OCF_DEGRADED_PROMOTED):
+        watched.has_stop_failed &= event.rc not in (OCF_OK, OCF_DEGRADED, OCF_NOT_RUNNING)
+        if watched.has_stop_failed or event.rc in (OCF_RUNNING_PROMOTED, OCF_DEGRADED_PROMOTED):
             self._on_found(now, name, watched)
         elif event.rc is not None:
             self._on_gone(now, name, watched)
@@ -176,7 +179,7 @@ class HeldPrimaries:
         watched.found = HeldPrimary(resource=name, obstacle=obstacle)
         if not obstacle:
             watched.stops_ms.append(now)
-            # A demotion comes only if the stop needs it: it may replace the old data by the new primary's.
+            # A demotion may discard the old data. It comes only if the agent refuses the stop, not after a timeout.
             watched.steps = ["stop", "demote", "stop"]
 
     def _on_gone(self, now: Millis, name: str, watched: _Watched) -> None:

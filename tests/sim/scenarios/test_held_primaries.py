@@ -101,6 +101,24 @@ def test_in_maintenance_it_is_critical_but_stays(begin: str, end: str) -> None:
     cluster.run(end)
     cluster.world.run(7_000)
     assert (cluster.promoted(), cluster.held(), len(doubles(cluster))) == (["n1"], "n2", 1)
+    assert " and then stopped on n2:" in findings(cluster, "DOUBLE")[0].text
+
+
+def test_the_members_of_a_group_are_told_as_one() -> None:
+    cluster = Database()
+    cluster.world.cloned.add("log")
+    cluster.configure(
+        f"primitive db ocf:heartbeat:Recovering {MONITORS}\nprimitive log ocf:heartbeat:Recovering {MONITORS}\n"
+        "group both db log\nclone dbs both meta promotable=true hold-lost-primary=true"
+    )
+    cluster.cut("n2")
+    cluster.world.run(20_000)
+    cluster.boot("n2")
+    cluster.run("node maintenance n2")
+    cluster.agents("n2").running["log"] = Running.PROMOTED
+    start_by_hand(cluster)
+    (found,) = findings(cluster, "DOUBLE", "STRAY")
+    assert (found.state, found.resources) == (CRITICAL, ("db", "log"))
 
 
 def test_without_another_primary_it_is_critical_but_stays() -> None:
@@ -128,6 +146,39 @@ def test_a_stop_that_fails_fences_nobody() -> None:
     cluster.world.run(60_000)
     assert (cluster.fenced(), cluster.held(), cluster.promoted()) == (["reboot n2"], "n2", ["n1", "n2"])
     assert [one.state for one in findings(cluster, "DOUBLE", "STRAY", "FAILED")] == [CRITICAL]
+
+
+@pytest.mark.parametrize(("operations", "state"), [(("stop", "demote"), CRITICAL), ((), WARNING)])
+def test_a_monitor_that_fails_counts_as_running_only_after_a_failed_stop(
+    operations: tuple[str, ...], state: str
+) -> None:
+    cluster = after_failover()
+    agents = cluster.agents("n2")
+    agents.broken |= {("db", one) for one in operations}
+    start_by_hand(cluster)
+    agents.broken |= {("db", "monitor"), ("db", "probe")}
+    cluster.world.run(7_000)
+    assert [one.state for one in findings(cluster, "DOUBLE")] == [state]
+    agents.broken.clear()
+    agents.running.pop("db", None)
+    cluster.world.run(7_000)
+    assert [one.state for one in findings(cluster, "DOUBLE")] == [WARNING]
+
+
+def test_only_a_stop_that_is_refused_leads_to_a_demotion() -> None:
+    """The stop of Redis times out if systemd restarts the server, and its demotion discards the old data."""
+    cluster = after_failover()
+    cluster.watch()
+    cluster.agents("n2").slow_ms["db", "stop"] = 600_000
+    for _ in range(18):
+        start_by_hand(cluster)
+    assert cluster.changes("db") == "stop n2, stop n2, stop n2"
+
+    cluster = after_failover()
+    cluster.watch()
+    cluster.agents("n2").broken.add(("db", "stop"))
+    start_by_hand(cluster)
+    assert (cluster.changes("db"), cluster.promoted()) == ("stop n2, demote n2, stop n2", ["n1"])
 
 
 def test_what_its_agent_writes_is_dropped() -> None:
