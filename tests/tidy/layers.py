@@ -97,6 +97,7 @@ ONLY_FOR_THE_SHELL = (
     "hashelld.cib.lang.parse",
     "hashelld.cib.lang.resolving",
     "hashelld.cib.lang.rights",
+    "hashelld.cib.new_names",
     "hashelld.cib.opening",
     "hashelld.cib.path",
     "hashelld.cib.removal",

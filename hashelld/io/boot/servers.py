@@ -35,23 +35,9 @@ _OF_PROGRAMS: Final = re.compile(r"(?<=..)(server|cluster|site|start|safe|ctl|d)
 _OF_FILES: Final = re.compile(r"(?<=..)(server|d)+$")
 """The endings of names. A file such as `redis-cluster.conf` belongs to a second instance."""
 _NAMES: Final = {other: name for name, others in _SPELLINGS.items() for other in others.split()}
-_INSIDE_OF_DAEMON: Final = frozenset(
-    {
-        "dockercompose",
-        "exportfs",
-        "rkt",
-        "lxc",
-        "iscsi",
-        "ipsec",
-        "xinet",
-        "xen",
-        "zfs",
-        "lvm",
-        "route",
-        "ping",
-        "vmware",
-    }
-)
+_INSIDE_OF_DAEMON: Final = frozenset((
+    "dockercompose", "exportfs", "rkt", "lxc", "iscsi", "ipsec", "xinet", "xen", "zfs", "lvm", "route", "ping", "vmware",
+))  # fmt: skip
 """These agents manage one thing by means of a program of their name, which may well run at boot."""
 ENGINES: Final = ("docker", "podman")
 _PLACEHOLDERS: Final = frozenset({"true", "false", "sleep", "echo", "tail", "cat", "exit", ":"})
@@ -156,17 +142,22 @@ def _of_command(machine: Machine, start: Start, words: Sequence[str], name: str 
     arguments = [one for one in given if not _STATE.search(one[1])]
     variables = {key: value for key, value in start.variables.items() if not _STATE.search(value)}
     places = _places(machine, name, arguments) or _places(machine, name, variables.items())
-    paths = [value for label, value in arguments if value.startswith("/") and label != "--basedir"]
     if not places and instance:
         places = _places(machine, name, [("", _of_instance(name, instance))])
-    own = {_place(machine, name, path) for path in paths}
-    call = own | {value for _, value in arguments if not value.startswith("/") and value not in ("yes", "no", "start")}
-    call |= {f"{key}={value}" for key, value in variables.items() if value.isdecimal() and len(value) > 1}
-    switches = (word for word, after in pairwise((*words, "-")) if after[:1] == "-" and _CHOOSES.fullmatch(word))
-    call |= {*switches, *places, f"run {program_path(machine, words[0])}", f"in {machine.real(start.folder)}"}
-    places = places or frozenset({one for one in own if not re.match(r"/usr($|/lib|/share)", one)} or {_USUAL})
+    paths = {_place(machine, name, value) for label, value in arguments if value[:1] == "/" and label != "--basedir"}
+    where = (f"run {program_path(machine, words[0])}", f"in {machine.real(start.folder)}")
+    call = {*where, *places, *paths, *_choices(words, arguments, variables)} - {_USUAL}
+    if not places:  # Any other path may make it a second instance, unless that belongs to the program.
+        places = frozenset({one for one in paths if not re.match(r"/usr($|/lib|/share)", one)} or {_USUAL})
     variables |= {label: value for label, value in given if _STATE.search(value) and not _OF_PROCESS.search(value)}
-    return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call - {_USUAL}), variables)
+    return Server(name, places, _ports(arguments) or frozenset({""}), frozenset(call), variables)
+
+
+def _choices(words: Sequence[str], arguments: Iterable[tuple[str, str]], variables: Mapping[str, str]) -> Iterator[str]:
+    """What chooses the job of a program, apart from paths. A number in a variable may be a port."""
+    yield from (value for _, value in arguments if value[:1] != "/" and value not in ("yes", "no", "start"))
+    yield from (f"{key}={value}" for key, value in variables.items() if value.isdecimal() and len(value) > 1)
+    yield from (word for word, after in pairwise((*words, "-")) if after[:1] == "-" and _CHOOSES.fullmatch(word))
 
 
 def _spelled_out(words: Sequence[str]) -> Sequence[str]:
@@ -193,11 +184,16 @@ def _ports(arguments: Iterable[tuple[str, str]]) -> frozenset[str]:
 def _places(machine: Machine, name: str, values: Iterable[tuple[str, str]]) -> frozenset[str]:
     named = (_path_of(machine, name, label, value) for label, value in values if _NAMES_PLACE.search(label))
     paths = [path for path in named if path.startswith("/")]
-    if name == _POSTGRES:  # One may name the configuration, and the other the data.
-        folders = [path.removesuffix("/postgresql.conf") for path in paths]
-        texts = (machine.text(f"{folder}/postgresql.conf") for folder in folders)
-        paths += (path for text in texts for path in re.findall(r"(?m)^[ \t]*data_directory[ \t=]+'(/[^']*)'", text))
+    if name == _POSTGRES:
+        paths += [data for path in paths for data in _data_directory(machine, path.removesuffix("/postgresql.conf"))]
     return frozenset(_place(machine, name, path) for path in paths if not _STATE.search(path))
+
+
+def _data_directory(machine: Machine, folder: str) -> list[str]:
+    """That which a configuration names. No file is opened beside the data, whose disk may hang."""
+    if machine.status(f"{folder}/PG_VERSION") is not None:
+        return []
+    return re.findall(r"(?m)^[ \t]*data_directory[ \t=]+'(/[^']*)'", machine.text(f"{folder}/postgresql.conf"))
 
 
 def _path_of(machine: Machine, name: str, label: str, value: str) -> str:

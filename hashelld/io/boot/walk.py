@@ -142,7 +142,7 @@ def _is_read_from_source(unit: Unit) -> bool:
 
 
 def _of_line(line: Mount) -> Starter:
-    """`noauto` also keeps the unit that a resource may name. It does not stop the options of systemd."""
+    """The advice comments the line out, because `noauto` would not stop the options of systemd."""
     field = re.sub(r"\s", lambda space: f"\\{ord(space[0]):03o}", line.folder)
     pattern = re.sub(r"[][\\.*^$|]", r"\\\g<0>", field)
     program = rf"\|\s{pattern}\s|s/^/#/"
