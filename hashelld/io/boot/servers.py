@@ -36,7 +36,8 @@ _OF_FILES: Final = re.compile(r"(?<=..)(server|d)+$")
 """The endings of names. A file such as `redis-cluster.conf` belongs to a second instance."""
 _NAMES: Final = {other: name for name, others in _SPELLINGS.items() for other in others.split()}
 _INSIDE_OF_DAEMON: Final = frozenset((
-    "dockercompose", "exportfs", "rkt", "lxc", "iscsi", "ipsec", "xinet", "xen", "zfs", "lvm", "route", "ping", "vmware",
+    "dockercompose", "exportfs", "rkt", "lxc", "iscsi", "ipsec", "xinet", "xen", "zfs", "lvm", "route", "ping",
+    "vmware",
 ))  # fmt: skip
 """These agents manage one thing by means of a program of their name, which may well run at boot."""
 ENGINES: Final = ("docker", "podman")

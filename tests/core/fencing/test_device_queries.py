@@ -42,7 +42,9 @@ def test_a_target_that_is_still_on_is_fenced_again(rig):
         rig.end(0)
         rig.end(0)
     assert rig.actions == ["off", "status", "off", "status"]
-    assert [(d.ok, d.reason.split(";")[0]) for d in rig.done] == [(False, "d1: reported success, but node3 is still on")]
+    assert [(d.ok, d.reason.split(";")[0]) for d in rig.done] == [
+        (False, "d1: reported success, but node3 is still on")
+    ]
 
 
 @pytest.mark.parametrize("status", [2, 0, 1, None])

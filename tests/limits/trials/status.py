@@ -6,6 +6,7 @@ from pathlib import Path
 
 from hashell.views.faults import faults_in
 from hashelld.agents.shims import LOG_PREFIX
+from tests.io.boot.trees import Tree
 from tests.limits.trial import trial
 from tests.shell.status.findings.situations import DUMMY, Scene
 
@@ -27,3 +28,10 @@ def dependents(amount: int, _folder: Path) -> str:
     text = "".join(f"primitive {name} {DUMMY}\n" for name in ("base", *names))
     scene = Scene(1).breaks("base", "start").configure(f"{text}order o base ( {' '.join(names)} )", 2_000)
     return "".join(one.line for one in faults_in(scene.ask("status").findings) if one.finding.resource in names)
+
+
+@trial("hashelld.io.boot.machine.BYTES_MAX", place="fstab", is_refusal=False)
+def long_fstab(amount: int, folder: Path) -> str:
+    tree = Tree(folder)
+    tree.write("/etc/fstab", "\n/dev/sdc /srv/shared".rjust(amount, "#"))
+    return "" if tree.starters("Filesystem device=/dev/sdb directory=/srv/shared") else "the end of fstab is not read"

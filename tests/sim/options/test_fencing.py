@@ -96,7 +96,10 @@ def test_stonith_max_attempts(setting: str, expected: int) -> None:
     assert (len(trial.fenced()), trial.places("web")) == (expected, "n2")
 
 
-@outcomes("property", {"fence-reaction=stop": ([], ["n2"]), "fence-reaction=panic": (["n2"], [])})
+@outcomes(
+    "property",
+    {"fence-reaction=stop": ([], ["n2"]), "fence-reaction=panic": (["n2"], []), "fencing-reaction=panic": (["n2"], [])},
+)
 def test_fence_reaction(setting: str, expected: tuple[list[str], list[str]]) -> None:
     """Who is reset, and who stops its resource, when a node survives its fencing."""
     trial = Trial(f"property {setting}\n{web()}", watchdog=WATCHDOG)
