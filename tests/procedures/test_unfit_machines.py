@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.labs.hosts.netns import FLOATING
 from tests.labs.loopback import Ran
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S
 from tests.labs.waiting import wait_until
@@ -71,6 +72,21 @@ def test_the_host_name_of_another_node(site: Site) -> None:
     told = refusal(site)
     site.sh("node3", "hostname node3")
     assert "hostnamectl set-hostname node3" in told
+
+
+def test_a_stopped_node_at_another_of_its_addresses_is_no_clone(site: Site) -> None:
+    where = f"{FLOATING} dev {site.network.world.interface}"
+    site.give("--force", "cluster", "stop", "node2").ok()
+    site.sh("node2", f"ip address add {where}")
+    site.sh(HERE, f"ssh -o StrictHostKeyChecking=accept-new {FLOATING} true")
+    state = f"{STATE}; ls -R /var/lib/hashell*"
+    before = site.sh("node2", state)
+    ran = site.give("--force", "cluster", "add", f"node4={FLOATING}", "--ssh")
+    assert (ran.code, site.sh("node2", state)) == (1, before)
+    assert "so it is node2 itself" in ran.out + ran.err
+    site.sh("node2", f"ip address del {where}")
+    site.give("cluster", "start", "node2").ok()
+    site.await_whole()
 
 
 def test_a_clone_is_called_that_and_force_makes_it_a_node(site: Site) -> None:

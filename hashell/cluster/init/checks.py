@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from ipaddress import ip_address
 from typing import Final
 
 import msgspec
@@ -18,7 +19,7 @@ from hashell.cluster.config_files import (
 )
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
-from hashelld.model.address import without_domain
+from hashelld.model.address import is_address, without_domain
 
 
 CLOCKS_APART_MS: Final = 1_000
@@ -110,12 +111,20 @@ def _other_files(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     text = f"{path} is that of another cluster, or names other nodes"
     if original:
         text = f"{path} is that of {original}, so the machine seems to be a copy of {original}"
-    if original and node == own_name_in(wanted.toml) and is_same_cluster(facts.config, wanted.toml):
+    if _has_address(facts, address := wanted.addresses.get(original, "")):  # --force would take a node's store away.
+        text = f"it has the files of {original} and its address {address}, so it is {original} itself"
+        mend = f"check the address that you have given for {node}; take {address} from a copy of {original}"
+        yield Defect(node=node, text=text, mend=mend, is_blocking=True)
+    elif original and node == own_name_in(wanted.toml) and is_same_cluster(facts.config, wanted.toml):
         mend = f"{UNDO_COPY}; then, on a running node: cluster replace {node}"
         yield Defect(node=node, text=text, mend=mend, is_blocking=True)
     elif facts.config and not has_own_files(node, facts, wanted.toml) and not wanted.replaces:
         mend = f"--force (here) replaces it{', and stops the daemon that keeps failing' * facts.is_unsettled}"
         yield Defect(node=node, text=text, mend=mend, is_blocking=True)
+
+
+def _has_address(facts: Facts, address: str) -> bool:
+    return is_address(address) and bool(facts.networks.interface_of(ip_address(address)))
 
 
 def original_of(node: str, facts: Facts) -> str:
