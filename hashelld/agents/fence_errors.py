@@ -37,7 +37,7 @@ def device_cause(agent_type: str, stdout: str, stderr: str) -> str:
     """Like `cause_in`, but a message that would mislead is replaced with what it can mean."""
     cause = cause_in(stdout, stderr)
     if has_waited_in_vain(stdout, stderr):
-        return unswitched(agent_type, cause)
+        return f"{unswitched(agent_type, cause)}, or it needs a longer power_timeout"
     if cause in _GENERAL:
         details = [text for text, is_error in _lines(stderr) if is_error and text not in _GENERAL]
         if details:

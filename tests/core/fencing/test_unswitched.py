@@ -83,6 +83,14 @@ def test_an_agent_may_give_up_by_itself(operation: str, stderr: str, state: int 
     assert (UNSWITCHED in reason(rig, state)) == is_called_that
 
 
+def test_a_device_that_its_agent_gives_up_on_may_only_be_slow() -> None:
+    rig = Rig()
+    rig.request(cib(device("d1")))
+    rig.end(1, stderr=GAVE_UP)
+    rig.end(1, stderr=GAVE_UP)
+    assert "or it needs a longer power_timeout" in reason(rig, None)
+
+
 def test_a_board_has_no_guest() -> None:
     rig = Rig()
     board = Agent("stonith", "", "fence_redfish")

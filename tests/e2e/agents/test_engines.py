@@ -98,8 +98,9 @@ def test_a_device_that_fails_is_named_and_called_again(site: Site):
     site.west.is_broken = True
     ran = site.cluster["node1"].shell("node", "fence", "node3", "--wait", "--yes")
     site.west.is_broken = False
-    reason = "error: node3 is not fenced: west: Failed: Timed out waiting to power OFF\n"
-    assert (ran.code, ran.err) == (1, f"{reason}The cluster tries again.\n")
+    reason = "error: node3 is not fenced: west: Failed: Timed out waiting to power OFF; the device answers, but "
+    assert (ran.code, ran.err[: len(reason)]) == (1, reason)
+    assert ran.err.endswith("or it needs a longer power_timeout\nThe cluster tries again.\n")
     wait_until(lambda: "start node3" in site.west.calls, LIMIT_S, "node3 is restarted")
 
 
