@@ -64,9 +64,9 @@ class Connection:
                 return Ended(code=None, err=f"ssh did not log in within {limit_s:g} s", is_late=True)
             pause(_LOOK_S)
         errors = all_of(self._keeper.stdout.read).decode(errors="replace")
-        if self._keeper.returncode != OF_SSH or _NO_SOCKET in errors:
+        if self._keeper.returncode != OF_SSH or _NO_SOCKET in errors or not errors.strip():  # /tmp may be full.
             return None
-        return Ended(code=OF_SSH, err=errors if errors.strip() else "ssh could not log in")
+        return Ended(code=OF_SSH, err=errors)
 
     def session(self, call: Call) -> Ended | None:
         """Make a call on the connection; None if it has got no session, and so has not begun.

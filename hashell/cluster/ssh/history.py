@@ -31,8 +31,8 @@ class LoginHistory(msgspec.Struct, kw_only=True):
     """When the latest connections were opened."""
     penalty_ends_s: float = 0.0
     """When sshd will have forgotten the refused logins."""
-    pauses_again_s: float = 0.0
-    """A pause has not ended a lockout, so none is made until then."""
+    pause_ends_s: float | None = None
+    """The end of the last pause for a lockout, unless that is known to have helped."""
 
 
 def history_folder() -> str:

@@ -29,9 +29,15 @@ _DENIED: Final = re.compile(r"Permission denied \(|Too many authentication failu
 _PENALIZED: Final = re.compile(
     r"Permission denied \(|Too many authentication failures|Connection closed by (?!UNKNOWN)"
 )
+_OF_KEY_COPYING: Final = re.compile(r"^(\S+: )?ERROR: ", re.MULTILINE)
 _RECEIVE_ERRORS: Final = {socket.AF_INET: (socket.IPPROTO_IP, 11), socket.AF_INET6: (socket.IPPROTO_IPV6, 25)}
 """IP_RECVERR and IPV6_RECVERR."""
 _CONNECT_S: Final = 2.5
+
+
+def without_prefixes(errors: str) -> str:
+    """The errors of ssh in those of ssh-copy-id."""
+    return _OF_KEY_COPYING.sub("", errors)
 
 
 def is_refused(errors: str) -> bool:

@@ -15,7 +15,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 from math import ceil
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 
@@ -42,6 +42,8 @@ _TRIES_MAX: Final = 2
 _LOST: Final = "the connection was lost"
 _SAFE_PENALTY_S: Final = lockouts.PENALTY_ALLOWED_S - lockouts.PENALTY_S - 1
 """With so much left, one more refused login does not shut the address out."""
+
+T = TypeVar("T")
 
 
 class _Open(msgspec.Struct):
@@ -99,9 +101,15 @@ class Peer:
                 history.user, history.spellings[way] = login.user.name, spelling
                 self._save()
 
-    def forget_failures(self) -> None:
-        """Let the next call try each login: the user has done something about them."""
+    def copy_key(self, copy: Callable[[], Ended]) -> None:
+        """Run ssh-copy-id, whose own connections may meet a lockout. The next call then tries each login again."""
+
+        def attempt() -> Ended:
+            ended = copy()
+            return msgspec.structs.replace(ended, err=lockouts.without_prefixes(ended.err))
+
         with self._lock:
+            self._outwaiting(attempt)
             self._held.clear()
 
     def close(self) -> None:
@@ -136,23 +144,31 @@ class Peer:
         return None
 
     def _log_in(self, programs: Programs, login: Login, route: Route, limit_s: float) -> _Open | Answer | None:
+        found, cause = self._outwaiting(lambda: self._try(programs, login, route, limit_s))
+        return self._failed(login, route.server, found, cause) if isinstance(found, Ended) else found
+
+    def _outwaiting(self, attempt: Callable[[], T]) -> tuple[T, str]:
+        """The result of an attempt, which is repeated after a pause for a lockout. Also the cause of one that stays."""
         self._await_penalty()
-        found = self._try(programs, login, route, limit_s)
-        if not isinstance(found, Ended):
-            return found
-        cause = self._lockout_in(found.err)
-        if cause and time.monotonic() >= self.history.pauses_again_s:
-            self._tell(f"{self._name}: {cause}. Waiting {lockouts.PAUSE_S:g} s.")
-            pause(lockouts.PAUSE_S)
-            found = self._try(programs, login, route, limit_s)
-            if not isinstance(found, Ended):
-                return found
-            if lockouts.is_refused(found.err) or lockouts.is_dropped(found.err):
-                self.history.pauses_again_s = time.monotonic() + IN_VAIN_S
+        found = attempt()
+        cause = self._lockout_in(found.err) if isinstance(found, Ended) else ""
+        if cause and self._pause_for(cause):
+            found = attempt()
+            if not (isinstance(found, Ended) and (lockouts.is_refused(found.err) or lockouts.is_dropped(found.err))):
+                cause, self.history.pause_ends_s = "", None
                 self._save()
-            else:
-                cause = ""
-        return self._failed(login, route.server, found, cause)
+        return found, cause
+
+    def _pause_for(self, cause: str) -> bool:
+        """Pause, unless that was in vain. It is noted first: a caller with a time limit kills each command in it."""
+        now_s = time.monotonic()
+        if self.history.pause_ends_s is None or now_s >= self.history.pause_ends_s + IN_VAIN_S:
+            self.history.pause_ends_s = now_s + lockouts.PAUSE_S
+            self._save()
+        if (wait_s := min(self.history.pause_ends_s - now_s, lockouts.PAUSE_S)) > 0:
+            self._tell(f"{self._name}: {cause}. Waiting {max(1, round(wait_s))} s.")
+            pause(wait_s)
+        return wait_s > 0
 
     def _await_penalty(self) -> None:
         if (wait_s := self.history.penalty_ends_s - time.monotonic() - _SAFE_PENALTY_S) > 0:
@@ -179,7 +195,7 @@ class Peer:
         self._open.append(opened := _Open(login, route, connection))
         del self._failures[route.server], self._failures[login]
         self.history.opened_s = (*self.history.opened_s, time.monotonic())[-lockouts.LIMIT_CONNECTIONS :]
-        self.history.pauses_again_s = 0.0
+        self.history.pause_ends_s = None
         self._save()
         return opened
 

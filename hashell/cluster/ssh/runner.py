@@ -123,8 +123,8 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
         """Let a key log in from now on. ssh asks for the password and about the host key, so no spinner may run."""
         prefix = self.logins.user_for(way).prefix
         self._here(self.programs(), _MAKE_KEY, COMMAND_S, Rights.LOGIN, prefix)
-        self.programs().run((*prefix, *key_copying(destination(way))), timeout_s=_TYPING_S)
-        self.logins.peer(way, self.addresses()).forget_failures()
+        words = (*prefix, *key_copying(destination(way)))
+        self.logins.peer(way, self.addresses()).copy_key(lambda: self.programs().run(words, timeout_s=_TYPING_S))
 
     def know_host(self, name: str, address: str) -> None:
         """Let the ssh that has reached an address know its host key under the name of the node, too."""

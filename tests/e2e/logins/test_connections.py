@@ -21,7 +21,7 @@ from tests.labs.waiting import wait_until
 from tests.stacks.sbd.lab import NewMachines, sh
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs(*NewMachines.needs, *sudo_user.NEEDS, "iptables")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs(*NewMachines.needs, *sudo_user.NEEDS, "iptables", "script")]
 RUN = "sudo hashell cluster run"
 LIMIT = """\
 iptables -A INPUT -p tcp --dport 22 -m conntrack --ctstate NEW -m recent --set
@@ -194,6 +194,35 @@ def test_ctrl_c_ends_a_pause(lab: NewMachines) -> None:
     started = "hashell cluster run true node2 2>&1 & echo $! >/run/pid"
     interrupted = typed(lab, f"sudo sh -c '{{ {started}; }} | {{ head -n 1; kill $(cat /run/pid); cat; }}'")
     assert ("Waiting" in interrupted.out, time.monotonic() - began_s < PAUSE_S) == (True, True)
+
+
+def test_a_caller_with_a_time_limit_does_not_meet_a_new_pause_each_time(lab: NewMachines) -> None:
+    sh(lab, "node2", "iptables -A INPUT -p tcp --dport 22 -j REJECT")
+    line = "sudo timeout -s KILL 10 hashell cluster run true node2"
+    wait_until(lambda: "its firewall rejects" in typed(lab, line).err.partition("error")[2], 3 * PAUSE_S, "it ends", 0)
+
+
+def test_a_key_is_copied_behind_a_limit(lab: NewMachines) -> None:
+    """No host key is known, so the logins before ssh-copy-id use up most of what the limit allows."""
+    lab["node1"].write("/srv/answer", "#!/bin/sh\ncase $1 in *assword*) echo sesame ;; *) echo yes ;; esac\n", 0o755)
+    sh(lab, "node2", "sed -i /^AuthenticationMethods/d /etc/ssh/sshd_config; systemctl restart ssh")
+    sh(lab, "node2", f"echo ops:sesame | chpasswd; rm {sudo_user.HOME}/.ssh/authorized_keys\n{LIMIT}")
+    sh(lab, "node1", "systemctl mask hashelld")  # The command ends soon after the login.
+    typed(lab, "mv .ssh/known_hosts .; sudo rm /root/.ssh/known_hosts").ok()
+    nodes = " ".join(f"{name}={lab[name].address}" for name in lab.names)
+    init = f"sudo SSH_ASKPASS=/srv/answer SSH_ASKPASS_REQUIRE=force hashell --yes cluster init {nodes} --ssh"
+    told = typed(lab, f"TERM=dumb script -qc '{init}' /dev/null").out
+    typed(lab, "sudo systemctl unmask hashelld; sudo cp known_hosts /root/.ssh; mv known_hosts .ssh").ok()
+    assert f"ssh {lab['node2'].address} works" in told
+
+
+def test_a_full_tmp_does_not_hide_why_a_login_fails(lab: NewMachines) -> None:
+    """The other spellings of a node are tried only for certain errors."""
+    sh(lab, "node2", "sed -i '1i AuthorizedKeysFile none' /etc/ssh/sshd_config; systemctl restart ssh")
+    sh(lab, "node1", "mount -o remount,size=8m /tmp; cat /dev/zero >/tmp/full || true")
+    ran = typed(lab, "hashell cluster run true node2")
+    sh(lab, "node1", "rm /tmp/full")
+    assert "Permission denied" in ran.err
 
 
 @pytest.mark.gate
