@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from threading import Lock
 from typing import Final
 from weakref import WeakKeyDictionary, ref
 
@@ -36,6 +37,7 @@ from hashelld.model.text import TOML
 
 _USUAL: Final = Path(config_files.DEFAULT_DIR)
 _LOGINS: Final[WeakKeyDictionary[Session, Logins]] = WeakKeyDictionary()
+_MAKING_LOGINS: Final = Lock()
 
 
 def machines_of(session: Session) -> Machines:
@@ -392,10 +394,11 @@ class DemoMachines(Machines):
 
 def _logins_of(session: Session) -> Logins:
     """They end with the command that asks first, so the lines that it runs itself share its connections."""
-    if session not in _LOGINS:
-        _LOGINS[session] = Logins(ssh_users(os.environ), history_folder(), partial(_warn, ref(session)))
-        session.running.at_end += (lambda: _LOGINS.pop(session).close(),)
-    return _LOGINS[session]
+    with _MAKING_LOGINS:  # The threads of a command ask at the same time.
+        if session not in _LOGINS:
+            _LOGINS[session] = Logins(ssh_users(os.environ), history_folder(), partial(_warn, ref(session)))
+            session.running.at_end += (lambda: _LOGINS.pop(session).close(),)
+        return _LOGINS[session]
 
 
 def _warn(reference: ref[Session], text: str) -> None:

@@ -20,7 +20,7 @@ _FAILURES: Final = ("failure", "looping", "limit")
 def with_findings(session: Session, why: Why) -> Why:
     """Add the finding of each fault that is about the resource, and then the failure of another that causes it.
 
-    What nodes have to do with it is told by the placement, except why a fencing fails. A draft has no findings.
+    What nodes have to do with it is told by the placement, except why a device fails. A draft has no findings.
     """
     if session.is_dirty or not session.client.has_cluster:
         return why
@@ -32,7 +32,8 @@ def with_findings(session: Session, why: Why) -> Why:
         if own and own[0].fault != fault.finding.fault and fault.finding.resource and fault.summary.words:
             found.append(fault.finding)
         if own:
-            found += (one for one in fault.folded if one.kind == "fencing" and one.state is CRITICAL)
+            failed = (one for one in fault.folded if one.kind == "fencing" and one.state is CRITICAL)
+            found += (one for one in failed if one.node not in session.status().unpromised)
     return replace(why, findings=tuple(_without_detour(one) for one in found))
 
 

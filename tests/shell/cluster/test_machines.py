@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import os
+import sys
+import threading
 from contextlib import closing
+from functools import partial
 from pathlib import Path
 from socket import AF_UNIX, SOCK_STREAM, socket
 
@@ -14,7 +17,8 @@ from hashell.client.demo_folder import PREFIX, STAND_IN, demo_of
 from hashell.client.offline import OfflineClient
 from hashell.client.shadow import FileShadows
 from hashell.client.zmq import ZmqClient
-from hashell.cluster.machines import is_of_service
+from hashell.cluster.machines import Machines, is_of_service, machines_of
+from hashell.cluster.ssh.at_once import on_each
 from hashell.errors import Refused, Unreachable
 from hashell.outcomes import Message
 from hashell.settings import SOCKET_DEFAULT
@@ -130,3 +134,19 @@ def test_a_daemon_that_has_ended_is_not_a_machine_without_a_cluster(tmp_path_fac
     assert "no cluster" not in str(raised.value)
     bottom = "".join(text for _style, text in toolbar(None, trouble=str(raised.value), is_dirty=False, width=80))
     assert "No hashelld answers" in bottom
+
+
+def test_the_threads_of_a_command_share_its_connections() -> None:
+    def ask(machines: Machines, together: threading.Barrier, _node: str) -> None:
+        together.wait()
+        machines.runner("node1")
+
+    interval_s = sys.getswitchinterval()
+    sys.setswitchinterval(1e-6)
+    try:
+        for _ in range(1000):
+            session = Shell().session
+            on_each("abcdefgh", partial(ask, machines_of(session), threading.Barrier(8)))
+            assert len(session.running.at_end) == 1
+    finally:
+        sys.setswitchinterval(interval_s)
