@@ -98,6 +98,20 @@ def test_a_run_stops_at_a_failure_outlasts_its_shell_and_reboots_each_node_once(
 
 
 @pytest.mark.needs(*HashelldLab.needs)
+def test_a_command_that_leaves_sshd_stopped_reaches_only_one_node(tmp_path: Path) -> None:
+    """The connection of the run outlives sshd."""
+    with HashelldLab(tmp_path, Setup()) as lab:
+        late = "systemctl stop ssh; systemd-run --on-active=2 --timer-property=AccuracySec=1ms systemctl start ssh"
+        lab.shell("node1", "cluster", "rolling", late, limit_s=RUN_LIMIT_S).ok()
+
+        log = lab.shared / "patched"
+        line = f"hostname >>{log}; systemctl stop ssh"
+        failed = lab.shell("node1", "cluster", "rolling", "--within", "30s", line, limit_s=RUN_LIMIT_S)
+        assert (failed.code, len(log.read_text().split())) == (4, 1), failed.err
+        assert "it has not run since the command" in failed.err
+
+
+@pytest.mark.needs(*HashelldLab.needs)
 def test_the_outages_of_a_single_node_are_told_although_its_daemon_restarts(tmp_path: Path) -> None:
     with HashelldLab(tmp_path, Setup(names=("node1",))) as lab:
         lab.configure("primitive app ocf:hashell:Dummy\n" + DATABASE.format(provider="hashell"))

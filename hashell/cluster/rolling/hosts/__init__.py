@@ -45,6 +45,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
 
     boot: str
     """The boot in which the machine is now."""
+    has_sshd: bool = False
+    """Does systemd run an sshd there?"""
     name: str = ""
     began: str = ""
     """The boot in which the job began."""
@@ -129,6 +131,7 @@ class SshHosts:
             return Silence(why)
         return Job(
             boot=told.text("boot"),
+            has_sshd=told.has("sshd"),
             name=told.text("name"),
             began=told.text("began"),
             pid=told.number("pid"),
