@@ -83,6 +83,11 @@ def history_fencings(session: Session, *names: Name, limit: Limit = 50, since: M
     columns = ("when", "node", "operation", "result", "device", "by", "took", "why")
     shown = _shown(_selected(session, names, since, (FENCING,)), limit, "history fencings", columns, _fencing)
     rows = tuple((local_time(one.at_ms), lasted(one), told(one)) for one in shown.incidents)
+    status = session.status()
+    if status.dc is None and status.fenced:
+        later = "Without a DC, new attempts are not recorded yet. To see them: node fence-history"
+        table = replace(shown.table, note=f"{shown.table.note} {later}".lstrip())
+        shown = replace(shown, table=table, note=f"{shown.note} {later}".lstrip())
     return replace(shown, narrow_table=Table(columns=("when", "took", "fencing"), rows=rows))
 
 

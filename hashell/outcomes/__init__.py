@@ -65,7 +65,7 @@ class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):
     """Among outages: the planned interruptions, which people see apart."""
     narrow_table: Table | None = None
     note: str = ""
-    """Says that older incidents are left out."""
+    """Says which incidents are left out."""
 
 
 class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="listing"):

@@ -11,7 +11,10 @@ from hashell.run import run_line
 from hashell.views.as_json import plain
 from hashell.views.render import render
 from hashell.views.theme import Theme
+from hashelld.model.ids import NodeId
 from tests.shell.commands.undo.site import Site, User
+from tests.shell.status.findings.situations import Scene
+from tests.sim.options.trial import Trial, web
 
 
 pytestmark = pytest.mark.gate
@@ -88,3 +91,26 @@ def test_a_restart_is_a_planned_outage_but_a_stop_is_none(name: str) -> None:
     user.run(f"resource restart {name}")
     planned = text(user, f"history outages {name}").partition("Planned")[2]
     assert planned.count("restart by anna") == 1, planned
+
+
+@pytest.mark.parametrize("lost", ["n1", "n2"])
+@pytest.mark.parametrize("line", ["history fencings", "stonith history"])
+def test_a_pair_that_cannot_fence_says_where_its_attempts_are(line: str, lost: str) -> None:
+    trial = Trial(web(), nodes=2)
+    scene = Scene(world=trial.world)
+    scene.viewer = NodeId("n2" if lost == "n1" else "n1")
+    survivor = trial.agents(scene.viewer)
+
+    def screen(typed: str) -> str:
+        return "\n".join(render(scene.ask(typed), Theme(width=200)))
+
+    survivor.broken |= {(lost, "reboot"), (lost, "off")}
+    trial.world.host(lost).power_cut()
+    trial.world.run(30_000)
+    assert "node fence-history" in screen(line)
+    assert "node fence-history" in plain(scene.ask(line))["note"]
+    assert "failed" in screen("node fence-history")
+    survivor.broken.clear()
+    trial.world.run(120_000)
+    assert "FAILED" in screen(line)
+    assert "node fence-history" not in screen(line)
