@@ -99,6 +99,9 @@ def test_a_clone_is_called_that_and_force_makes_it_a_node(site: Site) -> None:
 
 
 def test_a_clone_that_has_the_present_files_is_no_node_yet(site: Site) -> None:
+    if "node3" not in site.members:
+        add(site).ok()
+        site.members.append("node3")
     site.give("cluster", "stop", "node3").ok()
     clone(site)
     assert "If it is a copy of node1" in site.give("--force", "cluster", "replace", "node3").err
