@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from typing import Final, NamedTuple
 
 from hashelld.io.boot.machine import Machine
@@ -37,6 +37,14 @@ _LAUNCHERS: Final = frozenset({"exec", "nohup", "setsid", "daemon", "start_daemo
 _WRAPPERS: Final = _LAUNCHERS | {"env", "su", "sudo", "runuser", "setpriv", "nice", "ionice", "taskset", "numactl"}
 _OF_PACKAGES: Final = re.compile(r"/(usr/(?!local/)|s?bin/|lib)")
 """Their scripts serve many purposes, so their commands say little about this start."""
+_REDIRECTION: Final = re.compile(r"\d?[<>]")
+_NO_STARTS: Final = frozenset(
+    {"stop", "quit", "reload", "graceful", "reopen", "logrotate"}
+    | {"status", "fullstatus", "configtest", "test", "version", "help", "print-defaults"}
+)
+_ONLY_TELLS: Final = re.compile(
+    r"\S+ (-[vV]|(-q |-c \S+ )*-q?[tT]q?( -.*)?)|(apache\w*|httpd) -[SM]|postgres( .*)? -C .*"
+)
 _PROGRAM_FOLDERS: Final = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin")
 
 
@@ -119,9 +127,9 @@ class Reader:
 
 def is_no_start(words: Sequence[str]) -> bool:
     """Does a command only stop, reload or test a server?"""
-    verbs = ("stop", "status", "reload", "graceful", "configtest", "test", "version", "reopen")
-    only_tells = re.fullmatch(r"-[vV]|-[tT]( -.*)?", " ".join(words[1:]))
-    return bool(only_tells) or any(word.lstrip("-") in verbs for word in words[1:])
+    arguments = list(takewhile(lambda word: not _REDIRECTION.match(word), words[1:]))
+    only_tells = _ONLY_TELLS.fullmatch(" ".join((posixpath.basename(words[0]), *arguments)))
+    return bool(only_tells) or any(word.lstrip("-") in _NO_STARTS for word in arguments)
 
 
 def program_path(machine: Machine, program: str) -> str:
