@@ -116,6 +116,11 @@ def lacks_successor(cib: Cib, nodes: Sequence[NodeView], clone: str) -> bool:
     return False
 
 
+def settling_ms(cib: Cib, clone: str) -> int:
+    """How long the monitors of a clone may need to rate a copy that has connected."""
+    return SETTLING_MONITORS * max((one.monitor_ms for one in _all(cib, ()) if one.clone == clone), default=0)
+
+
 def unchecked(view: ClusterView) -> Iterator[str]:
     """A sentence for each clone whose replicas may be behind without a sign."""
     for copies in (one for one in _all(view.cib, view.nodes) if one.followers):

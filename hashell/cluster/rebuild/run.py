@@ -21,7 +21,7 @@ from hashell.cluster.waiting import await_status
 from hashell.configuration.releasing import release
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.outcomes import Message
-from hashell.planning.stale_copies import lacks_successor, stale_copies
+from hashell.planning.stale_copies import lacks_successor, settling_ms, stale_copies
 from hashell.planning.wait import settle_resources
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
@@ -222,9 +222,9 @@ class Rebuild:
             whys += ["no standby may be promoted yet"] * lacks_successor(cib, status.nodes, self._clone)
             return NotYet(whys[0]) if whys else None
 
-        if late := await_status(
-            self._session, f"waiting until the agent has seen {node}", judge, WAIT_S, Clock(LOOK_S)
-        ):
+        doing = f"waiting until the agent has seen {node}"
+        limit_s = WAIT_S + settling_ms(self._session.applied().cib, self._clone) / 1000
+        if late := await_status(self._session, doing, judge, limit_s, Clock(LOOK_S)):
             raise TimedOut(f"{node} replicates, but cannot take over: {late.reason}. See: status")
 
     def _is_begun(self, node: NodeId) -> bool:

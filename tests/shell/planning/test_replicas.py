@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError, Refused
 from hashell.outcomes import Readiness
-from hashell.planning.stale_copies import lacks_successor
+from hashell.planning.stale_copies import lacks_successor, settling_ms
 from hashell.views.as_json import to_json
 from tests.shell.cluster.rolling.site import Site
 from tests.shell.memory import NODES
@@ -232,3 +232,8 @@ def test_a_rebuild_waits_for_a_score_only_where_pgsql_gives_one(params: str, sco
     kind = replace(KINDS["pgsql"], agent=f"ocf:heartbeat:pgsql params {params}")
     client = kind.cluster(f"{score} {STATUS}='STREAMING|ASYNC'").client
     assert lacks_successor(client.cib, client.views, "dbs") == is_lacking
+
+
+def test_a_rebuild_gives_the_slowest_monitor_two_turns() -> None:
+    cib = KINDS["pgsql"].cluster("100").client.cib
+    assert (settling_ms(cib, "dbs"), settling_ms(cib, "other")) == (12_000, 0)
