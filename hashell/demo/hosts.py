@@ -77,6 +77,9 @@ class DemoHosts:
             output=b"" if offset is None else _OUTPUT[offset:],
         )
 
+    def log_out(self, node: str) -> None:
+        """The demo has no logins."""
+
     def start(self, node: str, name: str, line: str, boot: str) -> str:
         """Note that a command has begun."""
         job = _Started(name, boot, time.monotonic() + COMMAND_S)

@@ -172,7 +172,7 @@ class Turns:
         store = self._store
         name = f"{store.record.began_ms}.{store.record.command}"
         job = self._job(node, COMMAND)
-        is_watched, had_sshd = job.pid is not None, job.has_sshd
+        is_watched = job.pid is not None
         if is_watched:
             self._progress.event(f"the command that was started earlier still runs on {node}")
             job = self._follow(node)
@@ -189,22 +189,15 @@ class Turns:
         self._progress.event(f"the command has succeeded on {node}")
         if node == self._hosts.own:
             self._await_member(node)  # The record can be changed only through its daemon.
-        elif had_sshd and not job.has_sshd:
-            self._await_sshd(node)
+        elif not store.record.reboots:
+            # The open connection outlives a broken sshd, so the command could shut the user out of all nodes.
+            self._hosts.log_out(node)
+            self._job(node, COMMAND)
         store.save(replace(store.record, stage=Stage.REBOOT if store.record.reboots else Stage.JOIN, boot=job.began))
         if store.wait(
             "waiting for the cluster", lambda: not store.snapshot().has_flag(node, STANDBY), store.patience_ms
         ):
             raise Failed("somebody ended its standby while the command ran: check the services that have started there")
-
-    def _await_sshd(self, node: str) -> None:
-        """The open connection outlives sshd, so the command could otherwise shut the user out of all nodes."""
-        stopped = NotYet("it has not run since the command. Start it from the console")
-        self._store.wait(
-            f"waiting for sshd on {node}",
-            lambda: None if self._job(node, COMMAND).has_sshd else stopped,
-            self._store.patience_ms,
-        )
 
     def _job(self, node: str, kind: str, offset: int | None = None) -> Job:
         """A look at a machine. It is waited for, because an update may restart sshd or the network."""

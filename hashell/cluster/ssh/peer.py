@@ -1,6 +1,6 @@
 """The connection of a command to one machine, and the pace at which it logs in there.
 
-A command opens one connection, and another only if that has broken. It must not get its address shut out (`lockouts`):
+A command opens one connection, and another only if that has ended. It must not get its address shut out (`lockouts`):
 
 - After a failure, the same login is not tried for a while. Whoever asks in that time gets the same failure at once.
 - A login waits if sshd would shut the address out for refusing it, too.
@@ -111,6 +111,12 @@ class Peer:
         with self._lock:
             self._outwaiting(attempt)
             self._held.clear()
+
+    def log_out(self) -> None:
+        """End the connections. The next call logs in anew."""
+        with self._lock:
+            while self._open:
+                self._open.pop().connection.close()
 
     def close(self) -> None:
         """End the connections. A thread that the command has left behind opens no other."""

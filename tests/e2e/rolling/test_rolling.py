@@ -97,18 +97,37 @@ def test_a_run_stops_at_a_failure_outlasts_its_shell_and_reboots_each_node_once(
         assert lab.fenced == []
 
 
-@pytest.mark.needs(*HashelldLab.needs)
-def test_a_command_that_leaves_sshd_stopped_reaches_only_one_node(tmp_path: Path) -> None:
-    """The connection of the run outlives sshd."""
+@pytest.mark.needs(*HashelldLab.needs, "iptables")
+@pytest.mark.parametrize(
+    ("harmless", "harmful"),
+    [
+        (
+            "systemctl stop ssh; systemd-run --on-active=2 --timer-property=AccuracySec=1ms systemctl start ssh",
+            "systemctl stop ssh",
+        ),
+        (
+            "systemctl stop ssh; systemctl start ssh.socket",
+            "echo NoSuchOption yes >>/etc/ssh/sshd_config; systemctl restart ssh; true",
+        ),
+        (
+            "cp /lib/systemd/system/ssh.service /etc/systemd/system/login.service; systemctl daemon-reload; "
+            "systemctl stop ssh; systemctl start login",
+            "systemctl stop login",
+        ),
+        ("true", "iptables -I INPUT -p tcp --dport 22 --syn -j DROP"),
+    ],
+    ids=["stopped", "socket", "other-unit", "firewall"],
+)
+def test_a_command_that_blocks_new_logins_reaches_only_one_node(harmless: str, harmful: str, tmp_path: Path) -> None:
+    """The open connection of the run outlives all of these."""
     with HashelldLab(tmp_path, Setup()) as lab:
-        late = "systemctl stop ssh; systemd-run --on-active=2 --timer-property=AccuracySec=1ms systemctl start ssh"
-        lab.shell("node1", "cluster", "rolling", late, limit_s=RUN_LIMIT_S).ok()
+        lab.shell("node1", "cluster", "rolling", harmless, limit_s=RUN_LIMIT_S).ok()
 
         log = lab.shared / "patched"
-        line = f"hostname >>{log}; systemctl stop ssh"
-        failed = lab.shell("node1", "cluster", "rolling", "--within", "30s", line, limit_s=RUN_LIMIT_S)
+        line = f"hostname >>{log}; {harmful}"
+        failed = lab.shell("node1", "cluster", "rolling", "--within", "20s", line, limit_s=RUN_LIMIT_S)
         assert (failed.code, len(log.read_text().split())) == (4, 1), failed.err
-        assert "it has not run since the command" in failed.err
+        assert "by ssh" in failed.err
 
 
 @pytest.mark.needs(*HashelldLab.needs)

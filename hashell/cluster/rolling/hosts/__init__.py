@@ -45,8 +45,6 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
 
     boot: str
     """The boot in which the machine is now."""
-    has_sshd: bool = False
-    """Does systemd run an sshd there?"""
     name: str = ""
     began: str = ""
     """The boot in which the job began."""
@@ -77,6 +75,9 @@ class Hosts(Protocol):
 
     def look(self, node: str, kind: str, offset: int | None = None) -> Job | Silence:
         """With an `offset`, it waits some seconds for the end of the job or for output after that, and returns it."""
+
+    def log_out(self, node: str) -> None:
+        """Let the next look log in anew."""
 
     def start(self, node: str, name: str, line: str, boot: str) -> str:
         """Start a command, unless the machine is in another boot by now."""
@@ -131,7 +132,6 @@ class SshHosts:
             return Silence(why)
         return Job(
             boot=told.text("boot"),
-            has_sshd=told.has("sshd"),
             name=told.text("name"),
             began=told.text("began"),
             pid=told.number("pid"),
@@ -139,6 +139,10 @@ class SshHosts:
             path=told.text("path"),
             output=told.data("output"),
         )
+
+    def log_out(self, node: str) -> None:
+        """End the connection to a node."""
+        self._runner.logins.peer(node, self._runner.addresses()).log_out()
 
     def start(self, node: str, name: str, line: str, boot: str) -> str:
         """Start a command."""

@@ -21,5 +21,4 @@ done
 say began "${process#*.*.}"
 say path "$job/output"
 [ -z "$shows" ] || tail -c +$((offset + 1)) "$job/output" | head -c "$most" | say_input output
-! systemctl -q is-active ssh.service ssh.socket sshd.service sshd.socket 2>/dev/null || say sshd
 say boot "$boot"

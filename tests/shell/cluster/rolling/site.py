@@ -109,6 +109,9 @@ class Machines:
         job = self._site.jobs.get((node, kind), Job(boot=""))
         return replace(job, boot=str(self._site.boots[node]), output=b"" if offset is None else job.output[offset:])
 
+    def log_out(self, node: str) -> None:
+        pass
+
     def start(self, node: str, name: str, line: str, boot: str) -> str:
         code, pid = (None, 7) if line == "slow" else (int(line == "false"), None)
         said = f"10%\r{line} says hello\r\nand goodbye".encode()
