@@ -49,6 +49,7 @@ MORE = (
 )
 """Lines that differ from those of `LINES` in what they would do to a machine."""
 _QUESTIONS = ("meta-data", "metadata", "-m", "getinfo-xml", "getinfo-devname", "getconfignames")
+_READERS = ("cat", "ip -o address show", "ip -4 route show", "ip -6 route show")
 _WRITES = os.O_WRONLY | os.O_RDWR | os.O_CREAT
 _CHANGES = {"os.mkdir": 1, "os.remove": 1, "os.rmdir": 1, "os.chmod": 1, "os.truncate": 1, "os.rename": 2}
 """Events of Python's audit, and how many of their first arguments are paths."""
@@ -78,9 +79,9 @@ class Witness:
                 raise PermissionError(13, "outside the demo", path)
 
     def _is_harmless(self, words: list[str]) -> bool:
-        """An agent behind the stand-in, a question for metadata or addresses, or the filter that a line names."""
+        """An agent behind the stand-in, a question for metadata or networks, or the filter that a line names."""
         is_confined = words[:2] == ["/bin/sh", f"{self._demo}/{STAND_IN}"]
-        return is_confined or words[-1] in _QUESTIONS or " ".join(words) in ("cat", "ip -o address show")
+        return is_confined or words[-1] in _QUESTIONS or " ".join(words) in _READERS
 
 
 def typed(folder: Path, text: str) -> tuple[int, str]:
