@@ -44,8 +44,8 @@ def served(situation: Situation, transition: Transition) -> Served:
     for action in transition.actions:
         if action.kind is ActionKind.RESOURCE and action.resource and action.operation in _AFTER:
             stages[action.resource, action.node] = _AFTER[action.operation]
-    for item in situation.primitives():
-        for node in map(situation.node_id, item.awaits_answer_on):
+    for item in (one for one in situation.primitives() if one.why_unasked):
+        for node in map(situation.node_id, item.active):
             if _is_left_behind(situation, item, node, stages):
                 stages.pop((item.history_id, node), None)
     found: Served = Counter((name, False) for (name, _), stage in stages.items() if stage > Stage.STOPPED)

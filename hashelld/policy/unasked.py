@@ -19,6 +19,7 @@ from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block
+from hashelld.policy.history.partners import has_partner_on
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -54,9 +55,7 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
                 item.awaits_answer_on += (node.index,)
                 _hold_with_found(situation, item, text)
         elif not is_active and not _is_outdated(situation, item, node, mark):
-            ban(item, node.index, text)
-            if item.is_managed and not item.active and is_too_sick_to_probe(situation, node, item):
-                _doubt(item, node, is_released=(item.history_id, node.id) in released)
+            _heed_unstarted(situation, item, node, mark, is_released=(item.history_id, node.id) in released)
 
 
 def found_copies(situation: Situation) -> tuple[tuple[ResourceId, int, NodeId], ...]:
@@ -218,16 +217,31 @@ def _is_superseded(item: Item, mark: ActionResult) -> bool:
     return found >= item.clone.promoted_max > 0
 
 
-def _doubt(item: Item, node: Node, *, is_released: bool) -> None:
-    """If a recovery waits, the item counts as active there. A stop then gives the proof, or else a fencing."""
-    at = node.index
-    if not is_released:
+def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionResult, *, is_released: bool) -> None:
+    """Ban the item from the node. If it runs nowhere and a recovery waits, a stop or a fencing ends the doubt.
+
+    A node that has lost the file gets no stop for the item's own sake. But beside a partner, the item is held there.
+    """
+    at, text = node.index, mark_text(mark, node.id)
+    is_in_doubt = item.is_managed and not item.active and mark.operation == UNPROBED
+    is_sick = is_in_doubt and is_too_sick_to_probe(situation, node, item)
+    is_likely = is_in_doubt and not is_sick and item.clone is None and has_partner_on(situation, item, at)
+    if is_released and (is_sick or is_likely):
+        _count_as_active(item, at)
+        item.is_failed = item.is_recovering = True
+        item.released_on += (at,)
+    elif is_sick or is_likely:
         item.awaits_answer_on += (at,)
-        return
+    if is_likely and not is_released:
+        _count_as_active(item, at)
+        _hold(item, text)
+    else:
+        ban(item, at, text)
+
+
+def _count_as_active(item: Item, at: int) -> None:
     item.stage = item.stages[at] = Stage.UNPROMOTED if item.is_promotable else Stage.STARTED
     item.active.append(at)
-    item.is_failed = item.is_recovering = True
-    item.released_on += (at,)
     note_known(item, at)
 
 

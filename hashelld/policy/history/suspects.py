@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from hashelld.model.history import ActionResult
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.on_fail import can_fence, is_weighed, on_fail_of
+from hashelld.policy.history.partners import has_partner_on
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node
@@ -40,10 +41,10 @@ def has_only_failed_probe(results: list[ActionResult]) -> bool:
 
 
 def may_be_stopped_alone(notes: Observation, item: Item, node: Node) -> bool:
-    """Is there one healthy copy, and no other surplus copy on that node, which might have to stop first?"""
+    """Is there one healthy copy, and no partner or other surplus copy on that node, which might have to stop first?"""
     if not item.is_managed or item.is_failed or len(item.active) != 1:
         return False
-    if notes.situation.nodes[item.active[0]].is_unclean:
+    if notes.situation.nodes[item.active[0]].is_unclean or has_partner_on(notes.situation, item, node.index):
         return False
     suspected = [other for other, where, _ in notes.suspected if where is node]
     linked = _linked(notes.situation, item)

@@ -6,7 +6,7 @@ import pytest
 
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
-from tests.sim.lasting.services import Kind, Part
+from tests.sim.lasting.services import Kind, Link, Part
 from tests.sim.lasting.steps import WEB, rebooted, roles
 
 
@@ -74,3 +74,19 @@ def test_a_copy_that_was_moved_by_hand_is_recovered_although_its_old_node_refuse
         assert (cluster.serving(WEB), rebooted(cluster)) == ([new], [])
         cluster.kill(new, "web")
     assert len(cluster.serving(WEB)) == 1
+
+
+@pytest.mark.parametrize("sick", ["web", "ip"])
+def test_a_group_that_was_moved_by_hand_to_a_node_that_loses_a_file_stays_until_it_dies(sick):
+    ip = Part("ip", link=Link.GROUP)
+    with checked(make_world(1, 3), (WEB, ip)) as cluster:
+        old, new, _ = roles(cluster)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(1_000)
+        cluster.move_by_hand((WEB, ip), old, new)
+        cluster.give(Fault(Symptom.UNCALLABLE, sick), [new])
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(20_000)
+        assert (cluster.serving(ip), rebooted(cluster)) == ([new], [])
+        cluster.kill(new, "ip" if sick == "web" else "web")
+    assert len(cluster.serving(ip)) == 1
