@@ -498,9 +498,8 @@ class Election:
         is_given = ballot.number == state.promised and state.voted == peer
         if is_dc or not (ballot.number > state.promised or is_given):
             return False
-        # This node need not be in the electorate itself: whether its vote counts depends on the candidate's electorate,
-        # which may be newer.
-        if peer not in state.electorate.votes:
+        # The candidate's electorate decides whose votes count. If its log is newer, that may name either node anew.
+        if peer not in state.electorate.votes and ballot.version <= state.log.version:
             return False
         is_founding = self._is_founding_possible and ballot.version == NO_VERSION
         is_fit = state.is_voter and ballot.version >= state.log.version and not state.is_forgetful(peer)

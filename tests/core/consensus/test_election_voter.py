@@ -94,6 +94,10 @@ def test_a_vote_depends_on_both_stores(node: dict[str, Any], is_granted: bool, i
     assert ElectionRig(**node).grants(B, Vote(4, OWN, is_handover)) is is_granted
 
 
+def test_a_voter_that_has_missed_the_addition_of_the_candidate_votes_for_its_newer_log() -> None:
+    assert ElectionRig("ac", settings={"founding": voters("abc")}).grants(B, Vote(4, NEWER, is_handover=False))
+
+
 def test_a_vote_is_written_before_it_is_sent() -> None:
     effects = ElectionRig().asked(B, Vote(4, OWN))
     assert [type(one) for one in effects if not isinstance(one, Note)] == [Persist, Send]
