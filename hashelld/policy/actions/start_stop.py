@@ -246,8 +246,14 @@ class _Planner:
 
     def _demote(self, item: Item, *, is_required: bool) -> None:
         for node in item.active:
-            if not self._is_expected(item, node):
+            if not self._is_expected(item, node) and not self._is_demoted(item, node):
                 self._maker.step(item, "demote", node, is_required=is_required)
+
+    def _is_demoted(self, item: Item, node: int) -> bool:
+        """Has this one of several copies been demoted? While another is promoted, each plan would repeat that."""
+        if not self._maker.is_own or len(item.active) == 1 or item.stages[node] is Stage.PROMOTED:
+            return False
+        return any(one.operation == "demote" and not one.is_failed for one in item.results.get(node, ()))
 
     def _is_expected(self, item: Item, node: int) -> bool:
         """Does this copy keep running while unexpected ones are stopped?"""
