@@ -97,7 +97,10 @@ def choose(situation: Situation, transition: Transition, trial: Trial) -> tuple[
 
 
 def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[int]]:
-    """A node may be back before the start or promotion for which it was fenced. That goes to another, if it can."""
+    """A node may be back before the start or promotion for which it was fenced. That goes to another, if it can.
+
+    A primary that is found there is recovered in place: PAF could not stop it otherwise, so it would be fenced again.
+    """
     fenced: dict[ResourceId, set[int]] = {}
     for node in situation.nodes:
         for name in () if node.view is None else node.view.fenced_for:
@@ -112,7 +115,8 @@ def _not_back_yet(situation: Situation, trial: Trial) -> dict[str, Collection[in
         if nodes.isdisjoint(homes):
             continue
         serving = Stage.PROMOTED if alike[0].is_promotable else Stage.STARTED
-        failed = nodes.intersection(just_failed(situation, alike)[name])
+        found = {at for item in alike if item.stage is Stage.PROMOTED for at in item.active}
+        failed = nodes.intersection(just_failed(situation, alike)[name]) - found
         if failed.isdisjoint(homes) or any(item.stage >= serving and not item.is_failed for item in alike):
             continue
         after, _ = trial(situation.view, Choices(avoided=avoided | {name: failed}))

@@ -7,9 +7,11 @@ necessity is propagated, the operations afterwards, when it is known what happen
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Final
 
 from hashelld.model.action import ActionKind
+from hashelld.policy.crash_loops import why_paused
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -268,7 +270,7 @@ class _Teller:
     def _meta(self) -> dict[str, str]:
         meta: dict[str, str] = {}
         for task in ("stop", "start", "demote", "promote"):
-            _add_pairs(meta, task, self._happens[task])
+            _add_pairs(meta, task, [*self._happens[task], *self._after_pause(task)])
         nodes = self._situation.nodes
         by_stage: dict[Stage, list[tuple[str, str]]] = {}
         for item in self._parts:
@@ -287,6 +289,15 @@ class _Teller:
         if self._clone.meta.get("container-attribute-target") == "host":
             meta["notify_all_hosts"] = _words([self._host(node) for node in nodes])
         return meta
+
+    def _after_pause(self, task: str) -> Iterator[tuple[str, str]]:
+        """What only the pause of a crash loop leaves out. PAF repairs a crashed server only if it is told of that."""
+        least = {"start": Stage.STARTED, "promote": Stage.PROMOTED}.get(task)
+        for item in self._parts:
+            if least is None or item.home is None or item.next < least:
+                continue
+            if why_paused(self._situation, item, task, item.home):
+                yield item.id, self._situation.node_id(item.home)
 
     def _host(self, node: Node) -> str:
         guest = node.guest

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hashelld.policy.actions.fencing import add_fencing
 from hashelld.policy.actions.notifications import add_notifications, complete_notifications
 from hashelld.policy.actions.start_stop import add_actions
 from hashelld.policy.ordering.between_items import add_orderings
 from hashelld.policy.ordering.steps import OPTIONAL, Graph, Step
+from hashelld.policy.plan import plan
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 from hashelld.policy.transition.propagate import propagate
+from tests.build import cluster
 from tests.policy.situations import active, edge, situation, stays, wanted
 
 
@@ -100,3 +104,16 @@ def test_no_notifications_without_a_change() -> None:
     stays(found.by_id["db:0"], 0, Stage.UNPROMOTED)
     stays(found.by_id["db:1"], 1, Stage.UNPROMOTED)
     assert not notifications(planned(found))
+
+
+@pytest.mark.parametrize(("node", "told"), [("n1", {"start": "n1", "promote": "n1"}), ("n2", {"start": "n2"})])
+def test_the_steps_after_the_pause_of_a_crash_loop_are_announced(node: str, told: dict[str, str]) -> None:
+    """PAF repairs a crashed server only if it learns that this is a recovery. Otherwise its stop fails."""
+    state = "attribute n1 master-db=10\nattribute n2 master-db=1\npromoted db on n1\nactive db on n2\n"
+    role, code = ("Promoted", 9) if node == "n1" else ("Unpromoted", 1)
+    failure = f"failed db monitor on {node} rc={code} row=2 pause=1s"
+    actions = plan(cluster(TEXT.replace(" role=Unpromoted", f" role={role}") + state + failure)).actions
+    assert not any(one.operation in ("start", "promote") for one in actions if one.resource == "db")
+    meta = next(one.meta for one in actions if one.operation == "notify")
+    announced = {task: meta[f"notify_{task}_uname"] for task in ("start", "promote")}
+    assert announced == {"start": " ", "promote": " "} | told
