@@ -24,7 +24,7 @@ from hashelld.core.transition import ENDING, TransitionRun, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_FAILED_PROMOTED, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
-from hashelld.model.unasked import is_not_run
+from hashelld.model.unasked import UNANSWERED, is_not_run
 from hashelld.wire.work import UnderWay
 
 
@@ -246,7 +246,15 @@ class Orders:
         }
         if not pending or not view.online:
             return view
-        kept = (r for r in view.status.operations if r.interval_ms or (r.resource, r.operation) not in pending)
+        # The failure that comes with a mark must be seen with it: the mark alone stands for a running resource.
+        marks = {one.resource: one.call for one in view.status.operations if one.operation == UNANSWERED}
+        kept = (
+            one
+            for one in view.status.operations
+            if one.interval_ms
+            or (one.resource, one.operation) not in pending
+            or (one.is_failed and one.call > marks.get(one.resource, one.call))
+        )
         status = msgspec.structs.replace(view.status, operations=(*kept, *pending.values()))
         return msgspec.structs.replace(view, status=status)
 

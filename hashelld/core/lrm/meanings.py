@@ -54,7 +54,7 @@ class Evidence(Flag):
     PROBE_ANSWERED = auto()
     """The agent has refused this operation before, and has answered the probe right after that."""
     SIGN_GONE = auto()
-    """The watched process or address is gone, or the agent's last answer was a failed promotion."""
+    """The watched process or address is gone, or the agent's last answer was a failed start or promotion."""
     DISK_DEAD = auto()
     """A path or a mount that the resource needs has had errors for some time."""
     OVERDUE = auto()

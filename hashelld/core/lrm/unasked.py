@@ -141,7 +141,8 @@ class Unasked:
             kind = UNANSWERED if started.has(resource) else UNPROBED
         else:
             kind = UNANSWERED if is_as_started or action.operation not in _DISPENSABLE else BARRED
-        if (case := self._case(resource)) is not None and case.told.operation in (kind, UNANSWERED):
+        kept = (UNPROBED if action.ends_hold else kind, UNANSWERED)  # A stop in place of a probe has found no copy.
+        if (case := self._case(resource)) is not None and case.told.operation in kept:
             if why.needs_probe and not is_probe(case.trial):
                 case.trial = _trial_of(action, why)
             return case.told

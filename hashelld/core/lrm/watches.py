@@ -27,6 +27,8 @@ PAUSE_MS: Final[Millis] = 20
 """From the third alarm of a series, the monitor waits: so long at first, then twice as long each time."""
 DEAD_MS: Final[Millis] = 1_000
 """So long after a sign has gone, it counts without an answer. A package replaces agent and server faster than that."""
+_SIGNLESS: Final = {"start": "start", "promote": "promotion"}
+"""After these have failed, a process is no sign that the resource serves."""
 RECHECKS_MS: Final = (100, 1_000, 5_000)
 """A monitor that succeeds after the end of a marked process runs again after each of these pauses.
 
@@ -125,8 +127,8 @@ class Watches:
         ended = self.forget(resource, keeps_name=is_look or not is_done)
         if gone is not None and is_look and run.started < gone[0] + DEAD_MS:
             self._set_gone(resource, gone)
-        elif run.job.action.operation == "promote" and not is_done:  # Its process is then no sign of a primary.
-            self._set_gone(resource, (run.started, "its promotion has failed"))
+        elif not is_done and (what := _SIGNLESS.get(run.job.action.operation)):
+            self._set_gone(resource, (run.started - DEAD_MS, f"its {what} has failed"))
         return ended
 
     def forget(self, resource: ResourceId, *, keeps_name: bool = False) -> list[Watch]:

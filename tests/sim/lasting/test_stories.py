@@ -9,7 +9,7 @@ import pytest
 from tests.sim.lasting.cluster import Cluster
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
-from tests.sim.lasting.services import Kind, Link, Part
+from tests.sim.lasting.services import Kind, Link, Part, text_of
 from tests.sim.lasting.steps import WEB, rebooted, roles
 from tests.sim.machines.agents import Running
 
@@ -278,3 +278,34 @@ def test_what_waits_to_move_with_a_held_resource_is_monitored_after_a_maintenanc
         cluster.world.run(5_000)
         cluster.kill(beside, "ip")
     assert len(cluster.world.active_on("ip")) == 1
+
+
+def test_nothing_starts_on_top_of_a_failed_start_whose_agent_refuses_the_probe_after_a_cleanup():
+    with checked(make_world(1, 3), GROUP) as cluster:
+        active, sick, spare = roles(cluster)
+        agents = cluster.world.host(sick).agents
+        agents.broken.add(("web", "start"))
+        cluster.configure(text_of((WEB,), []).partition(" op monitor")[0] + " op start on-fail=block")
+        cluster.ban("web", [active, spare])
+        cluster.world.run(3_000)
+        cluster.give(Fault(Symptom.REFUSES, "web", code=5), [sick])
+        cluster.clean_up("web")
+        cluster.world.run(10_000)
+        assert not agents.is_running("ip")
+        cluster.ban("web", [])
+    assert len(cluster.serving(GROUP[1])) == 1
+
+
+def test_a_stop_in_place_of_a_probe_that_a_maintenance_interrupts_makes_no_copy():
+    with checked(make_world(1, 2), (WEB,)) as cluster:
+        active, sick = roles(cluster)
+        cluster.ban("web", [active, sick])
+        cluster.give(NO_FORK, [sick])
+        cluster.clean_up("web")
+        cluster.world.run(5_000)
+        cluster.ban("web", [])
+        cluster.world.run(300)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(3_000)
+        cluster.set_maintenance(is_on=False)
+    assert cluster.serving(WEB) == [active]
