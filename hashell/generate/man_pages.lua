@@ -5,6 +5,7 @@
 --   # NAME(SECTION)           the page's title
 --   `code`                    bold, words in capitals after a command or an option in italics
 --   [text](hashell.1.md)      hashell(1)
+--   ![text](picture.png)      left out, if it is a paragraph of its own
 --   #### heading              an indented entry, as options and commands have it; a line of code right below the
 --                             heading that begins with the same words takes its place
 --   tables                    a list of entries where the first column is code and there are two columns or long texts
@@ -50,7 +51,11 @@ end
 -- Without its language, an example is not coloured.
 local function code_block(element) return pandoc.CodeBlock(element.text) end
 
-local INLINE = {Code = code, CodeBlock = code_block, Link = link}
+local function without_picture(element)
+  if #element.content == 1 and element.content[1].t == 'Image' then return {} end
+end
+
+local INLINE = {Code = code, CodeBlock = code_block, Link = link, Para = without_picture}
 
 -- Tables -----------------------------------------------------------------------------------------------------------
 

@@ -103,8 +103,7 @@ class Terminal:
         """Wait for the recorded screen with this title; with --rewrite, record the screen once it is complete."""
         assert self._golden is not None, "only a session with a golden file has titles"
         if self._rewrite:
-            while self._read(QUIET_S) or self._is_working():
-                pass
+            self.await_rest()
             self._taken[title] = self.text()
             return
         wanted = self._known[title]
@@ -114,6 +113,11 @@ class Terminal:
             if time.monotonic() > end or not self._read(max(end - time.monotonic(), 0.0)):
                 diff = unified_diff(wanted.splitlines(), self.text().splitlines(), "golden", "now", lineterm="")
                 raise AssertionError("\n".join([f"{self._golden.name}: {title}", *diff]))
+
+    def await_rest(self) -> None:
+        """Wait until the screen is complete, whatever it shows."""
+        while self._read(QUIET_S) or self._is_working():
+            pass
 
     def await_text(self, *texts: str) -> None:
         """Wait until all these texts are on the screen."""
@@ -149,8 +153,12 @@ class Terminal:
             lines.pop()
         return "".join(f"{line}\n" for line in lines)
 
+    def cells(self, row: int) -> list[pyte.screens.Char]:
+        """The characters of a row, with their colours."""
+        return [self._screen.buffer[row][column] for column in range(self._columns)]
+
     def _row(self, row: int) -> Iterator[str]:
-        cells = [self._screen.buffer[row][column] for column in range(self._columns)]
+        cells = self.cells(row)
         text = "".join(cell.data for cell in cells).rstrip()
         for pattern, instead in VARYING:
             text = pattern.sub(instead, text)
