@@ -360,7 +360,8 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
             "fence-hung-primary",
             "false",
             "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
-            "instance. After another failure, the first timeout counts. Not with Pacemaker.",
+            "instance. If it has failed in another way, fence its node as soon as an operation of the recovery times "
+            "out, provided that another instance can be promoted. Not with Pacemaker.",
         ),
         "a failover waits until the demotion and the stop of a hung primary have ended or timed out",
     ),
