@@ -87,8 +87,8 @@ class Recurring:
         graph = self._graph
         graph.link(start, monitor, _FOLLOWS)
         graph.link_all(graph.find(item, "reload-agent"), [monitor], _FOLLOWS)
-        if item.next is Stage.PROMOTED:
-            graph.link_all(graph.find(item, "promote"), [monitor], _AFTER)
+        if item.next is Stage.PROMOTED:  # With on-fail=demote, it may count as running until the demotion ends it.
+            graph.link_all(graph.find(item, "promote"), [monitor], _FOLLOWS if self._maker.is_own else _AFTER)
         elif item.stage is Stage.PROMOTED:
             graph.link_all(graph.find(item, "demote"), [monitor], _AFTER)
 

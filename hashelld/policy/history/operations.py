@@ -320,14 +320,20 @@ class Reading:
                 pass
 
     def _note_recurring(self, results: list[ActionResult]) -> None:
-        """Note the recurring operations that are running: those since the last start."""
+        """Note the recurring operations that are running: those since the last start.
+
+        A node of hashelld also ends them for each change of the role, although it keeps the result of a failed one.
+        """
         if not self.node.is_online or (len(results) == 1 and not results[0].interval_ms):
             return
-        running = {
-            (result.operation, result.interval_ms): result
-            for result in since_start(results)
-            if result.interval_ms and result.status not in {OpStatus.PENDING, OpStatus.CANCELLED}
-        }
+        running: dict[tuple[str, int], ActionResult] = {}
+        for result in since_start(results):
+            if result.status in {OpStatus.PENDING, OpStatus.CANCELLED}:
+                continue
+            if result.interval_ms:
+                running[result.operation, result.interval_ms] = result
+            elif self._is_own and result.operation in ("promote", "demote") and not result.is_failed:
+                running.clear()
         if running:
             self.item.recurring[self.node.index] = running
 

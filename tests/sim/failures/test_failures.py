@@ -204,3 +204,19 @@ def test_a_refresh_interrupts_nothing() -> None:
     assert promoted_on(scene.world) == promoted != []
     for view in status_of(scene.world, scene.viewer).nodes:
         assert {one.operation for one in view.status.operations} == {"monitor"}
+
+
+@pytest.mark.parametrize("is_replanned", [False, True])
+def test_a_primary_is_monitored_again_after_on_fail_demote(is_replanned: bool) -> None:
+    scene = Scene().slows("db", "promote", 3_000)
+    scene.world.cloned.add("db")
+    scene.configure("""
+        primitive db ocf:heartbeat:Stateful op monitor interval=1s role=Promoted on-fail=demote
+        clone dbs db meta promotable=true
+    """)
+    (node,) = promoted_on(scene.wait(10_000).world)
+    for count in (1, 2):
+        scene.breaks("db", "monitor", node).wait(1_200).world.host(node).agents.broken.clear()
+        if is_replanned:
+            scene.configure(f"primitive other{count} {DUMMY}")
+        assert (fail_count(scene.wait(10_000)), promoted_on(scene.world)) == (count, [node])
