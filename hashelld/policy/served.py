@@ -45,8 +45,9 @@ def served(situation: Situation, transition: Transition) -> Served:
         if action.kind is ActionKind.RESOURCE and action.resource and action.operation in _AFTER:
             stages[action.resource, action.node] = _AFTER[action.operation]
     for item in (one for one in situation.primitives() if one.why_unasked):
-        for node in map(situation.node_id, item.active):
-            if _is_left_behind(situation, item, node, stages):
+        for at in item.active:
+            node = situation.node_id(at)
+            if at not in item.held_on or _is_left_behind(situation, item, node, stages):  # Or a copy was found.
                 stages.pop((item.history_id, node), None)
     found: Served = Counter((name, False) for (name, _), stage in stages.items() if stage > Stage.STOPPED)
     found.update((name, True) for (name, _), stage in stages.items() if stage is Stage.PROMOTED)
