@@ -359,7 +359,7 @@ class Recorder:
             self._outages.on_down(name, nature, other, began_ms, began_ms, None if cause is WITHOUT_DC else cause)
 
     def _may_have_ended(self, node: NodeId, name: str) -> bool:
-        """Has a new daemon not probed a service yet, or may a live migration have taken it from the node?"""
+        """Has a new daemon not probed a service yet, or may a live migration explain its copy on the node?"""
         state, table = self._state, self._results.statuses.get(node)
         if table is not None and not any(map(is_result, table.of(ResourceId(name)))):
             return True
@@ -368,6 +368,8 @@ class Recorder:
         if may_migrate and (table is None or not is_heard):
             return True
         results = table.of(ResourceId(name)) if table is not None else ()
+        if any(one.operation == "migrate_from" and one.is_under_way for one in results):
+            return True  # What its source has reported may be out of date.
         moves = [one for one in results if one.operation in _MOVES or (one.operation == "stop" and is_result(one))]
         return bool(moves) and moves[-1].operation == "migrate_to" and not moves[-1].is_failed
 

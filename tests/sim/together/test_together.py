@@ -18,8 +18,8 @@ from tests.sim.together.summary import Summary
 
 pytestmark = pytest.mark.gate
 
-SEEDS = (1, 2, 5, 71008)
-"""In 71008, a monitor fails just before maintenance cancels it."""
+SEEDS = (1, 2, 5, 71008, 10200219)
+"""In 71008, a monitor fails just before maintenance cancels it. In 10200219, a migration's source returns."""
 DRAWS = 500
 
 
