@@ -1,6 +1,6 @@
 """Finds the commands in the start of a unit, and in the scripts that it runs. Nothing is run.
 
-It is no shell: it takes every branch, and knows only variables that get a plain value.
+It is no shell: it takes every branch but a restart of what is active, and knows only variables that get a plain value.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import pairwise, takewhile
+from itertools import pairwise
 from typing import Final, NamedTuple
 
 from hashelld.io.boot.machine import Machine
@@ -27,6 +27,12 @@ _NO_COMMANDS: Final = re.compile(
     )""",
     re.MULTILINE | re.VERBOSE,
 )
+_RESTART_IF_ACTIVE: Final = re.compile(
+    r"""(?<![^\s;&|(]) (?<!![ ]) [/\w]{0,32} systemctl (?:[ ]-\S+)* [ ]is-active (?:[ ]-\S+)* [ ]([^\s;&]+)
+        (?:[ ](?:-|\d?>|&>)[^\s;]*)* [ ]* (?:&& | [;\n] \s* then) \s+
+        [/\w]{0,32} systemctl (?:[ ]-\S+)* [ ]restart [ ]\1 (?=[ ]*(?:[\n;&|)]|\d?>|\Z))""",
+    re.VERBOSE,
+)
 _QUOTED: Final = re.compile(r"""'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)""")
 _VARIABLE: Final = re.compile(r"\$(?:(\w+)|\{(\w+)(?::?[-=]([^{}]*))?\})")
 _ASSIGNMENT: Final = re.compile(r"([A-Za-z_]\w*)=(.*)", re.DOTALL)
@@ -37,7 +43,7 @@ _LAUNCHERS: Final = frozenset({"exec", "nohup", "setsid", "daemon", "start_daemo
 _WRAPPERS: Final = _LAUNCHERS | {"env", "su", "sudo", "runuser", "setpriv", "nice", "ionice", "taskset", "numactl"}
 _OF_PACKAGES: Final = re.compile(r"/(usr/(?!local/)|s?bin/|lib)")
 """Their scripts serve many purposes, so their commands say little about this start."""
-_REDIRECTION: Final = re.compile(r"\d?[<>]")
+_REDIRECTION: Final = re.compile(r"\d?[<>]+")
 _NO_STARTS: Final = frozenset(
     {"stop", "quit", "reload", "graceful", "reopen", "logrotate"}
     | {"status", "fullstatus", "configtest", "test", "version", "help", "print-defaults"}
@@ -76,7 +82,8 @@ class Reader:
 
     def _simple_commands(self, text: str) -> Iterator[list[str]]:
         words: list[str] = []
-        for token in _TOKEN.findall(_NO_COMMANDS.sub("", text.replace("\\\n", " ")) + "\n"):
+        text = _RESTART_IF_ACTIVE.sub("true", _NO_COMMANDS.sub("", text.replace("\\\n", " ")))
+        for token in _TOKEN.findall(text + "\n"):
             if self._words_left <= 0:
                 return
             self._words_left -= 1
@@ -127,7 +134,8 @@ class Reader:
 
 def is_no_start(words: Sequence[str]) -> bool:
     """Does a command only stop, reload or test a server?"""
-    arguments = list(takewhile(lambda word: not _REDIRECTION.match(word), words[1:]))
+    plain = ((before, word) for before, word in pairwise(words) if not _REDIRECTION.match(word))
+    arguments = [word for before, word in plain if not _REDIRECTION.fullmatch(before)]
     only_tells = _ONLY_TELLS.fullmatch(" ".join((posixpath.basename(words[0]), *arguments)))
     return bool(only_tells) or any(word.lstrip("-") in _NO_STARTS for word in arguments)
 

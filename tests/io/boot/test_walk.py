@@ -92,6 +92,23 @@ def test_nobody_is_advised_to_disable_the_cluster(tree: Tree) -> None:
     assert tree.mends("systemd:app") == [f"remove app.service from Wants= in {PACKAGED}/hashelld.service"]
 
 
+@pytest.mark.parametrize(
+    ("script", "starts"),
+    [
+        ("systemctl is-active app && systemctl restart app", False),
+        ("/bin/systemctl -q is-active app.service >/dev/null 2>&1 && /bin/systemctl restart app.service", False),
+        ("renew; if systemctl is-active --quiet app; then systemctl restart app; fi", False),
+        ("systemctl is-active app || systemctl restart app", True),
+        ("if ! systemctl is-active app; then systemctl restart app; fi", True),
+        ("systemctl is-active db && systemctl restart app", True),
+    ],
+)
+def test_a_restart_of_what_is_active_starts_nothing(tree: Tree, script: str, *, starts: bool) -> None:
+    tree.write(f"{PACKAGED}/app.service", APP)
+    tree.enable("renew.service", f"ExecStart=/bin/sh -c '{script}'")
+    assert tree.mends("systemd:app") == ["run systemctl disable renew.service"] * starts
+
+
 def test_a_socket_or_a_timer_starts_its_service(tree: Tree) -> None:
     tree.write(f"{PACKAGED}/app.service", APP)
     tree.enable("app.socket", "[Socket]\nListenStream=80", "sockets.target")
