@@ -14,6 +14,8 @@ order and fencing, not `fsync`.
 - `python -m tests.databases paf redis --times 2`: Runs two days of each of these. The others are `pgsql` and `galera`.
 - `python -m tests.databases --random 22`: Runs random events, with no help but the commands that `status` prints. The
   release tier does so for all four.
+- `python -m tests.databases.soak`: Runs such events and the work of an administrator for two hours, with nginx on a
+  shared disk beside PAF. Also checks that a daemon's memory and open files stay level.
 - `python -m tests.databases --against COMMIT`: Also runs the days of that commit.
 - `python -m tests.databases --pacemaker`: Runs each day on Pacemaker, too.
 - `python -m tests.databases paf --patroni`: Runs PostgreSQL on Patroni, too: with its default timers, and tuned.

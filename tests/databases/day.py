@@ -178,6 +178,7 @@ def morning(
     deadtime_s: int,
     names: tuple[str, ...] = THREE,
     timers: str = "",
+    at_boot: str = "",
 ) -> Iterator[Day]:
     """Hosts with the database, set up as the manual prints it. The client has begun to write."""
     prepare = partial(kind.prepare, software)
@@ -185,7 +186,7 @@ def morning(
         names=names,
         own=kind.own,
         prepare=prepare,
-        at_boot=kind.at_boot,
+        at_boot=at_boot + kind.at_boot,
         deadtime_s=deadtime_s,
         timers=timers,
         restart_grace_s=60,

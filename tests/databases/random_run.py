@@ -83,8 +83,7 @@ class RandomRun:
 
     def _suffer(self, accident: Accident, standby: int) -> None:
         is_ready = self._is_ready()
-        others = [node for node in self.stack.names if node != self.day.primary and self.stack[node].pid]
-        node = self.day.primary if accident.hits_primary else others[standby % len(others)]
+        node = self._victim(accident, standby)
         self._note(f"{'Ready' if is_ready else 'not Ready'}: {accident.cause.__name__} on {node}")
         self._causes.append(damage := accident.cause(self.day, node))
         began = time.monotonic()
@@ -99,6 +98,10 @@ class RandomRun:
             if is_ready:
                 raise
             self._wait(lambda: self._is_served(began) or self._admits_outage(), "status says why the service waits")
+
+    def _victim(self, accident: Accident, standby: int) -> str:
+        others = [node for node in self.stack.names if node != self.day.primary and self.stack[node].pid]
+        return self.day.primary if accident.hits_primary else others[standby % len(others)]
 
     def _admits_outage(self) -> bool:
         labels = {one["label"] for one in self._look_at_status() if one["state"] == "critical"}

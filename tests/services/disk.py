@@ -17,12 +17,12 @@ LOOK_S = 0.02
 class Disk:
     """A context manager that gives a block device with an empty ext4."""
 
-    def __init__(self, folder: Path) -> None:
-        self._image = folder / "disk.img"
+    def __init__(self, folder: Path, size: str = "32M") -> None:
+        self._image, self._size = folder / "disk.img", size
         self.device = ""
 
     def __enter__(self) -> Self:
-        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", self._image, "32M"], check=True, capture_output=True)
+        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", self._image, self._size], check=True, capture_output=True)
         self.device = subprocess.check_output(["/usr/sbin/losetup", "--find", "--show", self._image], text=True).strip()
         return self
 
