@@ -22,6 +22,7 @@ from tests.sim.checks.shown import cib_on, instances_in, status_on
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, Cluster
 from tests.sim.lasting.services import INTERVAL_MS, TIMEOUT_MS, Service, colocated, needed_by
+from tests.sim.machines.agents import Process
 
 
 RECOVERED_MS: Final[Millis] = 75_000
@@ -40,8 +41,24 @@ class Availability:
         self._doubted: set[str] = set()
         """The parts that only cured nodes could run, while others were still sick."""
         self._ran_ms: dict[tuple[NodeId, str], Millis] = {}
+        self._called_ms: dict[tuple[NodeId, str], Millis] = {}
+        cluster.world.on_begun.append(self._on_begun)
         self._look()
         self._read_status()
+
+    def check_monitors(self) -> None:
+        """At rest, the death of whatever serves on a healthy node would be noticed."""
+        cluster = self._cluster
+        if cluster.is_in_maintenance or not cluster.has_quorum:
+            return
+        for name, part in cluster.parts.items():
+            for node in cluster.serving(part):
+                is_healthy = cluster.is_up(node) and cluster.fault_of(node, name) is None
+                if is_healthy and cluster.now - self._called_ms.get((node, name), 0) > NOTICED_MS:
+                    raise Violation("at-least-one", f"{name} serves on {node}, and is not monitored")
+
+    def _on_begun(self, node: NodeId, process: Process) -> None:
+        self._called_ms[node, process.instance] = self._cluster.now
 
     def _look(self) -> None:
         cluster, now = self._cluster, self._cluster.now

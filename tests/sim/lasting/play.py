@@ -75,6 +75,7 @@ def checked(world: SimWorld, service: Service) -> Iterator[Cluster]:
         yield cluster
         world.run(max(ALONE_MS - (cluster.now - cluster.disturbed_ms), SLOW_MS))
         world.until(is_at_rest, SETTLED_MS, "the cluster comes to rest")
+        availability.check_monitors()
     except Violation as violation:
         cluster.tell("the violation")
         raise Violation(violation.invariant, "\n".join((violation.text, *cluster.story))) from violation

@@ -47,6 +47,8 @@ class Part(msgspec.Struct, frozen=True):
     kind: Kind = Kind.SINGLE
     link: Link | Binding | None = None
     has_process: bool = True
+    on_fail: str = ""
+    """Of the promoted role's monitor."""
 
 
 Service = tuple[Part, ...]
@@ -62,7 +64,9 @@ def draw_service(random: Random) -> Service:
         group = (Part("base", has_process=random.random() < 0.5), Part("app", link=Link.GROUP))
         return (*group[: random.choice((1, 1, 2))], Part("front", Kind.CLONE, Binding.BOUND))
     kind = random.choice((Kind.SINGLE, *Kind))
-    parts = [Part("base", kind, has_process=random.random() < 0.75)]
+    chance = random.random()
+    on_fail = "demote" if kind is Kind.PROMOTABLE and chance % 0.25 < 0.1 else ""
+    parts = [Part("base", kind, has_process=chance < 0.75, on_fail=on_fail)]
     for name in ("app", "front")[: random.randint(0, 2)]:
         links = (Link.GROUP, *Link) if parts[-1].kind is Kind.SINGLE else (Link.BOTH, Link.ORDER, Link.COLOCATION)
         parts.append(Part(name, link=random.choice(links), has_process=random.random() < 0.75))
@@ -129,6 +133,8 @@ def _primitive(part: Part) -> str:
     clone = f"clone {part.name}-clone {part.name} meta interleave=true"
     if part.kind is Kind.PROMOTABLE:
         monitors = f"{monitor} role=Unpromoted op monitor interval={INTERVAL_MS - 1_000}ms role=Promoted"
+        if part.on_fail:
+            monitors += f" on-fail={part.on_fail}"
         return f"primitive {part.name} Stateful {params} {monitors}\n{clone} promotable=true"
     primitive = f"primitive {part.name} Dummy {params} {monitor}"
     return f"{primitive}\n{clone}" if part.kind is Kind.CLONE else primitive
