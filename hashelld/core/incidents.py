@@ -198,23 +198,28 @@ class Incidents:
 
 
 class Comparison:
-    """When does a node send its copy to the DC? Not at once: during a failover, there is more important news."""
+    """When does a node send its copy to the DC? Not at once: during a failover, there is more important news.
 
-    __slots__ = ("_due_ms", "_wait_ms")
+    Only a new daemon does not wait. It has missed what happened in its absence, and no message with that is under way.
+    """
+
+    __slots__ = ("_due_ms", "_is_first", "_wait_ms")
 
     def __init__(self) -> None:
         self._due_ms: Millis | None = None
         self._wait_ms = DIFFERS_MS
+        self._is_first = True
 
     def is_due(self, now: Millis, *, is_equal: bool) -> bool:
         """Has the copy been different for long enough?"""
+        is_first, self._is_first = self._is_first, False
         if is_equal:
             self._due_ms, self._wait_ms = None, DIFFERS_MS
             return False
         if self._due_ms is None:
             self._due_ms = now + self._wait_ms
         if now < self._due_ms:
-            return False
+            return is_first
         self._wait_ms = min(2 * self._wait_ms, DIFFERS_MAX_MS)
         self._due_ms = now + self._wait_ms
         return True

@@ -76,6 +76,7 @@ def test_recent_incidents_are_those_that_last_or_ended_today() -> None:
 
 def test_a_copy_is_sent_only_when_it_stays_different() -> None:
     comparison = Comparison()
+    assert not comparison.is_due(0, is_equal=True)
     assert not comparison.is_due(0, is_equal=False)
     assert not comparison.is_due(DIFFERS_MS - 1, is_equal=False)
     assert comparison.is_due(DIFFERS_MS, is_equal=False)
@@ -83,6 +84,12 @@ def test_a_copy_is_sent_only_when_it_stays_different() -> None:
     assert comparison.is_due(3 * DIFFERS_MS, is_equal=False)
     assert not comparison.is_due(4 * DIFFERS_MS, is_equal=True)
     assert not comparison.is_due(5 * DIFFERS_MS, is_equal=False)
+
+
+def test_a_new_daemon_sends_a_different_copy_at_once_and_again_if_that_is_lost() -> None:
+    comparison = Comparison()
+    moments = (0, 1, DIFFERS_MS - 1, DIFFERS_MS)
+    assert [now for now in moments if comparison.is_due(now, is_equal=False)] == [0, DIFFERS_MS]
 
 
 def test_incidents_are_shown_to_users_who_may_read_the_whole_status() -> None:

@@ -28,7 +28,7 @@ FOUND_BY: Final[dict[Guard, tuple[int, int, Mode, str]]] = {
     Guard.PERSIST_BEFORE_ACK: (1, 5, Mode.PLAIN, "with copies on"),
     Guard.MESSAGE_DEADLINE: (1770, 3, Mode.PLAIN, "ms ago"),
     Guard.DISK_MEMORY: (101, 4, Mode.DISK, "had been acknowledged"),
-    Guard.DISK_PROMISE: (127, 2, Mode.DISK, "are both DC with number"),
+    Guard.DISK_PROMISE: (54, 2, Mode.DISK, "are both DC with number"),
 }
 """Where to begin the search (seed, size, mode), and words of the failure (`python -m tests.sim --without GUARD`).
 

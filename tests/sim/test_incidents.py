@@ -29,7 +29,7 @@ from tests.sim.configuration import with_attribute, with_target_role
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
 from tests.sim.scenarios.role_steps import add_database, promote
-from tests.sim.scenarios.steps import finish, other, pair, settled, status_of
+from tests.sim.scenarios.steps import finish, leave, other, pair, settled, status_of
 
 
 pytestmark = pytest.mark.gate
@@ -192,6 +192,19 @@ def test_incidents_that_only_a_lost_dc_knew_come_back_with_it(seed: int) -> None
     world.heal()
     finish(world)
     assert told_by_all(world, LOST)
+
+
+def test_a_node_that_returns_has_the_incidents_of_its_absence_at_once() -> None:
+    world = settled(3)
+    dc, member = pair(world)
+    leave(world, member)
+    world.run(SOON_MS)
+    crash(world, "alpha")
+    world.run(SOON_MS)
+    world.host(member).start_daemon()
+    world.until(lambda: world.daemon(member).node.role.told_by == dc, what="it has joined")
+    world.run(200)
+    assert told(world, member, FAILURE) == told(world, dc, FAILURE) != []
 
 
 def test_a_failure_ends_when_the_resource_is_stopped_or_deleted() -> None:
