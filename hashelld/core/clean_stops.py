@@ -55,6 +55,15 @@ def explains_lost_quorum(state: NodeState) -> bool:
     return (state.is_leaving or is_half_of_pair) and all(has_stopped(state, peer) for peer in missing)
 
 
+def is_cluster_ending(state: NodeState) -> bool:
+    """Does this node leave a cluster in which no DC will follow, because the other voters have stopped or are off?"""
+    heard = state.membership.heard
+    missing = state.electorate.votes.keys() - heard - {state.node}
+    if not all(has_stopped(state, peer) or state.off_nodes.is_off(peer) for peer in missing):
+        return False
+    return _are_all_leaving(state) or (bool(missing) and not state.has_quorum(frozenset({state.node, *heard})))
+
+
 def explains_missed(state: NodeState, dc: NodeId) -> bool:
     """Has this DC given up its role because it, or the other node of its pair, was stopped?"""
     if not state.membership.is_heard(dc):

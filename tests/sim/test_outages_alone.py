@@ -39,6 +39,18 @@ def test_a_planned_outage_outlasts_the_daemon(before, after):
     assert "EARLIER" not in [one.label for one in say(world, "status").findings]
 
 
+def test_a_planned_outage_outlasts_a_daemon_that_is_killed():
+    world = settled(1, stonith=False)
+    do(world, "node standby n1")
+    world.run(AWAY_MS)
+    world.host("n1").crash_daemon(restart_after_ms=1_000)
+    world.run(AWAY_MS)
+    do(world, "node online n1")
+    (outage,) = told_by_all(world, OUTAGE, "alpha")
+    assert (outage.is_planned, outage.outcome, outage.reason) == (True, "restarted", "n1 in standby")
+    assert outage.ended_ms - outage.at_ms > 2 * AWAY_MS
+
+
 @pytest.mark.parametrize(
     ("before", "after"), [("resource stop alpha", "resource start alpha"), ("maintenance on", "maintenance off")]
 )

@@ -126,7 +126,7 @@ class Dc:
         """The status of a node, and perhaps its copy of the incidents."""
         self.controller.reports.take_status(peer, message.status)
         if message.incidents is not None:
-            self.recorder.incident_log.on_copy(message.incidents)
+            self.recorder.on_copy(message.incidents)
 
     def on_change(self, peer: NodeId, change: StatusChange) -> bool:
         """A difference in the status of a node. False: it does not fit, so the whole status is needed."""

@@ -8,7 +8,9 @@
   with it. All that is one outage of that service, even if it has not worked before; of the others, only the first such
   interruption is recorded.
   An interruption that may have another cause is always recorded.
-- A DC whose daemon ends records such stops at once, because there may be no other DC to take over its memory.
+- A DC whose daemon ends records such stops at once, because there may be no other DC to take over its memory. So
+  does each node when all daemons end (core.shutdown.last_outages).
+- A DC that is alone records a planned stop once that has lasted for `deadtime`: its daemon may be killed.
 - A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
   on two nodes is recorded afterwards.
 - A service whose agent does not answer on a node counts as working there only until it is found on another one.
@@ -87,6 +89,7 @@ class Outages:
         if not service.up:
             self._end(name, service, node, at_ms, is_found=is_found)
         service.up[node] = since_ms
+        service.first = service.first or (node, since_ms)
         self._risen.add(name)
         self._unstarted.pop(name, None)
         if is_found and since_ms == at_ms:
@@ -158,6 +161,14 @@ class Outages:
             if service.gap is not None:
                 self._begin(name, service.gap)
 
+    def write_planned(self, before_ms: int) -> None:
+        """Record the planned stops from before this time, as outages that last."""
+        for name, service in self.services.data.items():
+            gap = service.gap
+            if gap is not None and gap.is_planned and gap.at_ms < before_ms:
+                self.services[name].gap = None
+                self._begin(name, gap)
+
     def compare(self) -> None:
         """Record the services that work on two nodes at once. Call this after all results that came together.
 
@@ -187,6 +198,18 @@ class Outages:
                 self._incident_log.write(
                     replace(incident, ended_ms=max(up[node], incident.at_ms), outcome=outcome, to=node)
                 )
+
+    def end_late(self, ids: AbstractSet[str]) -> None:
+        """End those of these outages that a node has stored when all daemons ended, and that were over before it told.
+
+        `end_past` would count them until the newest start of the service, which may have been days after the first.
+        """
+        for incident in self._incident_log.lasting(OUTAGE):
+            first = self.services[incident.resource].first if incident.id in ids and incident.is_planned else None
+            if first is not None and first[1] > incident.at_ms:
+                node, at_ms = first
+                outcome = RESTARTED if incident.node == node else MOVED
+                self._incident_log.write(replace(incident, ended_ms=at_ms, outcome=outcome, to=node))
 
     def on_returned(self, node: NodeId, reported: AbstractSet[str], at_ms: int, cib: Cib) -> None:
         """A node that was assumed to be off has reported: what it did not stop has worked there all the time.

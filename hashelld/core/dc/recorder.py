@@ -48,6 +48,7 @@ from hashelld.model.incident import (
     IGNORED,
     LOST,
     MOVED,
+    OUTAGE,
     RECOVERED,
     REMOVED,
     RESTARTED,
@@ -77,6 +78,11 @@ class Memory(msgspec.Struct, frozen=True):
     services: dict[str, Service]
     causes: Causes
     bookmarks: dict[NodeId, Bookmark]
+
+    def own_services(self, state: NodeState) -> dict[str, Service]:
+        """The services, with their times by this node's clock."""
+        ahead_ms = state.own_wall_ms(self.dc, 0)
+        return {name: one.shifted(ahead_ms) for name, one in self.services.items()}
 
 
 class Recorder:
@@ -129,8 +135,7 @@ class Recorder:
                 self._results.on_status(view.node, StatusTable(view.status), None)
             self._read()
         else:
-            ahead_ms = state.own_wall_ms(memory.dc, 0)
-            self._outages.services.update({name: one.shifted(ahead_ms) for name, one in memory.services.items()})
+            self._outages.services.update(memory.own_services(state))
             self._causes = memory.causes
         for node in state.membership.peers:
             if clean_stops.is_paused(self._state, node):
@@ -155,6 +160,12 @@ class Recorder:
     def on_result(self, node: NodeId, result: ActionResult) -> None:
         """A node has answered an order."""
         self._results.on_result(node, result)
+
+    def on_copy(self, copy: tuple[Incident, ...]) -> None:
+        """A node has sent its copy of the incidents, because that differs from this one."""
+        unknown = [one.id for one in copy if one.kind == OUTAGE and one.id not in self._state.incidents]
+        self.incident_log.on_copy(copy)
+        self._outages.end_late(frozenset(unknown))
 
     def on_join(self, node: NodeId, table: StatusTable) -> None:
         """A node has joined, and reports its whole status."""
@@ -221,8 +232,14 @@ class Recorder:
         self._judge_orders()
         if has_all:
             self._follow_tickets(wall_ms)
-        if is_idle and has_all and (self._commands or self._causes != _NO_CAUSES) and not self._is_under_way():
+        if is_idle and has_all:
+            self._on_idle(wall_ms)
+
+    def _on_idle(self, wall_ms: int) -> None:
+        if (self._commands or self._causes != _NO_CAUSES) and not self._is_under_way():
             self._causes, self._commands = Causes(), {}
+        if not self._state.membership.heard:  # If this daemon were killed, no other would have its memory.
+            self._outages.write_planned(before_ms=wall_ms - self._state.settings.deadtime_ms)
 
     def on_exit(self) -> None:
         """This daemon ends while it is DC: write what only its memory has."""

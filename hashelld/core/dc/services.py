@@ -60,6 +60,8 @@ class Service(msgspec.Struct, omit_defaults=True):
     """The lost, unfenced nodes on which it was working, and since when: it may still work there."""
     gap: Gap | None = None
     """It was stopped while it is wanted, and has not been started again yet."""
+    first: tuple[NodeId, int] | None = None
+    """Where and when it came up first since all daemons were stopped. An older DC does not pass this on."""
 
     def shifted(self, by_ms: int) -> Service:
         """The same by a clock that is so much ahead."""
@@ -68,6 +70,7 @@ class Service(msgspec.Struct, omit_defaults=True):
             found=self.found,
             assumed_off={node: since_ms + by_ms for node, since_ms in self.assumed_off.items()},
             gap=None if self.gap is None else msgspec.structs.replace(self.gap, at_ms=self.gap.at_ms + by_ms),
+            first=None if self.first is None else (self.first[0], self.first[1] + by_ms),
         )
 
 

@@ -13,6 +13,7 @@ from hashelld.core.effects import FALL_SILENT, Exit
 from hashelld.core.log import LEFT
 from hashelld.core.lrm.member import Goodbye
 from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
+from hashelld.core.shutdown.last_outages import record_last_outages
 
 
 if TYPE_CHECKING:
@@ -111,6 +112,7 @@ class Leave:
                 state.end("told to end without a DC, and a live migration may be arriving")
             else:
                 machines.member.goodbye = Goodbye.GRANTED
+                record_last_outages(state, role.memory, machines.lrm.table)
                 is_running = machines.stop_all.is_needed()
                 done = "ended in maintenance; resources go on running" if is_running else "stopped everything and ended"
                 why = ", because the disk failed: repair it or make room on it" if state.is_store_broken else ""
