@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from functools import reduce
+from typing import Final
+
+from msgspec.structs import replace
 
 from hashell.planning.consequences import finished
 from hashell.planning.preview import active, until_idle
@@ -11,11 +14,15 @@ from hashell.planning.work import begun, failing_in, tried_in_vain, working
 from hashell.session.running import Stage
 from hashelld.cib.relations import with_dependents
 from hashelld.cib.view import ClusterView
-from hashelld.model.history import PROVEN_MS
+from hashelld.model.history import PROVEN_MS, FailureCount
 from hashelld.model.ids import NodeId, without_number
 from hashelld.policy import whatif
 from hashelld.policy.plan import Planner
 from hashelld.wire.client import StatusIs
+
+
+LOOP_FAILURES: Final = 3
+"""On Pacemaker, so many failures on a node are taken for a crash loop, if the last one has just happened."""
 
 
 def disturbing(
@@ -41,6 +48,8 @@ def keeps_failing(view: ClusterView) -> frozenset[str]:
     They have no good copy to lose. One that is in its first start on a node may get one, and so does not count.
     A daemon forgets failures when it restarts, so a procedure has to ask this before it begins.
     """
+    if view.is_of_pacemaker:
+        view = _with_crash_loops(view)
     retried = tried_in_vain(view.nodes)
     if not retried:
         return frozenset()
@@ -63,6 +72,20 @@ def unproven(view: ClusterView, names: Iterable[str]) -> frozenset[str]:
         if not one.interval_ms and view.now_ms - one.ended_ms < PROVEN_MS
     }
     return found - {name for name, _node in working(view) - recent}
+
+
+def _with_crash_loops(view: ClusterView) -> ClusterView:
+    """Mark the crash loops, as hashelld's nodes do. Pacemaker tells only the number of failures, and the last one."""
+
+    def marked(failure: FailureCount) -> FailureCount:
+        is_looping = failure.count >= LOOP_FAILURES and view.now_ms - failure.last_ms < PROVEN_MS
+        return replace(failure, in_a_row=failure.count) if failure.interval_ms and is_looping else failure
+
+    nodes = []
+    for node in view.nodes:
+        status = replace(node.status, failures=tuple(map(marked, node.status.failures)))
+        nodes.append(replace(node, status=status))
+    return replace(view, nodes=tuple(nodes))
 
 
 def _moved_without(status: StatusIs, view: ClusterView, nodes: Collection[str]) -> set[str]:

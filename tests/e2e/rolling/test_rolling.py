@@ -153,3 +153,25 @@ def test_pacemaker_is_rebooted_from_a_laptop_and_its_services_go_home(tmp_path: 
         lab.await_idle(*lab.names)
         assert check_end(lab, ended.out, configuration)["measured_by"] == "operations"
         assert places(lab) == before
+
+
+@pytest.mark.needs(*PacemakerLab.needs, "pacemaker:Dummy")
+def test_pacemaker_is_patched_beside_a_resource_in_a_crash_loop(tmp_path: Path) -> None:
+    with PacemakerLab(tmp_path) as lab:
+        lab.configure(
+            "primitive app ocf:pacemaker:Dummy op monitor interval=10s timeout=120s\n"
+            "primitive flaky ocf:pacemaker:Dummy params state=/run/flaky op monitor interval=2s timeout=120s\n"
+        )
+        crashes = lab.shared / "crashes"
+        crashes.touch()
+        for name in lab.names:
+            loop = f"while sleep 1; do rm /run/flaky 2>/dev/null && echo >>{crashes}; done"
+            lab.run(name, "systemd-run", "sh", "-c", loop).ok()
+        wait_until(lambda: crashes.stat().st_size > 3, LIMIT_S, "it has crashed several times")
+
+        await_crashes = f"n=$(wc -l <{crashes}); until [ $(wc -l <{crashes}) -gt $((n + 1)) ]; do sleep 0.2; done"
+        ended = lab.shell("node1", "--json", "cluster", "rolling", await_crashes, limit_s=RUN_LIMIT_S).ok()
+        data = json.loads(ended.out)["data"]
+        assert (data["state"], sorted(data["done"]), data["in_standby"]) == ("finished", list(lab.names), [])
+        assert "the run does not wait for flaky" in ended.err + ended.out
+        assert "app Started" in places(lab)
