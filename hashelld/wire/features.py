@@ -59,6 +59,8 @@ ACKNOWLEDGEMENTS: Final = ADDRESS_AND_PROCESS
 """It takes `Acknowledge`, and says which outages were planned."""
 BOTH_WAYS: Final = WATCHES_NETWORKS
 """It reads messages on the connections that it has made. An older daemon would let them pile up there."""
+HEEDS_OWNERS: Final = WATCHDOG_LEVEL
+"""As DC, it uses a device with a fixed plug or board only for the node to which that belongs."""
 LARGE_COMMITS: Final = ADDRESS_AND_PROCESS
 """It takes more than `OLDER_REQUEST_BYTES`. An older daemon would end the connection."""
 TRACKING_AGENTS: Final = CHOSEN_FENCING

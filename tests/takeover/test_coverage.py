@@ -15,7 +15,7 @@ from hashelld.takeover.coverage import Coverage, Means
 from hashelld.takeover.distrust import marks_of
 from hashelld.takeover.hosts import Caller
 from hashelld.wire.client import GetStatus, StatusIs, WatchdogStatus
-from hashelld.wire.features import WATCHDOG_LEVEL
+from hashelld.wire.features import HEEDS_OWNERS
 from hashelld.wire.log import Electorate
 from hashelld.wire.setup import Setup, Timers
 from tests.shell.memory import MemoryClient
@@ -113,7 +113,7 @@ def test_pacemaker_would_use_a_fixed_plug_for_every_node(plug: str) -> None:
 
 @pytest.mark.parametrize("older", [(), (NodeId("node2"),)])
 def test_an_older_daemon_would_use_a_fixed_plug_for_every_node(older: tuple[NodeId, ...]) -> None:
-    status = replace(OURS, lacked_by={WATCHDOG_LEVEL: older})
+    status = replace(OURS, lacked_by={HEEDS_OWNERS: older})
     assert bool(coverage(f"{PW}plug=node1", status).shared) is bool(older)
     assert coverage(f"{PW}plug=node1 pcmk_host_list=node1", status).shared == ()
 

@@ -65,7 +65,7 @@ def _remedy(cluster: Cluster, node: NodeId) -> str:
     if cluster.voters.electorate.two_node:
         return "SBD would cover that, or an arbiter and watchdogs; see hashell-sbd(7)"
     if properties(cib).watchdog_timeout_ms:
-        if cluster.coverage.older_dcs():
+        if cluster.coverage.without_watchdog_level():
             return "Its watchdog covers that once all nodes are upgraded"
         if cluster.is_pacemaker or not has_watchdog_level(cib, node):
             return "To cover that, make watchdog its last level in fencing_topology"
