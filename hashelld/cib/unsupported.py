@@ -13,8 +13,8 @@ from hashelld.cib.attribute_sets import UNSET, AttributeSets
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
-from hashelld.cib.resources import members_of, parameter_sets, parents_of
-from hashelld.model.resource import AttributeSet, Bundle, Primitive, Template, pairs_of
+from hashelld.cib.resources import effective_agent, members_of, parameter_sets, parents_of, template_of
+from hashelld.model.resource import AttributeSet, Bundle, Primitive, pairs_of
 from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, rows_of
 
 
@@ -57,24 +57,24 @@ def unsupported_diagnostics(cib: Cib) -> list[Diagnostic]:
 
 def _find(cib: Cib) -> dict[str, Unsupported]:
     found: dict[str, Unsupported] = {}
-    templates = {one.id: one for one in cib.resources if isinstance(one, Template)}
     sets = AttributeSets(cib)
     for one in cib.resources:
         if isinstance(one, Bundle):
             found.update(dict.fromkeys((one.id, *members_of(cib, one.id)), BUNDLE))
         elif isinstance(one, Primitive) and one.id not in found:
-            template = templates.get(one.template) if one.template else None
-            if (row := next(_rows(cib, sets, one, template), None)) is not None:
+            row = next(_rows(cib, sets, one), None)
+            if row is not None:
                 found[one.id] = row
     return found
 
 
-def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive, template: Template | None) -> Iterator[Unsupported]:
+def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive) -> Iterator[Unsupported]:
     """The rows that apply to a primitive. Those that keep it from running come first."""
-    for row in rows_of(primitive.agent or (None if template is None else template.agent)):
+    for row in rows_of(effective_agent(cib, primitive)):
         levels = (parameter_sets(cib, primitive), *(parent.params for parent in parents_of(cib, primitive.id)))
         if not row.parameter or _applies(row, sets, [sets.in_order(level, PARAMS_SUFFIX) for level in levels]):
             yield row
+    template = template_of(cib, primitive)
     meta = (*template.meta, *primitive.meta) if template else primitive.meta
     if meta and any(_possible(sets, [sets.in_order(meta, META_SUFFIX)], "remote-node")):
         yield GUEST

@@ -24,13 +24,13 @@ from hashelld.agents.fence import can_do, completed, does_fence, tells_status, t
 from hashelld.agents.outlet import host_map
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.properties import properties
-from hashelld.cib.resources import is_device
+from hashelld.cib.resources import is_device, template_of
 from hashelld.model.abilities import Abilities
 from hashelld.model.device import FENCING_DEVICE, PROVIDES, disks_parameter, is_unfencing
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.number import saturated
-from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
+from hashelld.model.resource import Agent, AttributeSet, Primitive
 from hashelld.model.score import parse_score
 from hashelld.takeover.hosts import Caller, Check, Reach, is_banned, reach_of
 from hashelld.takeover.owners import Described, Unclear, find_owners
@@ -284,8 +284,8 @@ def _configured_devices(cib: Cib) -> tuple[Configured, ...]:
 
 def _resolved(cib: Cib, primitive: Primitive) -> tuple[Agent | None, dict[str, str], dict[str, str]]:
     """Agent, parameters and meta attributes; those of the primitive override those of its template."""
-    template = cib.find(primitive.template) if primitive.template else None
-    if not isinstance(template, Template):
+    template = template_of(cib, primitive)
+    if template is None:
         return primitive.agent, _values(cib, primitive.params), _values(cib, primitive.meta)
     return (
         primitive.agent or template.agent,

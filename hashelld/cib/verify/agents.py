@@ -14,7 +14,7 @@ from hashelld.cib.lang.attributes import OPERATION_OPTIONS
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
-from hashelld.cib.resources import is_promotable, parameter_sets
+from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
 from hashelld.cib.verify.devices import check_devices
 from hashelld.model.device import NULL, SUICIDE, disks_parameter
 from hashelld.model.duration import format_duration, parse_duration
@@ -82,8 +82,7 @@ def verify_agents(
     default = _written_default(cib)
     found: list[Diagnostic] = []
     unique: dict[tuple[Agent, str, str], str] = {}
-    templates = {o.id: o for o in cib.objects if isinstance(o, Template)}
-    for template in templates.values():
+    for template in (one for one in cib.objects if isinstance(one, Template)):
         metadata = metadata_of(template.agent)
         if metadata is None:
             found.extend(unknown(template))
@@ -92,8 +91,7 @@ def verify_agents(
     for primitive in cib.objects:
         if not isinstance(primitive, Primitive):
             continue
-        inherited = None if primitive.template is None else templates.get(primitive.template)
-        agent = primitive.agent or (inherited.agent if inherited is not None else None)
+        inherited, agent = template_of(cib, primitive), effective_agent(cib, primitive)
         if agent is None:
             continue  # The missing template is reported by verify.
         metadata = metadata_of(agent)
