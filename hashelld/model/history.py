@@ -34,6 +34,8 @@ ACTIVITIES: Final = {
 """What is shown in place of the role while an operation changes it."""
 STARTS: Final = frozenset({"start", "migrate_from"})
 """The operations that bring a resource to a node."""
+ARRIVALS: Final = ("start", "migrate_from", "promote")
+"""The operations that bring a resource, or its promoted role, to a node."""
 
 
 class OpStatus(Enum):

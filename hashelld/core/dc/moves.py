@@ -6,7 +6,6 @@ This only serves the logs: no decision depends on it.
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
 
 from msgspec.structs import replace
 
@@ -14,11 +13,9 @@ from hashelld.cib.resources import stopped_by
 from hashelld.core.dc.services import nature_of
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind, Move
+from hashelld.model.history import ARRIVALS
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Group
-
-
-_ARRIVALS: Final = frozenset({"start", "migrate_from", "promote"})
 
 
 class Moves:
@@ -35,7 +32,7 @@ class Moves:
 
     def marked(self, action: Action) -> Action:
         """The action, with `move` set if it is part of one. A clone does not move, but its promoted role does."""
-        if action.kind is not ActionKind.RESOURCE or action.operation not in _ARRIVALS:
+        if action.kind is not ActionKind.RESOURCE or action.operation not in ARRIVALS:
             return action
         assert action.resource is not None
         assert action.node is not None

@@ -35,7 +35,7 @@ from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
 from hashelld.core.tickets.changes import told_lapse
 from hashelld.model.cut_off import cut_off_from
-from hashelld.model.history import STARTS, ActionResult
+from hashelld.model.history import ARRIVALS, STARTS, ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
@@ -417,7 +417,7 @@ class Recorder:
         """End the incident of a failure if this successful operation has repaired it."""
         outcome = ""
         is_probe = result.operation == "monitor" and not result.interval_ms
-        is_proof = is_up and (is_probe or incident.operation in (*STARTS, "promote"))
+        is_proof = is_up and (is_probe or incident.operation in ARRIVALS)
         if node == incident.node and result.operation in STARTS:
             outcome = RESTARTED
         elif node == incident.node and (result.operation, result.interval_ms) == (

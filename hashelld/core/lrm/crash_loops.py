@@ -15,15 +15,13 @@ from hashelld.core.backoff import backoff_ms
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.statuses.table import operation_of
 from hashelld.model.action import Action
-from hashelld.model.history import PROVEN_MS, ActionResult
+from hashelld.model.history import ARRIVALS, PROVEN_MS, ActionResult
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.differences import Operation
 
 
 FIRST_PAUSE_MS: Final[Millis] = 1_000
 """The pause after the second failure in a row; each further one doubles it. It spares the machine, not the network."""
-
-_RISING: Final = ("start", "migrate_from", "promote")
 
 
 @dataclass(slots=True)
@@ -55,7 +53,7 @@ class CrashLoops:
         resource = result.resource
         if resource in self._rows and not self._history.table.failures.keys_of(resource):
             del self._rows[resource]
-        row, is_rising = self._rows.get(resource), result.operation in _RISING
+        row, is_rising = self._rows.get(resource), result.operation in ARRIVALS
         is_failure = result.is_failed and action.on_fail != "ignore"
         if not (is_rising or result.interval_ms) or (row is None and not is_failure):
             return
@@ -96,7 +94,7 @@ class CrashLoops:
 
     def _newest_rise(self, resource: ResourceId) -> ActionResult | None:
         """None if the resource was only found running."""
-        results = (self._history.newest((resource, operation, 0)) for operation in _RISING)
+        results = (self._history.newest((resource, operation, 0)) for operation in ARRIVALS)
         return max((one for one in results if one is not None), key=lambda one: one.call, default=None)
 
 

@@ -16,7 +16,7 @@ from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.repeats import UNSENT, Unanswered
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import ActionResult
+from hashelld.model.history import ARRIVALS, ActionResult
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId, ResourceId
 from hashelld.model.incident import Incident
 from hashelld.wire.features import RETRIES, WATCHDOG_PROMISE
@@ -33,7 +33,6 @@ CONFIRMED = "confirmed"
 """In its `meta`, too: the administrator says that the resource does not run on the node."""
 
 _ALL = ResourceId("")
-_ACTIVATING = frozenset({"start", "promote", "migrate_from"})
 
 
 class Goodbye(Enum):
@@ -179,7 +178,7 @@ class Member:
 
     def _is_unguarded(self, action: Action) -> bool:
         """Would it make a resource active before the watchdog is armed? Others may count on an earlier promise."""
-        return self._state.is_unguarded and action.operation in _ACTIVATING
+        return self._state.is_unguarded and action.operation in ARRIVALS
 
     def on_expect_migration(self, peer: NodeId, epoch: Epoch, message: ExpectMigration) -> None:
         """The DC says whether a live migration may arrive here. None may before the watchdog is armed."""
