@@ -64,3 +64,24 @@ def test_all_nodes_tell_the_same_history_also_after_a_restart(tmp_path: Path) ->
         for daemon in cluster.daemons.values():
             after = everything(daemon)
             assert all(one in after[command] for command in COMMANDS for one in told[command]), daemon.name
+
+
+def test_a_stop_of_all_daemons_at_once_is_a_planned_outage(tmp_path: Path) -> None:
+    with LoopbackCluster(tmp_path) as cluster:
+        cluster.start()
+        add_tick(cluster, home="node1")
+        daemons = cluster.daemons.values()
+        for daemon in daemons:
+            daemon.tell(signal.SIGTERM)
+        wait_until(lambda: not any(daemon.is_running() for daemon in daemons), LIMIT_S, "all have ended")
+        assert [daemon.end(signal.SIGTERM) for daemon in daemons] == [0, 0, 0]
+        for daemon in daemons:
+            daemon.start()
+        cluster.await_online(*cluster.daemons)
+
+        def ended() -> list[dict]:
+            outages = history(cluster["node2"], "outages")
+            return outages if all(one["ended_ms"] for one in outages) else []
+
+        outages = wait_until(ended, LIMIT_S, "the outage is over", 0.2)
+        assert {(one["resource"], one["is_planned"]) for one in outages} == {("tick", True)}
