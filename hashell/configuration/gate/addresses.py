@@ -9,15 +9,18 @@ from hashell.errors import HashellError
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
 from hashell.session.session import Session
-from hashelld.agents.needs import floating_address
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
 from hashelld.cib.resources import clone_of, effective_agent, parameters_of
 from hashelld.model.floating import Identity, address_parameter
 from hashelld.model.ids import without_number
-from hashelld.model.resource import Primitive
+from hashelld.model.resource import Agent, Primitive
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import listed
+
+
+_Written = dict[str, tuple[Agent, dict[str, str]]]
+"""The agent and the parameters of each resource that is a floating address."""
 
 
 class Taken(NamedTuple):
@@ -38,8 +41,11 @@ def taken_addresses(session: Session, intent: Intent, asked_for: set[str]) -> li
         return []
     try:
         before = session.applied().cib
-        wanted = _addresses(edited(before, intent.edits))
-        known = {one.ip for one in _addresses(before).values()} if wanted else set()
+        written_before, written = _written(before), _written(edited(before, intent.edits))
+        if written == written_before:
+            return []
+        wanted = _addresses(written)
+        known = {one.ip for one in _addresses(written_before).values()}
         new = {name: one for name, one in wanted.items() if one.ip not in known and name not in asked_for}
         asked_for.update(new)
         return _taken(session, intent, new, wanted.values()) if new else []
@@ -80,11 +86,18 @@ def _started(session: Session, intent: Intent, new: Collection[str]) -> Collecti
     return {without_number(name) for name, _, _ in found.placement}
 
 
-def _addresses(cib: Cib) -> dict[str, Identity]:
-    """By their resources. The nodes of a clone share its address."""
+def _written(cib: Cib) -> _Written:
+    """The nodes of a clone share its address, so clones are left out."""
     found = {}
     for one in cib.resources:
         agent = effective_agent(cib, one)
         if isinstance(one, Primitive) and agent and address_parameter(agent) and clone_of(cib, one.id) is None:
-            found[str(one.id)] = floating_address(agent, parameters_of(cib, one))
+            found[str(one.id)] = agent, parameters_of(cib, one)
+    return found
+
+
+def _addresses(written: _Written) -> dict[str, Identity]:
+    from hashelld.agents.needs import floating_address
+
+    found = {name: floating_address(agent, parameters) for name, (agent, parameters) in written.items()}
     return {name: one for name, one in found.items() if one is not None}
