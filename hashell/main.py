@@ -14,7 +14,6 @@ from hashell.api.cli.hosts import answer_other_host, hosts_of, run_on_host
 from hashell.api.cli.lines import run_lines
 from hashell.api.cli.options import TAB, parse
 from hashell.api.cli.sessions import back_end_of, follow_variables, open_session
-from hashell.grammar.helptext import usage_help
 from hashell.session.source import source_of
 from hashell.settings import AS_CRM, CHECK_NODE, HOST, SERVE, prefer
 from hashell.start import run_program
@@ -51,6 +50,8 @@ def _run(argv: list[str], *, owns_process: bool = False) -> int:
         say(f"hashell {__version__}\n")
         return 0
     if "help" in arguments.flags and not arguments.words:
+        from hashell.grammar.helptext import usage_help
+
         show(usage_help(), sys.stdout, is_tty=sys.stdout.isatty())
         return 0
     if hosts is not None and (code := run_on_host(hosts, argv, arguments)) is not None:

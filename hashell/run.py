@@ -9,7 +9,6 @@ import msgspec
 from hashell.configuration.gate.gate import Gate
 from hashell.errors import Failed, HashellError, Refused, report_of
 from hashell.grammar.bind import Call, Target, call_of
-from hashell.grammar.helptext import command_help
 from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation
 from hashell.session.options import Options
@@ -104,6 +103,8 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
         session.enter(wanted.level)
         return Ran(_left_behind(session) if wanted.level == CONFIGURE and session.is_interactive else None)
     if "--help" in wanted.common:
+        from hashell.grammar.helptext import command_help
+
         return Ran(command_help(wanted.command, session.options.width))
     before = session.options
     session.options = _with(before, wanted.common)

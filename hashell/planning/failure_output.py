@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from hashell.client.port import Client
 from hashell.errors import HashellError
 from hashell.views.redaction.free_text import heard
 from hashelld.cib.document import Cib
@@ -14,6 +13,10 @@ from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.wire.client import GetLog, LogIs, StatusIs, view_of
 from hashelld.wire.said import Said
+
+
+if TYPE_CHECKING:
+    from hashell.client.port import Client
 
 
 ANSWER_MS: Final = 700

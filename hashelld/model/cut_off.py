@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from ipaddress import ip_address
 from typing import Final, NamedTuple
 
-from hashelld.model.address import is_address
 from hashelld.model.number import is_number
 
 
@@ -48,11 +46,3 @@ def cut_off_from(attributes: Mapping[str, str]) -> list[CutOffFrom]:
             since_ms = int(since) if is_number(since) else 0
             found.append(CutOffFrom(name.removeprefix(_PREFIX), tuple(resources.split()), why, since_ms))
     return found
-
-
-def is_host(word: str) -> bool:
-    """Can it be the address of another machine?"""
-    if not is_address(word):
-        return False
-    ip = ip_address(word)
-    return not (ip.is_unspecified or ip.is_multicast or ip.is_loopback or ip.is_reserved)

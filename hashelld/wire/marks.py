@@ -4,8 +4,6 @@ It is the end of a commit's id, because a new field would change the entry's dig
 not check it, so no right depends on it.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 import msgspec

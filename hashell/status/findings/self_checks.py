@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from hashell.outcomes import CRITICAL, WARNING, Finding, Summary
-from hashell.status.findings.facts import Facts, lack_of
-from hashell.views.readiness import some
+from hashell.status.findings.facts import Facts, lack_of, some
 from hashelld.model.cut_off import cut_off_from
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import by_count, listed, stated

@@ -20,7 +20,8 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.membership.presence import Presence
 from hashelld.core.self_check.own import OwnCheck
 from hashelld.core.state import NodeState
-from hashelld.model.cut_off import NONE, cut_off_from, is_host
+from hashelld.model.address import is_host
+from hashelld.model.cut_off import NONE, cut_off_from
 from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Primitive
