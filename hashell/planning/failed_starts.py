@@ -7,6 +7,7 @@ start there, a cleanup, a change of the primitive or an acknowledgement does.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -14,6 +15,10 @@ from hashelld.cib.resources import outermost_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE, Incident
+
+
+if TYPE_CHECKING:
+    from hashell.outcomes.readiness import Loss
 
 
 class FailedStart(msgspec.Struct, frozen=True):
@@ -56,6 +61,16 @@ def failed_starts(view: ClusterView, incidents: Sequence[Incident]) -> list[Fail
         for (name, node), one in last.items()
         if view.cib.find(name) is not None
     ]
+
+
+def losses_needing(start: FailedStart, losses: Sequence[Loss]) -> list[Loss]:
+    """The losses after which the cluster would try that start again."""
+
+    def is_tried(loss: Loss) -> bool:
+        places = (place for fate in loss.services if fate.service == start.service for place in fate.placement)
+        return any((without_number(name), node) == (start.resource, start.node) for name, node, _role in places)
+
+    return [loss for loss in losses if loss.name != start.node and is_tried(loss)]
 
 
 def _signs_of_work(view: ClusterView, incidents: Iterable[Incident]) -> Iterator[tuple[str, NodeId, int]]:

@@ -50,7 +50,8 @@ class FailureOutput:
 
     def _is_of_success(self, said: Said) -> bool:
         results = (one for view in self._status.nodes if view.node == said.node for one in view.status.operations)
-        good = (one for one in results if one.status is OpStatus.COMPLETE and not one.is_failed)
+        own = (one for one in results if one.resource == said.resource)
+        good = (one for one in own if one.status is OpStatus.COMPLETE and not one.is_failed)
         return any(_is_about(said, one) and one.ended_ms <= said.ended_ms for one in good)
 
     def _may_ask(self) -> bool:

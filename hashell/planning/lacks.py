@@ -15,8 +15,6 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secret import SECRETS_DIR
 from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.model.wording import by_count, shortened
-from hashelld.takeover.devices import configured_devices
-from hashelld.takeover.hosts import assume, reach_of
 from hashelld.wire.client import StatusIs
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack
 
@@ -166,6 +164,9 @@ class Lacks:
 
     def _may_call(self, cib: Cib, node: NodeId, name: str) -> bool:
         """Any full node may be DC, and then calls the devices of the others, wherever these are allowed to run."""
+        from hashelld.takeover.devices import configured_devices
+        from hashelld.takeover.hosts import assume, reach_of
+
         device = next((one for one in configured_devices(cib) if one.id == name), None)
         if device is None or node in self._status.quorum.remotes:
             return False

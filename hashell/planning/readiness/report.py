@@ -10,7 +10,7 @@ from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import FateKind, Loss, LossKind, Survival
-from hashell.planning.failed_starts import FailedStart, failed_starts
+from hashell.planning.failed_starts import FailedStart, failed_starts, losses_needing
 from hashell.planning.holds import holds_in, new_holds
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.lost_devices import lost_with_nodes
@@ -23,7 +23,7 @@ from hashell.planning.uncontrolled import Uncontrolled, uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.holds import holding, last_primaries
 from hashelld.cib.view import ClusterView
-from hashelld.model.ids import NodeId, without_number
+from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.policy.primaries import before_promotion
@@ -99,16 +99,6 @@ def examine(
     )
     found = _with_failed_starts(found, failed_starts(view, incidents or status.incidents))
     return replace(found, notes=tuple(note for note in found.notes if note != found.summary))
-
-
-def losses_needing(start: FailedStart, losses: Sequence[Loss]) -> list[Loss]:
-    """The losses after which the cluster would try that start again."""
-
-    def is_tried(loss: Loss) -> bool:
-        places = (place for fate in loss.services if fate.service == start.service for place in fate.placement)
-        return any((without_number(name), node) == (start.resource, start.node) for name, node, _role in places)
-
-    return [loss for loss in losses if loss.name != start.node and is_tried(loss)]
 
 
 def _with_failed_starts(found: Readiness, failed: Sequence[FailedStart]) -> Readiness:
