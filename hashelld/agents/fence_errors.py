@@ -6,22 +6,22 @@ which is never added: that writes passwords and session keys to the system's log
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Final
 
 from hashelld.model.abilities import is_board
+from hashelld.model.pattern import pattern
 
 
-_LOGGED: Final = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d+ (?:([A-Z]+): )?|([A-Z]+):root:")
+_LOGGED: Final = pattern(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d+ (?:([A-Z]+): )?|([A-Z]+):root:")
 _HARMLESS_LEVELS: Final = frozenset({"DEBUG", "INFO", "WARNING"})
-_NO_CAUSE: Final = re.compile(
+_NO_CAUSE: Final = pattern(
     r"(?i:usage:|options:\s*\Z|(please )?use '?-h'? for usage)"
     r"|(\S+:\d+: )?\w+Warning: "  # Of Python; the line of the source follows.
     r"|\s+(\S+ {2,}\S|--?[a-zA-Z])"  # A row in a table of options; fence_xvm prints one without a heading.
 )
 """Begins a passage that goes on as long as the lines are indented."""
-_VAGUE: Final = re.compile(r"(Operation|validate-all) failed\s*\Z|Parse error: Ignoring ")
+_VAGUE: Final = pattern(r"(Operation|validate-all) failed\s*\Z|Parse error: Ignoring ")
 
 _NO_LOGIN: Final = "Unable to connect/login to fencing device"
 _NO_STATE: Final = "Failed: Unable to obtain correct plug status or plug is not available"
@@ -29,7 +29,7 @@ _NOT_OFF: Final = "Failed: Timed out waiting to power OFF"
 _NO_CONNECTION: Final = "Connection failed"
 """fence_pve logs this, and goes on as if the guest were on."""
 _GENERAL: Final = frozenset({_NO_LOGIN, _NO_STATE, "Connection lost", "Connection timed out"})
-_NOT_IN_ANSWER: Final = re.compile(r"KeyError: ('[^-].*')")
+_NOT_IN_ANSWER: Final = pattern(r"KeyError: ('[^-].*')")
 """The agent has taken an error for the data that it asked for. A key with a hyphen is one of its own options."""
 
 

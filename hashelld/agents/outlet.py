@@ -17,8 +17,8 @@ _PLUG_NAMES: Final = ("plug", "port")
 _DOMAIN: Final = "domain"
 _DYNAMIC: Final = "dynamic"
 """A value that leaves the plug to the cluster."""
-_MAP_ENTRY: Final = re.compile(r"(?:\\.|[^\s;\\])+")
-_ESCAPED: Final = re.compile(r"\\(.)")
+_MAP_ENTRY: Final = pattern(r"(?:\\.|[^\s;\\])+")
+_ESCAPED: Final = pattern(r"\\(.)")
 _NO_LIST: Final = ("N/A", "NOTICE")
 _ADDRESS: Final = ("ip", "ipaddr", "ilo_hostname")
 _INSTEAD_OF_PLUG: Final = {"fence_openstack": "uuid", "fence_mpath": "key", "fence_scsi": "key"}

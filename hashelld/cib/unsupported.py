@@ -5,7 +5,6 @@ No rule is evaluated: a value that a parameter may have on some node, or at some
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
@@ -14,14 +13,15 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
 from hashelld.cib.resources import effective_agent, members_of, parameter_sets, parents_of, template_of
+from hashelld.model.pattern import pattern
 from hashelld.model.resource import AttributeSet, Bundle, Primitive, pairs_of
 from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, rows_of
 
 
 UNSUPPORTED: Final = "unsupported"
 """The code of the diagnostics."""
-_QUOTED: Final = re.compile("\"[^\"]*\"|'[^']*'")
-_LETTERS: Final = re.compile(r"-([^-hiIULmp]*)")
+_QUOTED: Final = pattern("\"[^\"]*\"|'[^']*'")
+_LETTERS: Final = pattern(r"-([^-hiIULmp]*)")
 """Short options of crm_mon in one word, up to one whose value may be the rest of the word."""
 
 
