@@ -94,7 +94,9 @@ class Causes(msgspec.Struct, omit_defaults=True):
         is_planned = outermost_of(cib, name) not in self.failed and (is_vacated or is_asked or not is_troubled)
         command = commands.get(outermost_of(cib, name)) if is_planned and not is_vacated else None
         has_other_reason = is_vacated or is_asked or action.node in self.changed
-        is_for_own_failure = not has_other_reason and not self.failed.isdisjoint(company_of(cib, name))
+        is_for_own_failure = False
+        if self.failed and not has_other_reason:
+            is_for_own_failure = not self.failed.isdisjoint(company_of(cib, name))
         self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(
             command or action.reason, is_planned, is_for_own_failure
         )
