@@ -124,7 +124,9 @@ class Alerts:
 
     def failed(self, now: Millis) -> tuple[FailedAlert, ...]:
         """The newest failure of each alert. Those of alerts that were changed or deleted are forgotten."""
-        current = self._recipients.recipients if self._undelivered and self._has_recipients(now) else ()
+        if not self._undelivered:
+            return ()
+        current = self._recipients.recipients if self._has_recipients(now) else ()
         self._undelivered = [(one, why) for one, why in self._undelivered if one in current]
         newest = {why.alert: why for _, why in self._undelivered}
         return tuple(newest[alert] for alert in sorted(newest))

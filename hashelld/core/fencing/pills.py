@@ -111,8 +111,8 @@ class Pills:
 
     def deadline(self) -> Millis | None:
         """When the next look is due."""
-        is_fenced = not self._state.is_arbiter(self._state.node)
-        return self._due_ms if self.is_awaited or (self._devices and is_fenced) else None
+        is_fenced_by_sbd = self._devices and not self._state.is_arbiter(self._state.node)
+        return self._due_ms if self.is_awaited or is_fenced_by_sbd else None
 
     @property
     def _given_disks(self) -> tuple[str, ...]:

@@ -124,7 +124,8 @@ class Advice:
 
     def deadline(self) -> Millis | None:
         """When an agent is to be asked again."""
-        return min((known.due_ms for known in self._known.values() if known.due_ms is not None), default=None)
+        dues = [known.due_ms for known in self._known.values() if known.due_ms is not None]
+        return min(dues) if dues else None
 
     def on_time(self, now: Millis) -> None:
         """Ask the agents that are due, unless no resource uses them any more."""

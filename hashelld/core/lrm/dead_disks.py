@@ -88,6 +88,8 @@ class DeadDisks:
 
     def deadline(self) -> Millis | None:
         """When the next look is due."""
+        if not self._waits:
+            return None
         return min((wait.due_ms for wait in self._waits.values() if wait.run is None), default=None)
 
     def owns(self, run: int) -> bool:

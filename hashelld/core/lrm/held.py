@@ -90,6 +90,8 @@ class HeldPrimaries:
 
     def deadline(self) -> Millis | None:
         """When the next program is due."""
+        if not self._watched:
+            return None
         return min((one.due_ms for one in self._watched.values() if one.run is None), default=None)
 
     def take_records(self) -> tuple[Incident, ...]:
@@ -100,6 +102,8 @@ class HeldPrimaries:
     def on_time(self, now: Millis) -> None:
         """Follow the holds, and begin the programs that are due."""
         state = self._state
+        if not (self._watched or marks_of(state.log.cib)):
+            return
         names = _held_on(state.log.cib, state.node)
         if names:
             known = (*self._lrm.active(), *(one.resource or "" for one in self._lrm.in_flight()))

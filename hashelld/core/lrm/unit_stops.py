@@ -30,16 +30,16 @@ class UnitStops:
 
     def running(self) -> list[Run]:
         """Those under way."""
-        stops = (run for run in self._runs.values() if run.job.action.operation == "stop")
-        return [run for run in stops if FOLLOWS_UNIT in run.job.action.meta]
+        runs = self._runs.values()
+        return [run for run in runs if run.job.action.operation == "stop" and FOLLOWS_UNIT in run.job.action.meta]
 
     def to_cut_short(self, cib: Cib) -> list[Run]:
         """Those that get no time on a dead disk: their failure can lead to a fencing.
 
         Any other would only block its resource, although systemd may still end the unit.
         """
-        stops = (run for run in self.running() if run.job.action.meta.get("on_fail", "fence") == "fence")
-        return [run for run in stops if properties(cib).has_fencing]
+        stops = [run for run in self.running() if run.job.action.meta.get("on_fail", "fence") == "fence"]
+        return stops if stops and properties(cib).has_fencing else []
 
     def cut_short(self, cib: Cib, resource: ResourceId, error: str) -> list[KillAgent]:
         """A disk of this resource is dead: stop waiting for its unit. The unit's processes may live on."""
