@@ -277,13 +277,15 @@ class Processes:
         """When `on_time` has to be called next."""
         first = self._deadlines[:1]
         moments = [*first, *self._waiting.deadlines()] if self._waiting else first
-        dues = [min(moments)[0] if moments else None, self._survivors.deadline()]
-        return min((due for due in dues if due is not None), default=None)
+        dues = self._survivors.deadlines()
+        if moments:
+            dues.append(min(moments)[0])
+        return min(dues, default=None)
 
     def on_time(self, now: Millis, pause_ms: Millis = 0) -> None:
         """End process groups that have timed out, first with SIGTERM, later with SIGKILL. A new turn begins."""
         self._left_s, self._waiting.pause_ms = self._share_s, pause_ms
-        if self._waiting.has_next(now, len(self._runs)):
+        if self._waiting and self._waiting.has_next(now, len(self._runs)):
             self._ring()
         if self.is_starting:
             self._files.restore()

@@ -63,9 +63,9 @@ class Survivors:
         self._looks.append(_Look(call, ended, now, now + max(left_ms, KILL_AFTER_MS) + KILL_AFTER_MS))
         call.wait(0)  # From now on, its end wakes the loop.
 
-    def deadline(self) -> Millis | None:
-        """When a look that hangs is given up."""
-        return min((look.due_ms for look in self._looks), default=None)
+    def deadlines(self) -> list[Millis]:
+        """When the looks are given up if they hang."""
+        return [look.due_ms for look in self._looks]
 
     def take(self, now: Millis) -> list[AgentEnded]:
         """The results that are complete. A look that has failed proves nothing, so its agent has timed out."""
