@@ -35,6 +35,7 @@ class BootWatch:
 
     def starters(self, services: Sequence[Service]) -> Starters:
         """Those of the services that a boot would start, each with what starts it."""
+        services = list(filter(_may_start_at_boot, services))
         if not services:
             return {}
         if self._last is None or self._last[0] != services or self._last[1].has_changed():
@@ -68,7 +69,7 @@ class _Boot:
             yield from self._of_guest(given.get("config", ""))
         elif agent.type in ENGINES:
             yield from self._containers.get((agent.type, given.get("name", "")), ())
-        elif agent.provider != "hashell":
+        else:
             yield from self._of_servers(servers_of_agent(self._machine, agent.type, given))
 
     def _of_unit(self, name: str, *, is_named: bool) -> Iterator[Starter]:
@@ -143,6 +144,11 @@ class _Boot:
         for unit, starter in self._started.values():
             commands = self._units.start(unit).commands
             yield from ((one.words, starter) for one in commands if posixpath.basename(one.words[0]) == program)
+
+
+def _may_start_at_boot(service: Service) -> bool:
+    """Of hashell's own agents, only Process runs something that a unit could run, too."""
+    return service.agent.provider != "hashell" or service.agent.type == "Process"
 
 
 def _folder_of(service: Service) -> str:
