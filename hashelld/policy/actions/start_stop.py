@@ -333,7 +333,7 @@ def _many(tally: Tally) -> str:
 
 def _is_unanswered(item: Item) -> bool:
     """Is it held because of its own agent, with no copy that can be monitored? A migration's source has none."""
+    if not item.why_unasked:
+        return False
     marked = [at for at, found in item.results.items() if any(one.operation == UNANSWERED for one in found)]
-    return bool(item.why_unasked and marked) and (
-        item.home is None or item.home in marked or is_migrating_from([item], item.home)
-    )
+    return bool(marked) and (item.home is None or item.home in marked or is_migrating_from([item], item.home))
