@@ -1,7 +1,6 @@
 """The socket of a daemon: its checks, the encoding of messages, and what to say if nobody answers."""
 
 import errno
-import glob
 import os
 import stat
 import sys
@@ -161,6 +160,8 @@ class DaemonSocket:
         return Unreachable(f"{told}{self._advice(has_run=problem != _MISSING)}")
 
     def _advice(self, *, has_run: bool) -> str:
+        import glob
+
         from hashell.settings import SOCKET_DEFAULT
 
         beside = f"{self.path.rpartition('/')[0] or '.'}/hashelld.toml"
