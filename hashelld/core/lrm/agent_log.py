@@ -95,6 +95,8 @@ class LastWords:
 
 def _lines_of(stderr: str) -> tuple[str, ...]:
     """The last lines that were logged or given as exit reason, without those for debugging."""
+    if not stderr:
+        return ()
     lines = (line for line in stderr.splitlines() if line.startswith((LOG_PREFIX, REASON_PREFIX)))
     cleaned = (tail(line.removeprefix(REASON_PREFIX)) for line in lines)
     return kept_lines((line for line in cleaned if line and not line.startswith("DEBUG:")), TOLD_LINES_MAX)

@@ -390,7 +390,8 @@ class Lrm(Schedule):
         self._note("agent.begun", action, {})
         urgency = _URGENCIES.get(action.operation, Urgency.USUAL)
         effect = RunAgent.of(called, queue.run, action.label, urgency, marked_as(action, self._exists))
-        run.effect = self._proofs.added_to(now, effect, run, is_managed=not self._is_unmanaged(resource_of(action)))
+        may_signal = action.operation == "stop" and not self._is_unmanaged(resource_of(action))
+        run.effect = self._proofs.added_to(now, effect, run, may_signal=may_signal)
         self._out.append(run.effect)
         if job.recurring is not None and job.key is not None:
             self._out += self.watches.on_first_run(now, run, marked_sign(action, self._exists))

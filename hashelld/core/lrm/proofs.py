@@ -36,7 +36,7 @@ class Proofs:
         self._older: dict[ResourceId, SeenProcess | None] = {}
         """What its pid files named before the start of a resource. That may be a daemon that others share."""
 
-    def added_to(self, now: Millis, effect: RunAgent, run: Run, *, is_managed: bool) -> RunAgent:
+    def added_to(self, now: Millis, effect: RunAgent, run: Run, *, may_signal: bool) -> RunAgent:
         """Complete the effect of an operation that begins."""
         action = run.began.action
         resource, marked = resource_of(action), marked_sign(action, self._exists)
@@ -63,7 +63,7 @@ class Proofs:
             proof = replace(proof, kills_marked=stopped_by(self._started.cib, without_number(resource)) is None)
         if proof != Proof():
             is_ordered = is_stop and not run.job.is_own_stop  # A repeat must not keep orders waiting.
-            effect = replace(effect, proof=replace(proof, may_signal=is_stop and is_managed, is_patient=is_ordered))
+            effect = replace(effect, proof=replace(proof, may_signal=may_signal, is_patient=is_ordered))
         return replace(effect, pid_files=marked.pid_files) if is_stop and marked is not None else effect
 
     def note_server(self, now: Millis, action: Action, event: AgentEnded) -> None:
