@@ -41,7 +41,7 @@ GROWTH_MAX_MIB, GROWTH_MAX_FILES = 3.0, 4
 """In the second half of the run."""
 WORK = (
     ("node standby {node}", "node online {node}"),
-    (f"resource move {GROUP} {{node}}", f"resource clear {GROUP}"),
+    (f"resource move {GROUP} {{elsewhere}}", f"resource clear {GROUP}"),
     (f"resource restart {SERVER}",),
     ("maintenance on", "resource refresh", "maintenance off"),
     (
@@ -122,7 +122,9 @@ def soak(folder: Path, seed: int, minutes: float) -> Iterator[tuple[str, Use]]:
             result, story = run.live(event)
             wait_s = longest_wait(served.writes[:], began)
             node = chance.choice([name for name in day.stack.names if name != SPARED])
-            lines = tuple(line.format(node=node, number=number) for line in WORK[(number + seed) % len(WORK)])
+            elsewhere = chance.choice([name for name in day.stack.names if name not in served.hosts()])
+            work = WORK[(number + seed) % len(WORK)]
+            lines = tuple(line.format(node=node, elsewhere=elsewhere, number=number) for line in work)
             if day.primary == SPARED:
                 lines = (f"resource move {CLONE} {node}", f"resource clear {CLONE}", *lines)
             run.administer(lines)
