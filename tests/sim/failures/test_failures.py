@@ -123,7 +123,9 @@ def test_a_demote_after_a_failure_counts_once() -> None:
         order after Mandatory: dbs:promote app:start
     """)
     since_ms, (node,) = scene.world.timeline.now, promoted_on(scene.world)
-    scene.breaks("db", "monitor", node).wait(5_000).world.host(node).agents.broken.clear()
+    broken = scene.world.host(node).agents.broken
+    scene.world.on_ended.append(lambda _node, process, _rc: broken.clear() if process.operation == "demote" else None)
+    scene.breaks("db", "monitor", node).wait(5_000)
     assert (fail_count(scene.wait()), starts(scene.world, "db", since_ms), len(promoted_on(scene.world))) == (1, [], 1)
 
 

@@ -120,7 +120,10 @@ def test_so_it_does_when_its_node_is_lost(shape, new):
 )
 def test_a_command_does_not_count_as_the_end_of_the_copy(shape, line):
     trial = Moved(shape).refuse().do(line, 12_000)
-    assert (trial.places(trial.web), trial.fenced()) == ("n3", [])
+    if (shape, line) == ("constraints", "node standby n3"):  # The address may leave alone, and web has to follow it.
+        assert (trial.homes(), trial.fenced()) == (["n1"], ["reboot n2"])
+    else:
+        assert (trial.places(trial.web), trial.fenced()) == ("n3", [])
 
 
 def test_nor_does_another_move_by_hand_or_a_second_refusal():

@@ -292,6 +292,7 @@ def test_nothing_starts_on_top_of_a_failed_start_whose_agent_refuses_the_probe_a
         cluster.clean_up("web")
         cluster.world.run(10_000)
         assert not agents.is_running("ip")
+        cluster.configure(text_of(GROUP, []))
         cluster.ban("web", [])
     assert len(cluster.serving(GROUP[1])) == 1
 
