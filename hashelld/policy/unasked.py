@@ -19,7 +19,7 @@ from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block
-from hashelld.policy.history.partners import has_partner_on
+from hashelld.policy.history.partners import may_have_moved_to
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -225,7 +225,7 @@ def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionRe
     at, text = node.index, mark_text(mark, node.id)
     is_in_doubt = item.is_managed and not item.active and mark.operation == UNPROBED
     is_sick = is_in_doubt and is_too_sick_to_probe(situation, node, item)
-    is_likely = is_in_doubt and not is_sick and item.clone is None and has_partner_on(situation, item, at)
+    is_likely = is_in_doubt and not is_sick and may_have_moved_to(situation, item, at)
     if is_released and (is_sick or is_likely):
         _count_as_active(item, at)
         item.is_failed = item.is_recovering = True

@@ -3,18 +3,28 @@
 from __future__ import annotations
 
 from hashelld.cib.relations import Relation, With, is_required, with_dependents, with_needed
-from hashelld.policy.state.items import Item
+from hashelld.model.constraint import Colocation
+from hashelld.policy.state.items import UNAME, Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
 
 
 def has_partner_on(situation: Situation, item: Item, at: int) -> bool:
-    """Is such a resource active on the node? Clones run everywhere, so only a promoted instance counts."""
+    """Is such a resource active on the node? Clones run everywhere, so they do not count."""
     cib, own = situation.cib, [item.base_id]
     names = {*with_needed(cib, own, _is_together), *with_dependents(cib, own, _is_together)} - {item.base_id}
-    partners = (one for one in situation.primitives() if one.base_id in names and at in one.active)
-    return any(one.clone is None or one.stage is Stage.PROMOTED for one in partners)
+    return any(one.base_id in names and one.clone is None and at in one.active for one in situation.primitives())
+
+
+def may_have_moved_to(situation: Situation, item: Item, at: int) -> bool:
+    """May a user have moved it there with a partner? Not if it, or what it needs, is meant to be stopped."""
+    needed = with_needed(situation.cib, [item.base_id])
+    is_stopped = any(one.base_id in needed and one.target is Stage.STOPPED for one in situation.primitives())
+    return item.clone is None and not is_stopped and has_partner_on(situation, item, at)
 
 
 def _is_together(relation: Relation) -> bool:
-    return isinstance(relation, With) and is_required(relation)
+    """Must both have the same node, and not just nodes with the same attribute?"""
+    options = dict(relation.source.options) if isinstance(relation.source, Colocation) else {}
+    is_same_node = (options.get("node-attribute") or UNAME) == UNAME
+    return isinstance(relation, With) and is_required(relation) and is_same_node
