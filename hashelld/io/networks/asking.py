@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import socket
+import struct
 from collections import deque
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -32,6 +33,9 @@ from hashelld.wire.self_check import Reached
 _ARP_REPLY: Final = b"\x00\x02"
 _ECHO: Final = {4: 8, 6: 128}
 _ECHO_REPLY: Final = {4: 0, 6: 129}
+_IP_PKTINFO: Final = 8
+_PKTINFO: Final = struct.Struct("=i4s4s")
+"""ip(7): the interface, the source address, and a field that only matters for receiving."""
 _IS_SOLICITED: Final = 0x40
 _READS_PER_TURN_MAX: Final = 1_000
 _OVERHEARD_KEPT: Final = 64
@@ -55,7 +59,10 @@ class Asker:
         """A request that the network does not take simply gets no answer. `OSError` if there is no socket for it."""
         self._number = (self._number + 1) & 0xFFFF
         for ip in map(ip_address, requests.pings):
-            self._send(ip.version, packet(_ECHO[ip.version], self._number, self._token), self._destination(ip))
+            # The route may prefer a floating address, as with IPsrcaddr. A host need not answer that.
+            source = self._source_for(ip) if isinstance(ip, IPv4Address) else None
+            ping = packet(_ECHO[ip.version], self._number, self._token)
+            self._send(ip.version, ping, self._destination(ip), source)
         for ip in map(ip_address, requests.arps):
             if isinstance(ip, IPv4Address):
                 source = self._source_for(ip) or IPv4Address(0)
@@ -101,11 +108,12 @@ class Asker:
     def _destination(self, ip: IPv4Address | IPv6Address) -> tuple[Any, ...]:
         return (str(ip), 0) if ip.version == 4 else (str(ip), 0, 0, self.link.index)
 
-    def _send(self, kind: int, data: bytes, destination: tuple[Any, ...]) -> None:
+    def _send(self, kind: int, data: bytes, destination: tuple[Any, ...], source: IPv4Address | None = None) -> None:
         if kind not in self._sockets:
             self._sockets[kind] = self._open(kind)
+        options = [] if source is None else [(socket.IPPROTO_IP, _IP_PKTINFO, _PKTINFO.pack(0, source.packed, b""))]
         with suppress(OSError):
-            self._sockets[kind].sendto(data, destination)
+            self._sockets[kind].sendmsg([data], options, 0, destination)
 
     def _open(self, kind: int) -> socket.socket:
         family, protocol = {

@@ -125,6 +125,16 @@ def test_a_client_that_comes_after_the_fault_is_a_witness_too(tmp_path: Path) ->
         assert lab.network.holders() == ["node2"]
 
 
+def test_pings_keep_the_address_of_the_node_if_the_floating_one_becomes_its_source(tmp_path: Path) -> None:
+    """IPsrcaddr does that. A gateway may answer only the nodes' own addresses."""
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
+        lab.await_witnesses()
+        world = lab.network.world
+        lab.network.drop_pings_from(world.floating)
+        ip(lab.network["node1"].namespace, f"route replace {world.network} dev eth1 src {world.floating}")
+        lab.nothing_happens()
+
+
 def test_an_ipv6_gateway_that_answers_no_ping_is_a_witness(tmp_path: Path) -> None:
     with running(tmp_path, BARE) as lab:
         client = lab.network.client

@@ -147,6 +147,10 @@ class FaultyNetwork(Network):
         ends = _set_of([self[name].port, GATEWAY_PORT])
         return self._drop(f"iifname {ends} oifname {ends}")
 
+    def drop_pings_from(self, address: str) -> Repair:
+        """No ping with this source passes the switch."""
+        return self._drop(f"ip saddr {address} icmp type echo-request")
+
     def restart_switch(self, dark_s: float = 5.0, silent_s: float = 4.0, *, everywhere: bool = False) -> Repair:
         """All ports lose their carrier for `dark_s`. They return one by one, and each is then silent for `silent_s`.
 
