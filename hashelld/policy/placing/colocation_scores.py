@@ -346,7 +346,20 @@ def has_influence(tie: ColocationPair, primary: Item) -> bool:
     is_of_bundle = dependent.is_remote_connection and dependent.parent is not None
     if is_of_bundle and not primary.is_failed and len(primary.active) == 1:
         return False
+    if primary.is_promotable and tie.primary_stage is not Stage.PROMOTED and _is_pinned(dependent):
+        return False  # The node scores of a clone count for its promotion, so the pin would move the primary.
     return tie.has_influence or not primary.is_active()
+
+
+def _is_pinned(dependent: Item) -> bool:
+    """Does it, or what runs with it, have to stay on its node because a probe has failed on another?"""
+    found, pending = {dependent}, [dependent]
+    while pending:
+        item = pending.pop()
+        following = {*item.children, *(tie.dependent for tie in item.ties_of)} - found
+        found |= following
+        pending += following
+    return any(item.suspected_on for item in found)
 
 
 def keep_on(table: Table, nodes: list[int]) -> None:
