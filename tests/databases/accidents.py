@@ -15,6 +15,7 @@ import msgspec
 
 from tests.databases.day import Day
 from tests.databases.galera import Galera
+from tests.labs.hosts.netns import ip_lines
 
 
 STALL_S = 20.0
@@ -91,17 +92,16 @@ def broken_replication(day: Day, node: str) -> Damage:
     is_galera = isinstance(day.database, Galera)
     ports = (f"dport {GALERA_PORT}", f"sport {GALERA_PORT}") if is_galera else (f"dport {day.database.port}",)
 
-    def change(verb: str) -> str:
-        return "\n".join(f"ip rule {verb} iif lo {port} blackhole" for port in ports)
+    def change(verb: str) -> None:
+        """From outside, because the host's network outlasts a power cut."""
+        ip_lines(day.stack[node].namespace, *(f"rule {verb} iif lo {port} blackhole" for port in ports))
 
     def is_reported() -> bool:
         findings = day.stack[node].status().get("findings", ())
         return any(one["state"] in ("warning", "critical") and node in one["text"] for one in findings)
 
-    day.database.sh(node, change("add"))
-    return Damage(
-        has_played_out=is_reported, end=lambda: day.stack[node].pid and day.stack.run(node, "sh", "-c", change("del"))
-    )
+    change("add")
+    return Damage(has_played_out=is_reported, end=lambda: change("del"))
 
 
 def rolling(day: Day, node: str) -> Damage:
