@@ -35,7 +35,7 @@ _ECHO: Final = {4: 8, 6: 128}
 _ECHO_REPLY: Final = {4: 0, 6: 129}
 _IP_PKTINFO: Final = 8
 _PKTINFO: Final = struct.Struct("=i4s4s")
-"""ip(7): the interface, the source address, and a field that only matters for receiving."""
+"""Linux's `in_pktinfo`: the interface, the source address, and a field that only matters for receiving."""
 _IS_SOLICITED: Final = 0x40
 _READS_PER_TURN_MAX: Final = 1_000
 _OVERHEARD_KEPT: Final = 64
