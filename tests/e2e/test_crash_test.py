@@ -71,13 +71,14 @@ def test_a_node_that_is_cut_off(cluster):
 
 
 def test_a_resource_that_is_killed(cluster):
-    file = add_tick(cluster)
+    """It has a name of its own: the drill would also kill the `tick` on node1 of a test that runs meanwhile."""
+    file = add_tick(cluster, name="doomed")
     assert len(signatures(file)) == 1
-    data = passed(drill(cluster, "resource", "tick"))
+    data = passed(drill(cluster, "resource", "doomed"))
     assert "its monitor on node1 detected the failure" in steps_of(data)
     assert len(signatures(file)) == 2
-    assert cluster["node1"].shell("cluster", "crash-test", "resource", "tick").code == 1  # It was not confirmed.
-    assert cluster.places("tick", "node1") == ["node1"]
+    assert cluster["node1"].shell("cluster", "crash-test", "resource", "doomed").code == 1  # It was not confirmed.
+    assert cluster.places("doomed", "node1") == ["node1"]
 
 
 def test_drills_that_cannot_work_are_refused(cluster):

@@ -7,18 +7,18 @@ from pathlib import Path
 from tests.labs.loopback import LoopbackCluster
 
 
-def add_tick(cluster: LoopbackCluster, home: str = "node1") -> Path:
-    """Add a resource `tick` that prefers the node `home`. It signs ten times a second in the returned file."""
+def add_tick(cluster: LoopbackCluster, home: str = "node1", name: str = "tick") -> Path:
+    """Add a Tick that prefers the node `home`. It signs ten times a second in the returned file."""
     file = cluster.folder / "ticks"
     script = f"""\
 configure
 property stonith-enabled=false
-primitive tick ocf:hashell:Tick params file={file} op monitor interval=1s timeout=10s
-location prefer-home tick 100: {home}
+primitive {name} ocf:hashell:Tick params file={file} op monitor interval=1s timeout=10s
+location prefer-home {name} 100: {home}
 commit
 """
     cluster[home].shell("-f", "-", text=script).ok()
-    cluster.await_place("tick", home)
+    cluster.await_place(name, home)
     return file
 
 
