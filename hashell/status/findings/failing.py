@@ -86,13 +86,14 @@ def _repair(facts: Facts, failing: Failing) -> str:
 
 
 def _began_ms(facts: Facts, failing: Failing, kind: str) -> int:
-    """The beginning of its outage. Moments in which it ran between two crashes do not end that."""
-    outages = [one for one in facts.status.incidents if one.kind == OUTAGE and one.resource == failing.name]
+    """The beginning of its outage. A short run between two crashes ends that only after a cleanup."""
+    own = [one for one in facts.status.incidents if without_number(one.resource) == failing.name]
+    outages = [one for one in own if one.kind == OUTAGE]
     if not outages or (outages[-1].is_over and kind != "looping"):
         return _first_failure_ms(facts, failing)
-    began_ms = outages[-1].at_ms
+    began_ms, cleaned_ms = outages[-1].at_ms, max((one.at_ms for one in own if one.is_cleaned_up), default=0)
     for one in reversed(outages):
-        if not one.is_planned and began_ms - one.ended_ms < PROVEN_MS:
+        if not one.is_planned and one.at_ms > cleaned_ms and began_ms - one.ended_ms < PROVEN_MS:
             began_ms = one.at_ms
     return began_ms
 

@@ -7,6 +7,7 @@ from typing import Final
 import pytest
 
 from hashell.outcomes import StatusReport
+from hashell.views.times import since_briefly
 from hashelld.core.backoff import PAUSE_MAX_MS
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import OUTAGE, Incident
@@ -211,3 +212,15 @@ def test_a_crash_loop_counts_as_one_outage_unless_the_service_works_in_between(
     assert len(recorded) > 3
     assert len(counted) == (1 if is_one else len(recorded))
     assert (counted[0].at_ms, counted[-1].ended_ms) == (recorded[0].at_ms, recorded[-1].ended_ms)
+
+
+def test_a_fault_after_a_repair_and_a_cleanup_has_its_own_beginning() -> None:
+    trial = unstartable(web(WATCHED))
+    for node in trial.world.names:
+        trial.agents(node).broken.clear()
+    say(trial.world, "resource cleanup web")
+    trial.world.run(REST_MS)
+    report = say(break_web(trial).world, "status")
+    (summary,) = {one.summary.since for one in report.findings if one.label == "DOWN"}
+    _, second = outages_of(trial, "web")
+    assert summary == since_briefly(second.at_ms, report.status.wall_ms)
