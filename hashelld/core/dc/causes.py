@@ -48,6 +48,7 @@ class Cause(msgspec.Struct, frozen=True):
 
 
 WITHOUT_DC: Final = Cause("it was stopped while there was no DC")
+FOUND_STOPPED: Final = Cause("it was found stopped")
 
 
 class Causes(msgspec.Struct, omit_defaults=True):

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
 from hashelld.core import clean_stops
-from hashelld.core.dc.causes import WITHOUT_DC, Cause, Causes, commands_of, is_in_standby
+from hashelld.core.dc.causes import FOUND_STOPPED, WITHOUT_DC, Cause, Causes, commands_of, is_in_standby
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.orders import Orders
@@ -358,7 +358,7 @@ class Recorder:
         elif change is Change.DOWN:
             is_found = result.operation == "monitor"
             began_ms, cause = (
-                (self._missed_ms(name, node, at_ms), WITHOUT_DC) if is_found else self._stopped(name, node, result)
+                (self._missed_ms(name, node, at_ms), FOUND_STOPPED) if is_found else self._stopped(name, node, result)
             )
             if is_found:  # If its node was assumed to be off, nothing tells that the assumption was wrong.
                 self._outages.services[name].assumed_off.pop(node, None)

@@ -206,3 +206,10 @@ def test_a_restart_of_the_refusing_nodes_daemon_hides_no_death_and_invents_none(
         trial.agents("n3").let_die(trial.web)
     trial.do(rest_ms=25_000)
     assert (len(trial.places(trial.web).split()), trial.fenced()) == (1, ["reboot n2"] if has_died else [])
+
+
+@each_way
+def test_a_move_by_hand_is_not_blamed_on_a_missing_dc(old, new):
+    trial = Moved("primitive", old, new).do("maintenance off")
+    reasons = {one.reason for one in trial.status().status.incidents if one.kind == OUTAGE}
+    assert reasons == {"it was found stopped"}
