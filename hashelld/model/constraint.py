@@ -66,6 +66,11 @@ class Colocation(_Constraint, frozen=True, omit_defaults=True, kw_only=True, tag
     options: tuple[tuple[str, str], ...] = ()
     """node-attribute, influence, and instance numbers (rsc-instance, with-rsc-instance)."""
 
+    @property
+    def node_attribute(self) -> str:
+        """The attribute that the nodes must share. `#uname` means the same node."""
+        return dict(self.options).get("node-attribute") or "#uname"
+
 
 class Order(_Constraint, frozen=True, omit_defaults=True, kw_only=True, tag="order"):
     """`first` completes its action before `then` begins its own. `kind` is Mandatory, Optional or Serialize."""

@@ -25,6 +25,5 @@ def may_have_moved_to(situation: Situation, item: Item, at: int) -> bool:
 
 def _is_together(relation: Relation) -> bool:
     """Must both have the same node, and not just nodes with the same attribute?"""
-    options = dict(relation.source.options) if isinstance(relation.source, Colocation) else {}
-    is_same_node = (options.get("node-attribute") or UNAME) == UNAME
+    is_same_node = not isinstance(relation.source, Colocation) or relation.source.node_attribute == UNAME
     return isinstance(relation, With) and is_required(relation) and is_same_node

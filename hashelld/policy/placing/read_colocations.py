@@ -9,7 +9,7 @@ from hashelld.model.constraint import Colocation, ResourceSet
 from hashelld.model.ids import ResourceId
 from hashelld.model.score import INFINITY, Score
 from hashelld.policy.settings import score_of, truth
-from hashelld.policy.state.items import UNAME, ColocationPair, Item
+from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.situation import Situation, members_of, stands_for
 from hashelld.policy.state.stages import STAGES, Kind, Stage
 
@@ -141,7 +141,7 @@ class _Reader:
         if dependent is primary or not score:
             return
         tie = ColocationPair(self._constraint.id, dependent, primary, score)
-        tie.attribute = self._options.get("node-attribute") or UNAME
+        tie.attribute = self._constraint.node_attribute
         tie.has_influence = truth(self._options.get("influence"), default=dependent.is_critical)
         tie.dependent_stage = _stage(role)
         tie.primary_stage = _stage(with_role)
