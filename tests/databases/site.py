@@ -11,10 +11,10 @@ from time import monotonic
 
 from tests.databases.client import ANSWER_LIMIT_S, SERVED_S
 from tests.databases.judge import Write
-from tests.e2e.background import Background
 from tests.labs.hosts.frameswitch import in_network
 from tests.labs.stacks.processes import titles
 from tests.labs.stacks.stack import Stack
+from tests.services.disk import Exclusive
 
 
 GROUP, SERVER = "site", "site-server"
@@ -35,15 +35,12 @@ http {{
 """
 
 
-class Site(Background):
+class Site(Exclusive):
     """Sets the service up, uploads the files 1, 2, 3 …, and notes two servers; a context manager."""
 
     def __init__(self, stack: Stack, device: str) -> None:
-        super().__init__()
+        super().__init__(stack)
         self.writes: list[Write] = []
-        self.twice: set[tuple[str, ...]] = set()
-        """The hosts that ran nginx at the same moment."""
-        self._stack = stack
         world = stack.network.world
         self._address = world.address(world.floating_at + 1)
         self._set_up(device)
@@ -51,13 +48,6 @@ class Site(Background):
     def is_served(self) -> bool:
         """Has an upload been acknowledged just now?"""
         return bool(self.writes) and self.writes[-1].at > monotonic() - 2 * SERVED_S
-
-    def hosts(self) -> tuple[str, ...]:
-        """The hosts that run nginx."""
-        found = tuple(filter(self._runs_on, self._stack.names))
-        if len(found) > 1 and self._runs_on(found[0]):
-            self.twice.add(found)
-        return found
 
     def rows(self, node: str) -> set[int]:
         """The uploads that a host has."""
@@ -73,14 +63,14 @@ class Site(Background):
         server = f"primitive {SERVER} ocf:heartbeat:nginx params configfile=/srv/site.conf op monitor interval=10s"
         stack.shell(first, "-f", "-", text=f"configure\n{server}\nmodgroup {GROUP} add {SERVER}\ncommit\n").ok()
 
-    def _runs_on(self, node: str) -> bool:
-        return any(title.startswith("nginx: ") for title in titles(self._stack[node]))
+    def _holds(self, name: str) -> bool:
+        return any(title.startswith("nginx: ") for title in titles(self._stack[name]))
 
     def _work(self) -> None:
         with in_network(self._stack.network.client):
             for row in itertools.count(1):
                 self._upload(row)
-                self.hosts()
+                self.holders()
                 if self._has_ended.wait(PAUSE_S):
                     break
 

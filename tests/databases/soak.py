@@ -91,13 +91,13 @@ class Soak(RandomRun):
         """In place of the spared node, another one is hit: the site's, if possible."""
         if (node := super()._victim(accident, standby)) != SPARED:
             return node
-        others = [name for name in (*self._site.hosts(), *self.stack.names) if name != SPARED and self.stack[name].pid]
-        return others[0]
+        names = (*self._site.holders(), *self.stack.names)
+        return next(name for name in names if name != SPARED and self.stack[name].pid)
 
     def _repair(self) -> None:
         super()._repair()
-        self._wait(lambda: self._site.is_served() and self._site.hosts(), "the site is served")
-        writes, node = self._site.writes[:], self._site.hosts()[0]
+        self._wait(lambda: self._site.is_served() and self._site.holders(), "the site is served")
+        writes, node = self._site.writes[:], self._site.holders()[0]
         check_rows(writes, self._site.rows(node), node)
 
     def _tend(self) -> None:
@@ -122,7 +122,7 @@ def soak(folder: Path, seed: int, minutes: float) -> Iterator[tuple[str, Use]]:
             result, story = run.live(event)
             wait_s = longest_wait(served.writes[:], began)
             node = chance.choice([name for name in day.stack.names if name != SPARED])
-            elsewhere = chance.choice([name for name in day.stack.names if name not in served.hosts()])
+            elsewhere = chance.choice([name for name in day.stack.names if name not in served.holders()])
             work = WORK[(number + seed) % len(WORK)]
             lines = tuple(line.format(node=node, elsewhere=elsewhere, number=number) for line in work)
             if day.primary == SPARED:

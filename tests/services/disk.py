@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import subprocess
+from abc import abstractmethod
 from contextlib import suppress
 from pathlib import Path
 from typing import Self
@@ -30,25 +31,36 @@ class Disk:
         subprocess.run(["/usr/sbin/losetup", "--detach", self.device], check=True)
 
 
-class Mounts(Background):
-    """Watches the mounts of all hosts; a context manager. They share a kernel, so a second mount would go unnoticed."""
+class Exclusive(Background):
+    """Watches something that only one host may have."""
 
-    def __init__(self, stack: Stack, device: str) -> None:
+    def __init__(self, stack: Stack) -> None:
         super().__init__()
         self.twice: set[tuple[str, ...]] = set()
-        """The hosts that had the device mounted at the same moment."""
+        """The hosts that had it at the same moment."""
         self._stack = stack
-        self._device = device
 
     def holders(self) -> tuple[str, ...]:
-        """The hosts that have the device mounted."""
-        found = tuple(filter(self._has_mounted, self._stack.names))
+        """The hosts that have it."""
+        found = tuple(filter(self._holds, self._stack.names))
         # They were read one after the other. The first had it in between only if it still has.
-        if len(found) > 1 and self._has_mounted(found[0]):
+        if len(found) > 1 and self._holds(found[0]):
             self.twice.add(found)
         return found
 
-    def _has_mounted(self, name: str) -> bool:
+    @abstractmethod
+    def _holds(self, name: str) -> bool:
+        """Does this host have it?"""
+
+
+class Mounts(Exclusive):
+    """Watches the mounts of all hosts; a context manager. They share a kernel, so a second mount would go unnoticed."""
+
+    def __init__(self, stack: Stack, device: str) -> None:
+        super().__init__(stack)
+        self._device = device
+
+    def _holds(self, name: str) -> bool:
         with suppress(OSError):
             mounts = Path(f"/proc/{self._stack[name].pid}/mounts").read_text()
             return any(line.startswith(f"{self._device} ") for line in mounts.splitlines())

@@ -64,9 +64,8 @@ def draw_service(random: Random) -> Service:
         group = (Part("base", has_process=random.random() < 0.5), Part("app", link=Link.GROUP))
         return (*group[: random.choice((1, 1, 2))], Part("front", Kind.CLONE, Binding.BOUND))
     kind = random.choice((Kind.SINGLE, *Kind))
-    chance = random.random()
-    on_fail = "demote" if kind is Kind.PROMOTABLE and chance % 0.25 < 0.1 else ""
-    parts = [Part("base", kind, has_process=chance < 0.75, on_fail=on_fail)]
+    on_fail = "demote" if kind is Kind.PROMOTABLE and random.random() < 0.4 else ""
+    parts = [Part("base", kind, has_process=random.random() < 0.75, on_fail=on_fail)]
     for name in ("app", "front")[: random.randint(0, 2)]:
         links = (Link.GROUP, *Link) if parts[-1].kind is Kind.SINGLE else (Link.BOTH, Link.ORDER, Link.COLOCATION)
         parts.append(Part(name, link=random.choice(links), has_process=random.random() < 0.75))
