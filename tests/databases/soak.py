@@ -88,10 +88,12 @@ class Soak(RandomRun):
         return Use(pid, memory_mib(pid, "Rss"), min(counts))
 
     def _victim(self, accident: Accident, standby: int) -> str:
-        """In place of the spared node, another one is hit: the site's, if possible."""
+        """In place of the spared node, another one is hit: the site's if possible, but a standby for a standby."""
         if (node := super()._victim(accident, standby)) != SPARED:
             return node
-        names = (*self._site.holders(), *self.stack.names)
+        names = [*self._site.holders(), *self.stack.names]
+        if not accident.hits_primary:
+            names.sort(key=lambda name: name == self.day.primary)
         return next(name for name in names if name != SPARED and self.stack[name].pid)
 
     def _repair(self) -> None:
