@@ -45,11 +45,14 @@ def test_beside_a_hanging_monitor_the_resource_is_recovered_and_the_daemon_resta
 def test_after_a_hanging_start_the_stop_fails_and_the_node_is_fenced(tmp_path: Path) -> None:
     with cluster_in(tmp_path, THREE) as cluster, mute_disk(tmp_path / "mute") as mute:
         hang_once(tmp_path, "start", mute.outside)
-        (tmp_path / "hang").touch()
         cluster.start()
         load(cluster["node1"], DB + fencing_of(cluster, "node1"))
+        cluster.await_place("db", "node1")  # No node is fenced for a resource that has never worked.
+        cluster["node1"].shell("--wait", "resource", "stop", "db").ok()
+        (tmp_path / "hang").touch()
+        cluster["node1"].shell("resource", "start", "db").ok()
         await_log(cluster["node1"], "an earlier operation may still take effect")
         wait_until(lambda: "event=fence.requested" in cluster[dc_of(cluster)].log.read_text(), LIMIT_S, "fencing", 0.1)
-        assert deeds(cluster) == []
+        assert deeds(cluster) == ["start node1", "stop node1"]
         cluster["node1"].end(signal.SIGKILL)  # The device only pretends.
-        wait_until(lambda: deeds(cluster), LIMIT_S, "another node starts db", 0.1)
+        wait_until(lambda: deeds(cluster)[2:], LIMIT_S, "another node starts db", 0.1)
