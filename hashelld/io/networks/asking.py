@@ -10,7 +10,7 @@ import os
 import socket
 import struct
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, Final
@@ -26,6 +26,7 @@ from hashelld.io.addresses.announce import (
     take_only,
 )
 from hashelld.io.addresses.netlink import Link
+from hashelld.io.networks.layout import Layout
 from hashelld.io.pinging import number_of, packet
 from hashelld.wire.self_check import Reached
 
@@ -43,11 +44,10 @@ _BYTES, _ARP_BYTES = 128, 42
 
 
 class Asker:
-    """`source_for` gives the node's own address in the network of a host, if it has one."""
+    """Its owner keeps `link` and `layout` up to date."""
 
-    def __init__(self, link: Link, source_for: Callable[[IPv4Address], IPv4Address | None]) -> None:
-        self.link = link
-        self._source_for = source_for
+    def __init__(self, link: Link, layout: Layout) -> None:
+        self.link, self.layout = link, layout
         self.overheard: deque[tuple[IPv4Address, IPv4Address]] = deque(maxlen=_OVERHEARD_KEPT)
         """Who in this network has asked for which address, the newest first."""
         self._token = os.urandom(8)
@@ -59,13 +59,12 @@ class Asker:
         """A request that the network does not take simply gets no answer. `OSError` if there is no socket for it."""
         self._number = (self._number + 1) & 0xFFFF
         for ip in map(ip_address, requests.pings):
-            # The route may prefer a floating address, as with IPsrcaddr. A host need not answer that.
-            source = self._source_for(ip) if isinstance(ip, IPv4Address) else None
+            source = self.layout.ping_source(self.link.index, ip) if isinstance(ip, IPv4Address) else None
             ping = packet(_ECHO[ip.version], self._number, self._token)
             self._send(ip.version, ping, self._destination(ip), source)
         for ip in map(ip_address, requests.arps):
             if isinstance(ip, IPv4Address):
-                source = self._source_for(ip) or IPv4Address(0)
+                source = self.layout.source_for(self.link.index, ip) or IPv4Address(0)
                 asked = probe(self.link.hardware, ip.packed, source.packed)
                 WITNESS_REQUESTS.note(self.link)
                 self._send(ETHERTYPE_ARP, asked, (self.link.name, ETHERTYPE_ARP))
@@ -102,7 +101,7 @@ class Asker:
         host = IPv4Address(data[28:32])
         if data[20:22] == _ARP_REPLY and meant_for == socket.PACKET_HOST:
             yield str(host), Reached.BY_ARP
-        elif meant_for == socket.PACKET_BROADCAST and self._source_for(host) is not None:
+        elif meant_for == socket.PACKET_BROADCAST and self.layout.source_for(self.link.index, host) is not None:
             self.overheard.appendleft((host, IPv4Address(data[38:42])))
 
     def _destination(self, ip: IPv4Address | IPv6Address) -> tuple[Any, ...]:

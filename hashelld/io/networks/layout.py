@@ -51,7 +51,8 @@ class Layout:
         near = (next((ip for ip in of_peers.get(peer, ()) if self._is_near(link, ip)), None) for peer in asked.peers)
         has_all_links = own.issuperset(map(ip_address, config.own.addresses))
         targets = (one for group in (config.ping.targets.values() if config.ping else ()) for one in group)
-        of_cluster = [one for one in targets if (source := source_to(one)) and ip_address(source) in own]
+        sources = {one.ip for one in self._assigned if one.index == link.index}
+        of_cluster = [one for one in targets if (source := source_to(one)) and ip_address(source) in sources]
         named = (one for name in resources for one in asked.ping_nodes.get(name, ()))
         pinged = [*map(ip_address, (*named, *of_cluster))]
         routes = [one for one in self._gateways if one.index == link.index]
@@ -84,6 +85,14 @@ class Layout:
         """The node's own address on this interface that is in the network of a host."""
         fitting = (one.ip for one in self._own if one.index == index and _contains(one, host))
         return next((ip for ip in fitting if isinstance(ip, IPv4Address)), None)
+
+    def ping_source(self, index: int, host: IPv4Address) -> IPv4Address | None:
+        """An own address, since a host need not answer a floating one. The route may prefer that, as with IPsrcaddr."""
+        if near := self.source_for(index, host):
+            return near
+        own = [one.ip for one in self._own if one.index == index and isinstance(one.ip, IPv4Address)]
+        routed = source_to(str(host))
+        return next((ip for ip in own if str(ip) == routed), own[0] if own else None)
 
     def _is_near(self, link: Link, ip: Ip) -> bool:
         return any(one.index == link.index and _contains(one, ip) for one in self._own)

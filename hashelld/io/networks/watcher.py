@@ -9,7 +9,7 @@ from _thread import start_new_thread
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
-from ipaddress import IPv4Address, ip_address
+from ipaddress import ip_address
 from queue import Empty, SimpleQueue
 from typing import Final
 
@@ -100,7 +100,6 @@ class _Networks:
         self._config, self._clock = config, clock
         self._asked = WatchNetworks()
         self._reports: socket.socket | None = None
-        self._layout: Layout | None = None
         self._is_outdated = True
         self._look_ms: Millis = 0
         self._links: dict[str, Link] = {}
@@ -174,7 +173,7 @@ class _Networks:
             self._is_outdated, self._look_ms = False, now + pause_ms
 
     def _look(self, now: Millis) -> None:
-        self._layout = layout = Layout(self._config, self._asked)
+        layout = Layout(self._config, self._asked)
         self._links = layout.links(self._links)
         resources: dict[Link, list[str]] = {}
         for name, link in sorted(self._links.items()):
@@ -188,19 +187,14 @@ class _Networks:
             if asker is not None and asker.link.index != link.index:
                 asker.close()
                 asker = None
-            asker = asker or Asker(link, partial(self._source_for, link.index))
-            judge.segment, judge.has_carrier, asker.link = segment, not link.flaw, link
+            asker = asker or Asker(link, layout)
+            judge.segment, judge.has_carrier, asker.link, asker.layout = segment, not link.flaw, link, layout
             self._watched[link.name] = judge, asker
         for _, asker in before.values():
             asker.close()
 
-    def _source_for(self, index: int, host: IPv4Address) -> IPv4Address | None:
-        assert self._layout is not None
-        return self._layout.source_for(index, host)
-
     def _tell_neighbours(self, now: Millis, judge: Judge, asker: Asker) -> None:
-        assert self._layout is not None
-        link, ways = asker.link, partial(self._layout.ways, asker.link)
+        link, ways = asker.link, partial(asker.layout.ways, asker.link)
         floating = {identity.ip for identity in self._asked.addresses.values()}
         heard, table = [*asker.overheard], []
         asker.overheard.clear()

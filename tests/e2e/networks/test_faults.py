@@ -135,6 +135,18 @@ def test_pings_keep_the_address_of_the_node_if_the_floating_one_becomes_its_sour
         lab.nothing_happens()
 
 
+def test_so_do_pings_for_a_host_beyond_the_gateway(tmp_path: Path) -> None:
+    far = "198.51.100.1"
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
+        world = lab.network.world
+        ip(lab.network.gateway, f"address add {far}/32 dev lo")
+        lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", far).ok()
+        wait_until(lambda: all(far in reached for reached in lab.reached()), LIMIT_S, "both reach that host", 0.2)
+        lab.network.drop_pings_from(world.floating)
+        ip(lab.network["node1"].namespace, f"route replace default via {world.gateway} src {world.floating}")
+        lab.nothing_happens()
+
+
 def test_an_ipv6_gateway_that_answers_no_ping_is_a_witness(tmp_path: Path) -> None:
     with running(tmp_path, BARE) as lab:
         client = lab.network.client
