@@ -96,12 +96,13 @@ def broken_replication(day: Day, node: str) -> Damage:
         """From outside, because the host's network outlasts a power cut."""
         ip_lines(day.stack[node].namespace, *(f"rule {verb} iif lo {port} blackhole" for port in ports))
 
-    def is_reported() -> bool:
+    def reports() -> set[str]:
         findings = day.stack[node].status().get("findings", ())
-        return any(one["state"] in ("warning", "critical") and node in one["text"] for one in findings)
+        return {one["text"] for one in findings if one["state"] in ("warning", "critical") and node in one["text"]}
 
+    earlier = reports()  # Such as the warning about repeated crashes.
     change("add")
-    return Damage(has_played_out=is_reported, end=lambda: change("del"))
+    return Damage(has_played_out=lambda: bool(reports() - earlier), end=lambda: change("del"))
 
 
 def rolling(day: Day, node: str) -> Damage:
