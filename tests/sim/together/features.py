@@ -201,7 +201,8 @@ def draw(seed: int, wishes: Wishes) -> Setup:
     mode = Random(f"{seed} mode").choice(modes)
     size = max(size, 3) if Feature.ARBITER in features else size
     setup = Setup(seed=seed, features=features, drawn=features | chosen, size=size, mode=mode)
-    is_unsafe = setup.size == 2 and mode in (Mode.PLAIN, Mode.PING) and not setup.has_fencing
+    gets_two_node = mode is Mode.WAIT_FOR_ALL and Feature.IGNORE in setup.possible  # That policy switches it on.
+    is_unsafe = setup.size == 2 and (mode in (Mode.PLAIN, Mode.PING) or gets_two_node) and not setup.has_fencing
     return msgspec.structs.replace(setup, mode=Mode.TIE_BREAKER) if is_unsafe else setup
 
 
