@@ -67,7 +67,7 @@ class _Unrest:
         self._boots = self._powered()
         self._daemons = self._fit_daemons()
         self.daemons_ms: Millis = -WHOLE_QUIET_MS
-        """When a daemon last began, ended or lost its store."""
+        """When a daemon last began, joined, ended or lost its store."""
         self.resets: Counter[NodeId] = Counter()
 
     def on_ended(self, machine: NodeId, process: Process, rc: int | None) -> None:
@@ -111,9 +111,11 @@ class _Unrest:
     def _newest_epoch(self) -> int:
         return max(host.disk.content.promised for host in self._world.hosts.values())
 
-    def _fit_daemons(self) -> set[Incarnation]:
+    def _fit_daemons(self) -> dict[Incarnation, bool]:
+        """Each with whether it has joined a DC."""
         daemons = (host.daemon for host in self._world.hosts.values())
-        return {one.incarnation for one in daemons if one is not None and not one.has_store_failed}
+        fit = (one for one in daemons if one is not None and not one.has_store_failed)
+        return {one.incarnation: one.node.machines.member.dc is not None for one in fit}
 
     def _powered(self) -> dict[NodeId, int]:
         return {name: host.boots * host.is_powered for name, host in self._world.hosts.items()}
@@ -137,7 +139,8 @@ def _wait(world: SimWorld, unrest: _Unrest, end_ms: Millis) -> None:
         if unrest.last_ms > end_ms:
             raise Violation(INVARIANT, f"the cluster does not come to rest: at {unrest.last_ms} ms, {unrest.last}")
         quiet_ms = _quiet_ms(world, unrest)
-        if now - unrest.last_ms < quiet_ms or now - judged_ms < JUDGE_EVERY_MS:
+        has_new_daemons = now - unrest.daemons_ms < WHOLE_QUIET_MS and now < end_ms
+        if now - unrest.last_ms < quiet_ms or has_new_daemons or now - judged_ms < JUDGE_EVERY_MS:
             continue
         judged_ms = now
         reason = _why_not_at_rest(world)
