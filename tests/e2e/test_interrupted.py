@@ -134,7 +134,7 @@ def test_status_shows_the_constraint_of_a_killed_move(site):
 
 def test_a_stop_by_the_shell_of_the_last_release_stays(site, tmp_path):
     released, node = unpack(LAST_RELEASE, tmp_path), site.cluster["node2"]
-    with site.shell(*RESTART) as shell:
+    with site.shell("hashell", "--yes", *RESTART[1:]) as shell:  # After an earlier move, it would ask.
         site.await_stop()
         node.shell("resource", "stop", "web", root=released).ok()
         site.release()
