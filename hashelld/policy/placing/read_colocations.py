@@ -76,7 +76,8 @@ class _Reader:
     def __init__(self, situation: Situation, constraint: Colocation) -> None:
         self._situation = situation
         self._constraint = constraint
-        self._options = dict(constraint.options)
+        self._attribute = constraint.node_attribute
+        self._influence = dict(constraint.options).get("influence")
         self._score = score_of(constraint.score, 0)
 
     def read(self) -> None:
@@ -141,8 +142,8 @@ class _Reader:
         if dependent is primary or not score:
             return
         tie = ColocationPair(self._constraint.id, dependent, primary, score)
-        tie.attribute = self._constraint.node_attribute
-        tie.has_influence = truth(self._options.get("influence"), default=dependent.is_critical)
+        tie.attribute = self._attribute
+        tie.has_influence = truth(self._influence, default=dependent.is_critical)
         tie.dependent_stage = _stage(role)
         tie.primary_stage = _stage(with_role)
         _take(tie)
