@@ -70,13 +70,14 @@ class Unasked:
         """The orders come from a DC that knows no marks."""
 
     def has_never_called(self, action: Action) -> bool:
-        """Can nobody have started the resource here, because the node has always lacked what this call needs?
+        """Can nobody have started the resource here, because the node has never been able to call this agent?
 
+        A call with other secrets counts: a migration, or a start by hand, may have used those.
         An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway.
         """
         self._case(resource_of(action))  # This notices a cleanup.
         worked = self._worked.get(resource_of(action))
-        return self.is_dc_older or action.is_precaution or worked is None or not _is_alike(action, worked)
+        return self.is_dc_older or action.is_precaution or worked is None or worked.agent != action.agent
 
     def is_held(self, resource: ResourceId) -> bool:
         """Is it active here, while its agent does not answer?"""

@@ -186,14 +186,44 @@ def test_a_node_that_has_lost_a_file_and_expects_no_migration_blocks_no_failover
     assert trial.places("web") == left
 
 
-def test_the_target_of_a_migration_that_has_lost_a_file_blocks_the_failover():
+def _with_secret(name: str, text: str = WEB) -> str:
+    return text.replace("secret:pw", f"secret:{name}").splitlines()[0]
+
+
+@pytest.mark.parametrize("secret", ["pw", "new"])
+def test_the_target_of_a_migration_that_lacks_a_file_blocks_the_failover(secret):
     trial = Lacking(MIGRATING)
     trial.agents("n2").slow_ms["web", "migrate_to"] = 5_000
     trial.configure("location second web 500: n3", 1_000)
-    trial.take("n3").world.host("n2").power_cut()
+    trial.take("n3", thing=(SECRET, secret))
+    trial.configure(_with_secret(secret, MIGRATING), 100)
+    trial.world.host("n2").power_cut()
     trial.do()
     assert not trial.called("start")
     assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+
+
+def test_a_copy_that_was_moved_by_hand_counts_although_its_node_lacks_a_new_secret():
+    trial = Lacking(WEB)
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.start_by_hand("web", "n3")
+    trial.take("n3", thing=(SECRET, "new")).configure(_with_secret("new"))
+    trial.do("maintenance off")
+    assert trial.places("web") == "n3"
+    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+
+
+def test_a_resource_starts_when_the_wrong_name_of_its_secret_is_corrected():
+    trial = Lacking(WEB).take("n1", "n2", "n3", thing=(SECRET, "typo"))
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.configure(_with_secret("typo"))
+    trial.do("maintenance off")
+    trial.configure(_with_secret("pw"))
+    trial.do()
+    assert trial.places("web") == "n2"
+    assert not trial.told()
 
 
 def test_a_probe_for_a_migration_does_not_replace_the_one_after_a_maintenance():
