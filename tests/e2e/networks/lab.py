@@ -96,14 +96,14 @@ def running(
     *,
     agent: str = "ocf:hashell:Address",
     timers: Mapping[str, str] = CALM,
+    quorum: str = "",
     roots: Mapping[str, Path] | None = None,
 ) -> Iterator[Lab]:
     """node1 has the address, and a fencing delay protects it. `roots` has the source trees of other releases."""
     with FaultyNetwork(folder / "net", names, wiring) as network, Rack(folder / "rack", network) as rack:
+        quorum = quorum or "two_node = true" * (names == PAIR)
         for host in network.hosts.values():
-            host.write(
-                "/etc/hashell/hashelld.toml", file_of(host, network.hosts, "two_node = true" * (names == PAIR), timers)
-            )
+            host.write("/etc/hashell/hashelld.toml", file_of(host, network.hosts, quorum, timers))
             host.boot()
         network.share_key()
         for host in network.hosts.values():

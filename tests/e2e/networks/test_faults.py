@@ -16,6 +16,8 @@ from tests.labs.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "nft", "ping", "fence_dummy")]
 BARE = Wiring(networks=2, has_gateway=False, has_service_link=False)
+FAR = "198.51.100.1"
+"""A host beyond the gateway."""
 
 
 @pytest.mark.gate
@@ -136,15 +138,24 @@ def test_pings_keep_the_address_of_the_node_if_the_floating_one_becomes_its_sour
 
 
 def test_so_do_pings_for_a_host_beyond_the_gateway(tmp_path: Path) -> None:
-    far = "198.51.100.1"
     with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
         world = lab.network.world
-        ip(lab.network.gateway, f"address add {far}/32 dev lo")
-        lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", far).ok()
-        wait_until(lambda: all(far in reached for reached in lab.reached()), LIMIT_S, "both reach that host", 0.2)
+        ip(lab.network.gateway, f"address add {FAR}/32 dev lo")
+        lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", FAR).ok()
+        wait_until(lambda: all(FAR in reached for reached in lab.reached()), LIMIT_S, "both reach that host", 0.2)
         lab.network.drop_pings_from(world.floating)
         ip(lab.network["node1"].namespace, f"route replace default via {world.gateway} src {world.floating}")
         lab.nothing_happens()
+
+
+def test_a_ping_node_of_the_quorum_stays_a_witness_behind_a_floating_source(tmp_path: Path) -> None:
+    pinging = f'[quorum.ping]\naddresses = ["{FAR}"]'
+    with running(tmp_path, Wiring(networks=2, has_service_link=False), quorum=pinging) as lab:
+        world = lab.network.world
+        ip(lab.network["node1"].namespace, f"route replace default via {world.gateway} src {world.floating}")
+        lab.nothing_happens()
+        ip(lab.network.gateway, f"address add {FAR}/32 dev lo")
+        wait_until(lambda: sum(FAR in reached for reached in lab.reached()) == 2, LIMIT_S, "both reach that host", 0.2)
 
 
 def test_an_ipv6_gateway_that_answers_no_ping_is_a_witness(tmp_path: Path) -> None:
