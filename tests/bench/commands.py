@@ -16,7 +16,7 @@ from contextlib import ExitStack
 from operator import truediv
 from pathlib import Path
 
-from tests.bench.running import count_in, median_of, print_table, say, workplace
+from tests.bench.running import count_in, in_turn, median_of, print_table, say, workplace
 from tests.bench.scale import ASK_S, NODES, OURS, compiled_trees, size_in
 from tests.bench.sized import OnLoopback, Size, on_loopback
 from tests.bench.usage import cpu_seconds, family_of
@@ -101,7 +101,7 @@ def figures_of(size: Size, trees: Mapping[str, Path], statements: str, runs: int
         for number in range(1, runs + 1):
             say(f"{size}, run {number} of {runs}")
             for row, line in LINES.items():
-                for name, cluster in clusters.items():
+                for name, cluster in in_turn(list(clusters.items()), number):
                     figures[row, name].append(measured(cluster, line.format(size.primitives[-1])))
     return figures
 

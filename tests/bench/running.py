@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager, redirect_stdout
 from pathlib import Path
+from typing import TypeVar
 
 from tests.needs import missing
 
@@ -20,6 +21,7 @@ from tests.needs import missing
 FAILED = math.inf
 """The figure of something that did not happen within its limit."""
 _BEGAN = time.monotonic()
+_T = TypeVar("_T")
 
 
 def say(text: str) -> None:
@@ -78,6 +80,11 @@ def timers_in(text: str) -> dict[str, str]:
     if not all(name and span for name, _, span in pairs):
         raise argparse.ArgumentTypeError(f"'{text}' is no list of timers, such as keepalive=50ms,deadtime=250ms")
     return {name: span for name, _, span in pairs}
+
+
+def in_turn(contenders: Sequence[_T], run: int) -> Sequence[_T]:
+    """Every other run has the reverse order. Whoever comes first pays for cold caches and fresh memory."""
+    return contenders if run % 2 else contenders[::-1]
 
 
 def median_of(figures: Sequence[float]) -> float:

@@ -23,7 +23,18 @@ from pathlib import Path
 
 import msgspec
 
-from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, timers_in, workplace
+from tests.bench.running import (
+    FAILED,
+    can_run,
+    count_in,
+    in_turn,
+    median_of,
+    print_table,
+    say,
+    some_of,
+    timers_in,
+    workplace,
+)
 from tests.bench.sized import MONITOR_S, Size, Sized, on_loopback, on_pacemaker
 from tests.bench.usage import usage_over
 from tests.e2e.released.releases import unpack
@@ -308,7 +319,7 @@ def main(argv: list[str]) -> int:
     entered = list(contenders(options))
     columns: dict[tuple[str, Size], Figures] = {(name, size): defaultdict(list) for name, size, _, _ in entered}
     for number in range(1, max(runs for *_, runs in entered) + 1):  # In turns, so that a busy minute affects all.
-        for name, size, opener, runs in sorted(entered, key=lambda one: options.sizes.index(one[1])):
+        for name, size, opener, runs in sorted(in_turn(entered, number), key=lambda one: options.sizes.index(one[1])):
             if number <= runs:
                 began = time.monotonic()
                 with workplace() as folder, opener(folder, size, options.limit) as cluster:
