@@ -59,9 +59,9 @@ class Asker:
         """A request that the network does not take simply gets no answer. `OSError` if there is no socket for it."""
         self._number = (self._number + 1) & 0xFFFF
         for ip in map(ip_address, requests.pings):
-            source = self.layout.ping_source(self.link.index, ip) if isinstance(ip, IPv4Address) else None
             ping = packet(_ECHO[ip.version], self._number, self._token)
-            self._send(ip.version, ping, self._destination(ip), source)
+            for source in self.layout.ping_sources(self.link.index, ip) if isinstance(ip, IPv4Address) else [None]:
+                self._send(ip.version, ping, self._destination(ip), source)
         for ip in map(ip_address, requests.arps):
             if isinstance(ip, IPv4Address):
                 source = self.layout.source_for(self.link.index, ip) or IPv4Address(0)

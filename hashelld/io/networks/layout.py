@@ -26,7 +26,7 @@ class Layout:
 
     def __init__(self, config: DaemonConfig, asked: WatchNetworks) -> None:
         self._config, self._asked = config, asked
-        self._link, self._source_to = cache(netlink.link), cache(source_to)
+        self._link = cache(netlink.link)
         self._assigned = [*netlink.addresses(4), *netlink.addresses(6)]
         floating = {identity.ip for identity in asked.addresses.values()}
         self._own = [one for one in self._assigned if one.ip not in floating]
@@ -52,7 +52,7 @@ class Layout:
         has_all_links = own.issuperset(map(ip_address, config.own.addresses))
         targets = (one for group in (config.ping.targets.values() if config.ping else ()) for one in group)
         sources = {one.ip for one in self._assigned if one.index == link.index}
-        of_cluster = [one for one in targets if (source := self._source_to(one)) and ip_address(source) in sources]
+        of_cluster = [one for one in targets if (source := source_to(one)) and ip_address(source) in sources]
         named = (one for name in resources for one in asked.ping_nodes.get(name, ()))
         pinged = [*map(ip_address, (*named, *of_cluster))]
         routes = [one for one in self._gateways if one.index == link.index]
@@ -86,13 +86,17 @@ class Layout:
         fitting = (one.ip for one in self._own if one.index == index and _contains(one, host))
         return next((ip for ip in fitting if isinstance(ip, IPv4Address)), None)
 
-    def ping_source(self, index: int, host: IPv4Address) -> IPv4Address | None:
-        """An own address, since a host need not answer a floating one. The route may prefer that, as with IPsrcaddr."""
+    def ping_sources(self, index: int, host: IPv4Address) -> list[IPv4Address | None]:
+        """From where a host is pinged; None: the route decides. It may prefer a floating address, as with IPsrcaddr.
+
+        A far host may then answer only that one, or only the node's own. Routing rules change unnoticed, so ask anew.
+        """
         if near := self.source_for(index, host):
-            return near
+            return [near]
         own = [one.ip for one in self._own if one.index == index and isinstance(one.ip, IPv4Address)]
-        routed = self._source_to(str(host))
-        return next((ip for ip in own if str(ip) == routed), own[0] if own else None)
+        if not own or source_to(str(host)) in map(str, own):
+            return [None]
+        return [None, min(own, key=lambda ip: ip.is_link_local)]
 
     def _is_near(self, link: Link, ip: Ip) -> bool:
         return any(one.index == link.index and _contains(one, ip) for one in self._own)

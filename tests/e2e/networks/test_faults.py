@@ -137,14 +137,15 @@ def test_pings_keep_the_address_of_the_node_if_the_floating_one_becomes_its_sour
         lab.nothing_happens()
 
 
-def test_so_do_pings_for_a_host_beyond_the_gateway(tmp_path: Path) -> None:
+@pytest.mark.parametrize("is_floating_answered", [False, True])
+def test_a_host_beyond_the_gateway_need_answer_only_one_of_both(tmp_path: Path, *, is_floating_answered: bool) -> None:
     with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
         world = lab.network.world
         ip(lab.network.gateway, f"address add {FAR}/32 dev lo")
         lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", FAR).ok()
         wait_until(lambda: all(FAR in reached for reached in lab.reached()), LIMIT_S, "both reach that host", 0.2)
-        lab.network.drop_pings_from(world.floating)
         ip(lab.network["node1"].namespace, f"route replace default via {world.gateway} src {world.floating}")
+        lab.network.drop_pings_from(lab.network["node1"].service_address if is_floating_answered else world.floating)
         lab.nothing_happens()
 
 
