@@ -92,6 +92,7 @@ class Lrm(Schedule):
         inherited: Sequence[StartRecord] = (),
         is_unmanaged: Callable[[ResourceId], bool] = lambda _: False,
         has_dc: Callable[[], bool] = lambda: False,
+        expects_migration: Callable[[], bool] = lambda: False,
     ) -> None:
         self._is_unmanaged = is_unmanaged
         self._has_dc = has_dc
@@ -107,7 +108,7 @@ class Lrm(Schedule):
         self.unit_stops = UnitStops(self._runs)
         self.advice = Advice(settings, next_run, read, self._history, self._wakes)
         self._exists = Scripts(read, self.started).exists
-        self._unasked = Unasked(self._history)
+        self._unasked = Unasked(self._history, expects_migration)
         parts = self.started, self._unasked, self.watches
         self.disks = DeadDisks(next_run, *parts, self.unit_stops, is_unmanaged, self._exists)
         self._judge = Judge(*parts, self.disks, self._exists)

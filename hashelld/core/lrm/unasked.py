@@ -7,6 +7,7 @@ call that changes nothing. When that works, the mark goes, and the next plan ord
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
@@ -61,8 +62,8 @@ class _Case:
 class Unasked:
     """The resources whose agents this node cannot call. A cleanup removes what was told, which ends the case."""
 
-    def __init__(self, history: OperationHistory) -> None:
-        self._history = history
+    def __init__(self, history: OperationHistory, expects_migration: Callable[[], bool]) -> None:
+        self._history, self._expects_migration = history, expects_migration
         self._cases: dict[ResourceId, _Case] = {}
         self._worked: dict[ResourceId, Action] = {}
         """The last call that was answered. Where that has worked, somebody may have started the resource by hand."""
@@ -70,14 +71,16 @@ class Unasked:
         """The orders come from a DC that knows no marks."""
 
     def has_never_called(self, action: Action) -> bool:
-        """Can nobody have started the resource here, because the node has never been able to call this agent?
+        """Can nobody have started the resource here, because the node has always lacked what this call needs?
 
-        A call with other secrets counts: a migration, or a start by hand, may have used those.
+        A live migration may have begun with the secrets of an earlier call.
         An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway.
         """
         self._case(resource_of(action))  # This notices a cleanup.
         worked = self._worked.get(resource_of(action))
-        return self.is_dc_older or action.is_precaution or worked is None or worked.agent != action.agent
+        if self.is_dc_older or action.is_precaution or worked is None:
+            return True
+        return not (_is_alike(action, worked) or self._expects_migration())
 
     def is_held(self, resource: ResourceId) -> bool:
         """Is it active here, while its agent does not answer?"""

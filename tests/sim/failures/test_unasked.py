@@ -203,15 +203,14 @@ def test_the_target_of_a_migration_that_lacks_a_file_blocks_the_failover(secret)
     assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
 
 
-def test_a_copy_that_was_moved_by_hand_counts_although_its_node_lacks_a_new_secret():
-    trial = Lacking(WEB)
+@pytest.mark.parametrize("text", [WEB, MIGRATING], ids=["plain", "migrating"])
+def test_a_node_that_has_not_got_a_new_secret_yet_neither_blocks_a_recovery_nor_is_fenced(text):
+    trial = Lacking(text).take("n3", thing=(SECRET, "new"))
+    trial.configure(_with_secret("new", text))
     trial.do("maintenance on")
     trial.crash("web", "n2")
-    trial.start_by_hand("web", "n3")
-    trial.take("n3", thing=(SECRET, "new")).configure(_with_secret("new"))
     trial.do("maintenance off")
-    assert trial.places("web") == "n3"
-    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
 
 
 def test_a_resource_starts_when_the_wrong_name_of_its_secret_is_corrected():
