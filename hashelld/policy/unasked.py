@@ -19,7 +19,7 @@ from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block
-from hashelld.policy.history.partners import may_have_moved_to
+from hashelld.policy.history.partners import lacks_its_dependents, may_have_moved_to
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -223,7 +223,7 @@ def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionRe
     A node that has lost the file gets no stop for the item's own sake. But beside a partner, the item is held there.
     """
     at, text = node.index, mark_text(mark, node.id)
-    is_in_doubt = item.is_managed and not item.active and mark.operation == UNPROBED
+    is_in_doubt = item.is_managed and not item.active and mark.operation == UNPROBED and not node.is_maintenance
     is_sick = is_in_doubt and is_too_sick_to_probe(situation, node, item)
     is_likely = is_in_doubt and not is_sick and may_have_moved_to(situation, item, at)
     if is_released and (is_sick or is_likely):
@@ -235,6 +235,8 @@ def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionRe
     if is_likely and not is_released:
         _count_as_active(item, at)
         _hold(item, text)
+        if lacks_its_dependents(situation, item):
+            block(item, text)  # It may as well not run, so they must not start.
     else:
         ban(item, at, text)
 

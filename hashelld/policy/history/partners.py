@@ -23,6 +23,13 @@ def may_have_moved_to(situation: Situation, item: Item, at: int) -> bool:
     return item.clone is None and not is_stopped and has_partner_on(situation, item, at)
 
 
+def lacks_its_dependents(situation: Situation, item: Item) -> bool:
+    """Do other resources need it, while none of them is active?"""
+    names = {*with_dependents(situation.cib, [item.base_id])} - {item.base_id}
+    dependents = [one for one in situation.primitives() if one.base_id in names]
+    return bool(dependents) and not any(one.active for one in dependents)
+
+
 def _is_together(relation: Relation) -> bool:
     """Must both have the same node, and not just nodes with the same attribute?"""
     is_same_node = not isinstance(relation.source, Colocation) or relation.source.node_attribute == UNAME

@@ -213,6 +213,28 @@ def test_a_node_that_has_not_got_a_new_secret_yet_neither_blocks_a_recovery_nor_
     assert (trial.places("web"), trial.fenced()) == ("n2", [])
 
 
+def test_a_node_in_maintenance_gets_no_stop_in_place_of_its_probe():
+    trial = Lacking(MIGRATING).take("n3")
+    trial.do("node maintenance n3")
+    trial.world.host("n2").power_cut()
+    trial.do()
+    assert trial.fenced() == ["reboot n2"]
+    controller = trial.world.daemon(trial.world.dc()).node.machines.role.dc.controller
+    plans = controller.transition_number
+    trial.do()
+    assert controller.transition_number == plans
+
+
+def test_nothing_starts_after_a_member_that_is_only_taken_to_run():
+    trial = Lacking(WEB + BETWEEN).take("n3")
+    for line in ("node standby n1", "node standby n2", "maintenance on", "maintenance off"):
+        trial.do(line)
+    assert [trial.places(name) for name in ("fs", "web", "ip")] == ["n3", "", ""]
+    assert not trial.fenced()
+    trial.do("node online n1")
+    assert trial.places("ip") == "n1"
+
+
 def test_a_resource_starts_when_the_wrong_name_of_its_secret_is_corrected():
     trial = Lacking(WEB).take("n1", "n2", "n3", thing=(SECRET, "typo"))
     trial.do("maintenance on")
