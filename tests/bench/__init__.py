@@ -1,7 +1,7 @@
 """Benchmarks.
 
-hashell-figures(7) has the main results. Run one at a time, on an idle machine; `--help` shows how to choose parts, sizes
-and the number of runs.
+hashell-figures(7) has the main results. Run one at a time, on an idle machine; `--help` shows how to choose parts,
+sizes and the number of runs.
 
 - `python -m tests.bench.failover`: How long a client gets no answer when a resource moves or a node dies, beside
   Pacemaker, Heartbeat and keepalived where they are installed. `--against COMMIT` adds the daemons of another commit.
