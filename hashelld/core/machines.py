@@ -60,8 +60,16 @@ class Machines:
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
         inherited = with_secrets(stored.started, (stored.checkpoint, stored.entries))
-        questions = self._is_unmanaged, self._has_dc, lambda: bool(state.expects_migration)
-        self.lrm = Lrm(settings, runs.take, read, stored.devices, inherited, *questions)
+        self.lrm = Lrm(
+            settings,
+            runs.take,
+            read,
+            stored.devices,
+            inherited,
+            self._is_unmanaged,
+            self._has_dc,
+            expects_migration=lambda: bool(state.expects_migration),
+        )
         self.pills = Pills(state)
         self.delegates = Delegates(state, self._is_joined)
         self.fencer = Fencer(

@@ -83,7 +83,7 @@ def timers_in(text: str) -> dict[str, str]:
 
 
 def in_turn(contenders: Sequence[_T], run: int) -> Sequence[_T]:
-    """Every other run has the reverse order. Whoever comes first pays for cold caches and fresh memory."""
+    """Every other run has the reverse order. The first may pay for cold caches and fresh memory."""
     return contenders if run % 2 else contenders[::-1]
 
 

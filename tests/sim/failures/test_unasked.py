@@ -43,12 +43,15 @@ class Lacking(Trial):
             say(self.world, line)
         self.world.run(WHILE_MS)
 
-    def mend(self) -> None:
-        """Give everything back. The cluster was at rest before, and has nothing left to tell afterwards."""
+    def assert_no_plans(self, span_ms: int) -> None:
         controller = self.world.daemon(self.world.dc()).node.machines.role.dc.controller
         plans = controller.transition_number
-        self.world.run(2_000)
+        self.world.run(span_ms)
         assert controller.transition_number == plans
+
+    def mend(self) -> None:
+        """Give everything back. The cluster was at rest before, and has nothing left to tell afterwards."""
+        self.assert_no_plans(2_000)
         for host in self.world.hosts.values():
             host.agents.equipment.give_all()
         self.do()
@@ -219,10 +222,7 @@ def test_a_node_in_maintenance_gets_no_stop_in_place_of_its_probe():
     trial.world.host("n2").power_cut()
     trial.do()
     assert trial.fenced() == ["reboot n2"]
-    controller = trial.world.daemon(trial.world.dc()).node.machines.role.dc.controller
-    plans = controller.transition_number
-    trial.do()
-    assert controller.transition_number == plans
+    trial.assert_no_plans(WHILE_MS)
 
 
 def test_nothing_starts_after_a_member_that_is_only_taken_to_run():
