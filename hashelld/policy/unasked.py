@@ -96,9 +96,14 @@ def is_too_sick_to_probe(situation: Situation, node: Node, item: Item) -> bool:
     For a lost file, the resource must have failed or lost its node. Otherwise it may have been moved there by hand.
     """
     _, mark = node.unasked.get(item.history_id, (None, None))
-    if mark is None or mark.operation != UNPROBED or node.view is None or node.view.keeps_holds:
+    if mark is None or not _may_be_settled(node, mark) or node.view is None or node.view.keeps_holds:
         return False
     return mark.rc != OCF_ERR_INSTALLED or item.is_failed or bool(item.tallies) or item.base_id in situation.view.lost
+
+
+def _may_be_settled(node: Node, mark: ActionResult) -> bool:
+    """Is it the mark of a missing probe, on a node that would carry out a stop?"""
+    return mark.operation == UNPROBED and not node.is_maintenance
 
 
 def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:
@@ -223,7 +228,7 @@ def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionRe
     A node that has lost the file gets no stop for the item's own sake. But beside a partner, the item is held there.
     """
     at, text = node.index, mark_text(mark, node.id)
-    is_in_doubt = item.is_managed and not item.active and mark.operation == UNPROBED and not node.is_maintenance
+    is_in_doubt = item.is_managed and not item.active and _may_be_settled(node, mark)
     is_sick = is_in_doubt and is_too_sick_to_probe(situation, node, item)
     is_likely = is_in_doubt and not is_sick and may_have_moved_to(situation, item, at)
     if is_released and (is_sick or is_likely):

@@ -225,6 +225,18 @@ def test_a_node_in_maintenance_gets_no_stop_in_place_of_its_probe():
     trial.assert_no_plans(WHILE_MS)
 
 
+def test_no_node_is_fenced_for_a_start_that_a_node_in_maintenance_would_block():
+    trial = Lacking(WEB).take("n3", thing=(PROCESSES, ""))
+    trial.do("resource refresh web")
+    trial.do("node maintenance n3")
+    trial.agents("n2").broken.add(("web", "stop"))
+    trial.crash("web", "n2")
+    assert not trial.fenced()
+    trial.agents("n3").equipment.give_all()
+    trial.do()
+    assert (trial.places("web"), trial.fenced()) == ("n1", ["reboot n2"])
+
+
 def test_nothing_starts_after_a_member_that_is_only_taken_to_run():
     trial = Lacking(WEB + BETWEEN).take("n3")
     for line in ("node standby n1", "node standby n2", "maintenance on", "maintenance off"):
