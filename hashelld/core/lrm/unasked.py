@@ -73,14 +73,15 @@ class Unasked:
     def has_never_called(self, action: Action) -> bool:
         """Can nobody have started the resource here, because the node has always lacked what this call needs?
 
-        A live migration may have begun with the secrets of an earlier call.
+        A live migration may have begun with earlier secrets, if the last call was its trial (`core.dc.trials`).
         An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway.
         """
         self._case(resource_of(action))  # This notices a cleanup.
         worked = self._worked.get(resource_of(action))
         if self.is_dc_older or action.is_precaution or worked is None:
             return True
-        return not (_is_alike(action, worked) or self._expects_migration())
+        may_have_arrived = worked.operation == TRIAL and self._expects_migration()
+        return not (may_have_arrived or _is_alike(action, worked))
 
     def is_held(self, resource: ResourceId) -> bool:
         """Is it active here, while its agent does not answer?"""

@@ -206,6 +206,18 @@ def test_the_target_of_a_migration_that_lacks_a_file_blocks_the_failover(secret)
     assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
 
 
+def test_the_target_of_a_migration_is_not_fenced_for_the_new_secret_of_another_resource():
+    guest = "primitive vm Dummy meta allow-migrate=true\nlocation vm-home vm 100: n2\n"
+    trial = Lacking(guest + MIGRATING).take("n3", thing=(SECRET, "new"))
+    trial.configure(_with_secret("new", MIGRATING))
+    trial.agents("n2").slow_ms["vm", "migrate_to"] = 5_000
+    trial.configure("location second vm 500: n3", 1_000)
+    trial.world.host("n2").power_cut()
+    trial.do()
+    assert (trial.places("vm"), trial.fenced()) == ("n3", ["reboot n2"])
+    assert trial.places("web")
+
+
 @pytest.mark.parametrize("text", [WEB, MIGRATING], ids=["plain", "migrating"])
 def test_a_node_that_has_not_got_a_new_secret_yet_neither_blocks_a_recovery_nor_is_fenced(text):
     trial = Lacking(text).take("n3", thing=(SECRET, "new"))
