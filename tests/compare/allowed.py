@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
+from hashelld.model.history import OCF_RUNNING_PROMOTED
 from tests.compare.judge import ABSENT, Difference
 from tests.compare.trace import KILLED
 
@@ -109,6 +110,16 @@ def _plans_to_promote_again(found: Difference) -> bool:
     return found.subject.startswith("CRM_meta_notify_promote_") and has_failed
 
 
+def _monitors_again(found: Difference) -> bool:
+    """Does only hashelld monitor a primary that Pacemaker has just demoted and promoted again?"""
+    if (found.kind, found.theirs) != ("monitors", ABSENT):
+        return False
+    promoted = (call for call in found.outcome.calls if (call.action, call.code) == ("monitor", OCF_RUNNING_PROMOTED))
+    instances = {one.instance for one in promoted if found.subject == f"{one.resource}.{one.interval_ms} on {one.node}"}
+    theirs = [call.action for call in found.their_calls if call.instance in instances]
+    return [action for action in theirs if action in ("demote", "stop", "promote")] == ["demote", "promote"]
+
+
 def _is_unset_parameter(found: Difference) -> bool:
     return "--get-parameter" in found.subject and (found.ours, found.theirs) == ("exit 105", "exit 0")
 
@@ -192,6 +203,7 @@ ALLOWED: dict[str, Callable[[Difference], bool]] = {
     "Fewer notifications": _lacks_void_notifications,
     "Lists of a whole recovery": lambda found: found.kind == "old list",
     "Failed promotion": _plans_to_promote_again,
+    "Monitor after on-fail=demote": _monitors_again,
     "Cleanup": _is_probe_after_cleanup,
     "Managed again": _is_managed_again,
     "Search for a migration": _looks_for_a_migration,

@@ -6,7 +6,7 @@ meet what earlier ones have left. `Recorder` is the agent. The steps:
     hashell WORDS…              run the shell; its exit code is compared
     configure TEXT              add to the configuration, or change it; `;` divides lines
     on NODE COMMAND             run a line with the commands that agents have; its output and exit code are compared
-    break RESOURCE WHERE CODE   monitors return the code until the next stop; 7 ends the resource
+    break RESOURCE WHERE CODE   monitors return the code until the next stop or demote; 7 ends the resource
     fail RESOURCE WHERE ACTION CODE once|always     the action will return the code, or with `hang` not at all
     disarm                      actions succeed again
     repair                      so do monitors

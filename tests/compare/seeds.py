@@ -117,11 +117,10 @@ class _Dice(Random):
         if code == 6 and self._on_fail[name] == "fence":
             code = 2  # Fencing erases the fatal failure, and Pacemaker notices that only with its next plan.
         steps = [f"break {name} {role} {code}", *["start"] * (self._on_fail[name] == "fence")]
-        if self._on_fail[name] in ("ignore", "block", "demote"):
+        if self._on_fail[name] in ("ignore", "block"):
             steps.append("repair")
-        return steps + self._maybe(
-            f"hashell resource cleanup {_whole(name)}", 0.9 if self._on_fail[name] != "restart" else 0.4
-        )
+        chances = {"restart": 0.4, "demote": 1.0}  # Without a cleanup, Pacemaker would miss the next failure.
+        return steps + self._maybe(f"hashell resource cleanup {_whole(name)}", chances.get(self._on_fail[name], 0.9))
 
     def _action_fails(self) -> list[str]:
         name, role = self._any()

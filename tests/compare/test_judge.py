@@ -166,6 +166,16 @@ def test_a_further_probe_needs_its_reason():
     assert not is_right("stop node2", "primitive vm% Recorder")
 
 
+def test_a_further_monitor_is_right_only_for_a_primary_that_was_promoted_again():
+    def differing(code: int, *rounds: str) -> list[str]:
+        monitor = Call(action="monitor", resource="db", node="node1", interval_ms=1000, code=code, began=9, ended=9.5)
+        return found(trace(*calls(*rounds), monitor, monitors=("db.1000 on node1",)), trace(*calls(*rounds)))
+
+    assert differing(8, "demote db node1", "promote db node1") == []
+    assert differing(0, "demote db node1", "promote db node1") == ["monitors db.1000 on node1"]
+    assert differing(8, "promote db node1") == ["monitors db.1000 on node1"]
+
+
 def test_a_restart_may_be_missing_only_if_pacemaker_makes_room_for_a_new_instance():
     def step(*rounds: str) -> Trace:
         return (*trace(), Outcome(step="hashell node online node3", calls=calls(*rounds)))
