@@ -74,14 +74,13 @@ class SimClock(Patience):
 
 
 class Machines(TestPrograms):
-    """Both `Programs`, and the `Hosts` of a rolling run. The command of such a run restarts the daemon."""
+    """The programs that the shell runs, here and through ssh."""
 
     def __init__(self, world: SimWorld, own: str, clock: SimClock) -> None:
         super().__init__()
         self.own = own
         self._world = world
         self._clock = clock
-        self._jobs: dict[tuple[str, str], Job] = {}
         self.on_kill = self._kill_daemon
 
     def run(self, command: Sequence[str], **options: Any) -> Ended:
@@ -94,11 +93,11 @@ class Machines(TestPrograms):
         while self.scripts:
             way, script, text = self.scripts.pop()
             if script == "service":
-                self._serve(self.own if way == "here" else way, re.search(r"verbs=\W*(\w+)", text)[1])
+                self.serve(self.own if way == "here" else way, re.search(r"verbs=\W*(\w+)", text)[1])
         self._clock.rest()
         return ended
 
-    def _serve(self, node: str, verb: str) -> None:
+    def serve(self, node: str, verb: str) -> None:
         """systemd finishes its job even if the shell ends."""
         host = self._world.host(node)
         if verb in ("stop", "restart"):
@@ -111,6 +110,16 @@ class Machines(TestPrograms):
         self._world.host(self.own).crash_daemon(restart_after_ms=100)
         return ""
 
+
+class RollingHosts:
+    """The `Hosts` of a rolling run. Its command restarts the daemon."""
+
+    def __init__(self, world: SimWorld, machines: Machines) -> None:
+        self.own = machines.own
+        self._world = world
+        self._machines = machines
+        self._jobs: dict[tuple[str, str], Job] = {}
+
     def unfit(self, node: str, *, reboots: bool) -> str:
         return ""
 
@@ -120,8 +129,11 @@ class Machines(TestPrograms):
     def start(self, node: str, name: str, line: str, boot: str) -> str:
         assert not self._world.host(node).agents.active(), f"services run on {node}"
         self._jobs[node, COMMAND] = Job(boot=boot, name=name, began=boot, code=0)
-        self._serve(node, "restart")
+        self._machines.serve(node, "restart")
         return ""
+
+    def log_out(self, node: str) -> None:
+        pass
 
     def process(self) -> str:
         return "1"
@@ -137,6 +149,7 @@ class Shell:
         self._folder = folder
         self._clock = SimClock(world, client)
         self._machines = Machines(world, client.name, self._clock)
+        self._hosts = RollingHosts(world, self._machines)
         self.session = Session(
             client,
             Options(yes=True, wait_ms=WITHIN_MS, tells_effects=True),
@@ -155,7 +168,7 @@ class Shell:
         match line.split():
             case ["cluster", "rolling", patch, *nodes]:
                 request = RollingRequest(line=patch, nodes=tuple(nodes), within_ms=WITHIN_MS)
-                return Run(self.session, self._machines, request, self._clock).carry_out()
+                return Run(self.session, self._hosts, request, self._clock).carry_out()
             case ["cluster", "crash-test", test, *target]:
                 return crash_test(self.session, test, "".join(target), self._clock, for_ms=10_000, within_ms=WITHIN_MS)
             case _:

@@ -40,7 +40,7 @@ SPARE_MS = 3_000
 """A busy DC plans a little later. That is far less than any slow start here takes."""
 PROCEDURE_SPARE_MS = 12_000
 """The same for the many waits of a procedure."""
-_IN_GATE = ("resource restart web", "cib new trial; resource stop web; cib commit --wait")
+_IN_GATE = ("resource restart web", "cib new trial; resource stop web; cib commit --wait", "cluster stop n2")
 _LONG = ("cluster rolling true", "cluster rolling true n1 n3")
 """They repeat the waits of one node, so only some of those get a hang-up."""
 EACH_COMMAND = pytest.mark.parametrize(
