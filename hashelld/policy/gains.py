@@ -287,11 +287,15 @@ class _Case:
         return self._trials[nodes]
 
     def _without(self, nodes: Collection[int]) -> ClusterView:
-        """These nodes are off. So are those that cannot probe a failed resource: they get a stop when it has ended."""
+        """These nodes are off. So are those that cannot probe a failed resource: they get a stop when it has ended.
+
+        A node on which a stop has failed is past that. If it were off in every trial, its fencing would show no gain.
+        """
         situation = self._situation
         failed = [item for item in self.items if item.is_failed]
+        unstuck = [node for node in situation.nodes if not any(node.index in on for on in self._stuck.values())]
         off = set(map(situation.node_id, nodes))
-        off.update(node.id for node in situation.nodes for one in failed if is_too_sick_to_probe(situation, node, one))
+        off.update(node.id for node in unstuck for one in failed if is_too_sick_to_probe(situation, node, one))
         views = tuple(_switched_off(one) if one.node in off else one for one in situation.view.nodes)
         joining = {one.node for one in situation.view.nodes if one.pending}
         may_start = situation.view.may_start or bool(joining and joining <= off)

@@ -174,8 +174,8 @@ class Unasked:
     def on_called(self, action: Action, why: NoAnswer | None) -> bool:
         """A single operation has a result, or a trial has ended. Has that removed a mark?"""
         case = self._case(resource_of(action))
-        if why is None:
-            self._worked[resource_of(action)] = action
+        if why is None:  # While a case lasts, the trials are this node's own, and announce no migration.
+            self._worked[resource_of(action)] = action if case is None else as_probe(action)
         if case is None or not _is_alike(action, case.trial):
             return False
         if is_probe(case.trial) and action.operation in MERELY_TOLD:

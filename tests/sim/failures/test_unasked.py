@@ -206,9 +206,15 @@ def test_the_target_of_a_migration_that_lacks_a_file_blocks_the_failover(secret)
     assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
 
 
-def test_the_target_of_a_migration_is_not_fenced_for_the_new_secret_of_another_resource():
+@pytest.mark.parametrize("has_lacked", [False, True], ids=["always-equipped", "equipped-late"])
+def test_the_target_of_a_migration_is_not_fenced_for_the_new_secret_of_another_resource(has_lacked):
     guest = "primitive vm Dummy meta allow-migrate=true\nlocation vm-home vm 100: n2\n"
-    trial = Lacking(guest + MIGRATING).take("n3", thing=(SECRET, "new"))
+    trial = Lacking(guest + MIGRATING)
+    if has_lacked:
+        trial.take("n3").configure("location try web 500: n3")
+        trial.configure("location try web 0: n3")
+        trial.mend()
+    trial.take("n3", thing=(SECRET, "new"))
     trial.configure(_with_secret("new", MIGRATING))
     trial.agents("n2").slow_ms["vm", "migrate_to"] = 5_000
     trial.configure("location second vm 500: n3", 1_000)
@@ -247,6 +253,25 @@ def test_no_node_is_fenced_for_a_start_that_a_node_in_maintenance_would_block():
     trial.agents("n3").equipment.give_all()
     trial.do()
     assert (trial.places("web"), trial.fenced()) == ("n1", ["reboot n2"])
+
+
+@pytest.mark.parametrize(
+    "linked",
+    [
+        "primitive app Dummy\nclone apps app\ncolocation c inf: g apps\norder o Mandatory: apps g",
+        DATABASE + "\nclone dbs db meta promotable=true\ncolocation c inf: g dbs:Promoted",
+    ],
+    ids=["on-clone", "on-primary"],
+)
+def test_a_node_that_can_neither_probe_nor_stop_is_fenced_for_a_dead_group_while_it_holds_a_linked_resource(linked):
+    trial = Lacking(WEB + BETWEEN + linked).take("n3", thing=(PROCESSES, ""))
+    trial.do("maintenance on")
+    for name in ("ip", "web", "fs"):
+        trial.agents(trial.places(name)).running.pop(name)
+    trial.do("maintenance off")
+    trial.world.run(4 * WHILE_MS)
+    assert trial.fenced() == ["reboot n3"]
+    assert trial.places("ip")
 
 
 def test_nothing_starts_after_a_member_that_is_only_taken_to_run():
