@@ -240,7 +240,7 @@ def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionRe
     if is_likely and not is_released:
         _count_as_active(item, at)
         _hold(item, text)
-        if lacks_its_dependents(situation, item):
+        if lacks_its_dependents(situation, item, at):
             block(item, text)  # It may as well not run, so they must not start.
     else:
         ban(item, at, text)

@@ -12,6 +12,7 @@ from hashelld.core.events import Terminate
 from hashelld.wire.client import SetTicket
 from hashelld.wire.self_check import AGENT, SECRET
 from tests.sim.features.tickets.steps import TICKET, ask, grant
+from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import PROCESSES
 from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
 from tests.sim.scenarios.steps import leave, say, switch_off_all_but
@@ -272,6 +273,42 @@ def test_a_node_that_can_neither_probe_nor_stop_is_fenced_for_a_dead_group_while
     trial.world.run(4 * WHILE_MS)
     assert trial.fenced() == ["reboot n3"]
     assert trial.places("ip")
+
+
+BESIDE: Final = (
+    f"primitive fs Dummy {SECRETIVE}\nprimitive app Dummy\ncolocation c inf: app fs\n"
+    + web(WATCHED)
+    + "group g fs web\n"
+)
+"""Only fs has a secret. web runs after it, and app merely with it."""
+
+
+@pytest.mark.parametrize("dead", [["fs"], ["fs", "web"]], ids="+".join)
+def test_a_stuck_partner_is_no_sign_that_a_resource_was_moved_to_its_node(dead):
+    trial = Lacking(BESIDE + "location there app 500: n3\nprimitive last Dummy\norder o Mandatory: g last")
+    trial.agents("n3").broken.add(("app", "stop"))
+    trial.do("resource stop app")
+    trial.take("n3").do("maintenance on")
+    for name in dead:
+        trial.agents("n2").running.pop(name)
+    trial.do("maintenance off")
+    trial.do()
+    assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("n2", "n2", ["reboot n3"])
+
+
+@pytest.mark.parametrize("dead", [["fs"], ["fs", "web"]], ids="+".join)
+def test_a_partner_that_can_run_without_a_resource_lets_nothing_start_after_it(dead):
+    trial = Lacking(BESIDE).take("n3")
+    trial.do("maintenance on")
+    for name in (*dead, "app"):
+        trial.agents("n2").running.pop(name)
+    trial.agents("n3").running["app"] = Running.YES
+    trial.do("maintenance off")
+    assert not [call for call in trial.called("start") if call.node == "n3"]
+    trial.agents("n3").equipment.give_all()
+    trial.do()
+    trial.do()
+    assert trial.places("fs") == trial.places("web") == trial.places("app") != ""
 
 
 def test_nothing_starts_after_a_member_that_is_only_taken_to_run():
