@@ -259,14 +259,15 @@ def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:
 
 
 def _is_serving(situation: Situation, item: Item) -> bool:
-    """Does an instance run in its highest role, where the cluster manages it?"""
+    """Does an instance run in its highest role, where the cluster manages it and its agent answers?"""
     stage = Stage.PROMOTED if item.is_promotable else Stage.STARTED
     healthy = (
         one
         for one in namesakes_of(item)
         if one.is_managed and one.stage is stage and not (one.is_failed or one.pending)
     )
-    return any(situation.nodes[at].is_online and at in one.known for one in healthy for at in one.active)
+    seen = ((one, at) for one in healthy for at in one.active if situation.nodes[at].is_online and at in one.known)
+    return any(not _is_marked(situation, one, at) for one, at in seen)
 
 
 def _to_stop(item: Item) -> tuple[int, ...]:

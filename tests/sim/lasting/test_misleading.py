@@ -90,3 +90,18 @@ def test_a_group_that_was_moved_by_hand_to_a_node_that_loses_a_file_stays_until_
         assert (cluster.serving(ip), rebooted(cluster)) == ([new], [])
         cluster.kill(new, "ip" if sick == "web" else "web")
     assert len(cluster.serving(ip)) == 1
+
+
+def test_a_copy_whose_agent_cannot_be_called_ends_no_doubt_about_the_node_to_which_it_was_moved():
+    ip = Part("ip", link=Link.GROUP)
+    with checked(make_world(1, 3), (WEB, ip)) as cluster:
+        old, new, _ = roles(cluster)
+        cluster.set_maintenance(is_on=True)
+        cluster.world.run(1_000)
+        cluster.move_by_hand((WEB, ip), old, new)
+        cluster.give(Fault(Symptom.UNCALLABLE, "ip"), [old, new])
+        cluster.set_maintenance(is_on=False)
+        cluster.world.run(5_000)
+        cluster.world.host(old).power_cut()
+        cluster.world.run(30_000)
+        assert len(cluster.world.active_on("ip")) == 1
