@@ -19,7 +19,7 @@ from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block
-from hashelld.policy.history.partners import lacks_its_dependents, may_have_moved_to
+from hashelld.policy.history.partners import has_partner_on, lacks_its_dependents, may_have_moved_to
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -142,7 +142,8 @@ def cancel_outdated(situation: Situation, graph: Graph) -> None:
     Also end the doubt about a node that has lost a file, once the resource runs elsewhere: it would block failovers.
     """
     for item, node, mark in _marked(situation):
-        is_found = mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED and _is_serving(situation, item)
+        has_lost_file = mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED
+        is_found = has_lost_file and _is_serving(situation, item, node)
         if is_found or _is_outdated(situation, item, node, mark):
             step = graph.add(ActionKind.CANCEL, item, node.index, mark.operation, RUNNABLE)
             step.reason = "it runs on another node" if is_found else "its parameters changed since"
@@ -258,8 +259,11 @@ def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:
             yield item, node, mark
 
 
-def _is_serving(situation: Situation, item: Item) -> bool:
-    """Does an instance run in its highest role, where the cluster manages it and its agent answers?"""
+def _is_serving(situation: Situation, item: Item, doubted: Node) -> bool:
+    """Does an instance run in its highest role, where the cluster manages it?
+
+    One whose agent does not answer is only presumed there. A partner on the doubted node outweighs that.
+    """
     stage = Stage.PROMOTED if item.is_promotable else Stage.STARTED
     healthy = (
         one
@@ -267,7 +271,8 @@ def _is_serving(situation: Situation, item: Item) -> bool:
         if one.is_managed and one.stage is stage and not (one.is_failed or one.pending)
     )
     seen = ((one, at) for one in healthy for at in one.active if situation.nodes[at].is_online and at in one.known)
-    return any(not _is_marked(situation, one, at) for one, at in seen)
+    may_have_moved = has_partner_on(situation, item, doubted.index)
+    return any(not (may_have_moved and _is_marked(situation, one, at)) for one, at in seen)
 
 
 def _to_stop(item: Item) -> tuple[int, ...]:

@@ -275,6 +275,16 @@ def test_a_node_that_can_neither_probe_nor_stop_is_fenced_for_a_dead_group_while
     assert trial.places("ip")
 
 
+def test_a_node_that_has_lost_a_file_and_runs_no_partner_is_not_fenced_with_the_one_that_runs_the_group():
+    trial = Lacking(WEB + f"primitive fs Dummy {WATCHED}\ngroup g fs web")
+    trial.do("maintenance on")
+    trial.take("n2", "n3").do("maintenance off")
+    trial.crash("fs", "n2")
+    trial.do()
+    trial.do()
+    assert (trial.places("web"), trial.fenced()) == ("n1", ["reboot n2"])
+
+
 BESIDE: Final = (
     f"primitive fs Dummy {SECRETIVE}\nprimitive app Dummy\ncolocation c inf: app fs\n"
     + web(WATCHED)
