@@ -34,6 +34,7 @@ VERSIONS = {
     "cdab5754bf2ced4ad7a8c24a6facd54e06370446": "0.2.0",
     "85228f5c5e24a1e4080b3290b243dd3160ec54df": "0.3.0",
     "e511501a334b8f8cb7ecc40ed4ba910ffe0eda5f": "0.4.0",
+    "c55188b09afd3f4a53393751e8901c79f0eefedb": "0.5.0",
 }
 RELEASES = tuple(VERSIONS)
 """The released commits, oldest first. Their clusters, stores and scripts must keep working."""
