@@ -68,6 +68,7 @@ def lab(machines: NewMachines) -> Iterator[NewMachines]:
         "iptables -F; cp /etc/ssh/usual /etc/ssh/sshd_config; systemctl reset-failed; systemctl restart ssh",
     )
     sh(machines, "node1", f"rm -rf /run/hashell-ssh {sudo_user.HOME}/.ssh/config")
+    await_nothing_left(machines)  # A command waits only briefly for the end of its ssh, and the next test would see it.
 
 
 class Log:
