@@ -5,4 +5,4 @@ without any IO, and `io` does what `core` asks for. hashelld-architecture(7) sho
 together; hashelld-safety(7) has the rules that keep a cluster safe.
 """
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
