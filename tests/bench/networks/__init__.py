@@ -8,6 +8,7 @@ cluster:
   last 5 s. Pauses of less than 0.3 s do not count. No fault is repaired, but a switch comes back by itself.
 - Copies: the most hosts that had the address at once.
 - Fencings: the hosts that were switched off. They stay off.
+- Moves: how often a host got the address.
 
 All stacks lose a silent node after 3 s, and none fails back. In a pair, the fencing of node1 is delayed by 5 s.
 

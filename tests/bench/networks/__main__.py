@@ -134,7 +134,7 @@ def _idle_processors() -> float:
 
 
 def _print(rows: Mapping[Case, Row], window_s: int) -> None:
-    print(f"Seconds without an answer in {window_s} s / most copies / fencings")
+    print(f"Seconds without an answer in {window_s} s / most copies / fencings / moves")
     for layout, group in itertools.groupby(rows.items(), lambda item: item[0].layout):
         lines = [
             [f"{case.fault} {case.side}", *(str(one or "not measured") for one in row.values()), _worse(row)]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import itertools
 import multiprocessing
 import os
 import random
@@ -98,11 +99,13 @@ class Cell:
             for at, node in probe.answers[1:]:
                 print(f"{at - began:6.1f} s: {node} answers")
             answers = [gap.ended for gap in probe.gaps]  # At this period, the probe takes each pause for a gap.
+            places = [frozenset({ACTIVE}), *(held for at, held in watch.changes if at > began)]
             return Result(
                 outage_s=outage_of(answers, began, began + self._window_s),
                 copies=max(1, watch.most_at_once()),
                 fenced=tuple(dict.fromkeys(cluster.fenced)),
                 holders=tuple(sorted(watch.held)),
+                moves=sum(len(after - before) for before, after in itertools.pairwise(places)),
             )
 
     def _keep_logs(self, cluster: Cluster) -> None:

@@ -70,6 +70,10 @@ FAULTS = {
     "loss": Fault(
         f"That cable loses {LOSS_PERCENT}% of the frames", partial(FaultyNetwork.lose_frames, percent=LOSS_PERCENT)
     ),
+    "full-port": Fault(
+        "30 clients fill the port of the node with the address", FaultyNetwork.fill_port, has_side=False
+    ),
+    "ping-filter": Fault("The node drops all ICMP that comes in", FaultyNetwork.drop_icmp),
     "lost-gateway": Fault("Only this node cannot reach the gateway", FaultyNetwork.hide_gateway, needs_gateway=True),
     "dead-gateway": Fault("The gateway dies", FaultyNetwork.kill_gateway, has_side=False, needs_gateway=True),
     "switch": Fault(

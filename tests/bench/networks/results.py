@@ -29,10 +29,12 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     fenced: tuple[str, ...] = ()
     holders: tuple[str, ...] = ()
     """The hosts that had the address at the end."""
+    moves: int = 0
+    """How often a host got the address."""
 
     def __str__(self) -> str:
         outage = "down" if self.outage_s is None else f"{self.outage_s:.1f}"
-        return f"{outage} / {self.copies} / {len(self.fenced)}"
+        return f"{outage} / {self.copies} / {len(self.fenced)} / {self.moves}"
 
 
 Row = Mapping[str, Result | None]

@@ -16,6 +16,7 @@ from pathlib import Path
 import msgspec
 
 from tests.labs.hosts.netns import Host, Network, command, ip, ip_lines
+from tests.labs.hosts.uploads import Uploads
 from tests.labs.worlds import World
 
 
@@ -138,6 +139,16 @@ class FaultyNetwork(Network):
         ports = _set_of(self._ports(name, everywhere))
         return self._drop(*(f"{way} {ports} numgen random mod 100 < {percent}" for way in ("iifname", "oifname")))
 
+    def fill_port(self, clients: int = 30) -> Repair:
+        """Clients upload to the floating address, wherever it goes. Each host's port is slow, and queues 50 packets."""
+        for host in self.hosts.values():
+            self._until_repaired(slow_down(self.switch, host.port, 50))
+        return self._until_repaired(Uploads(self, clients).end, is_first=True)
+
+    def drop_icmp(self, name: str) -> Repair:
+        """A rule on the host drops all ICMP that comes in, and so the answers to its pings."""
+        return self._filter(self[name].namespace, "inet", "input", "meta l4proto icmp drop")
+
     def kill_gateway(self) -> Repair:
         """The gateway answers nobody. The client does not need it."""
         return self._silence([GATEWAY_PORT])
@@ -255,6 +266,18 @@ class FaultyNetwork(Network):
 
         self._repairs.insert(0 if is_first else len(self._repairs), repair)
         return repair
+
+
+def slow_down(namespace: str, device: str, packets: int) -> Repair:
+    """The device sends 10 Mbit/s. It queues so many whole packets, as a switch does."""
+    tc, where = ("tc", "-n", namespace, "qdisc"), ("dev", device)
+    command(*tc, "add", *where, "root", "handle", "1:", "tbf", "rate", "10mbit", "burst", "3k", "limit", "1")
+    command(*tc, "add", *where, "parent", "1:1", "pfifo", "limit", str(packets))
+
+    def repair() -> None:
+        command(*tc, "delete", *where, "root", check=False)  # A fenced host has no port.
+
+    return repair
 
 
 def _nft(namespace: str, text: str) -> None:
