@@ -302,12 +302,16 @@ class WatchNetworks(msgspec.Struct, frozen=True, kw_only=True):
     addresses: dict[str, Identity] = {}
     """By resource, like `ping_nodes`."""
     ping_nodes: dict[str, tuple[str, ...]] = {}
+    unwitnessed: frozenset[str] = frozenset()
+    """The addresses for which only the node's own interface counts."""
     peers: tuple[NodeId, ...] = ()
     """Those that are heard."""
     late: tuple[NodeId, ...] = ()
     """Those of them whose heartbeats are late."""
     reports: tuple[Network, ...] = ()
     """What the peers see now."""
+    reports_by_link: dict[str, tuple[Network, ...]] = {}
+    """For each address of this node, those of the peers with which it exchanges heartbeats there."""
     is_told_by_all: bool = True
     """False: a newer report of a peer is on its way."""
     inherited: tuple[CutOffFrom, ...] = ()

@@ -307,8 +307,8 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
             PING_NODES,
             AUTO,
             "For a floating address: the IP addresses of hosts in its network. It leaves a node that reaches none of "
-            "them, if another node does. With `auto`, the gateway and other hosts are asked. `none` switches this off, "
-            "and is the default with `watch_link=false`. Not with Pacemaker.",
+            "them, if another node does. With `auto`, the gateway and other hosts are asked, and an answer to ARP is "
+            "enough. `none` asks nobody, and is the default with `watch_link=false`. Not with Pacemaker.",
         ),
         "the address stays on a node that is cut off from its network",
     ),

@@ -104,6 +104,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     self_checks.duplicates,
     self_checks.arbiters,
     self_checks.cut_off,
+    self_checks.network_symptoms,
     self_checks.links,
     self_checks.closed_ports,
     self_checks.narrow_links,

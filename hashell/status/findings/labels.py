@@ -22,7 +22,7 @@ LABELS: Final = {
     "BLOCKED": "the cluster cannot carry out an action, or hashelld cannot run a resource",
     "ONGOING": "a procedure, such as a rolling run, is under way or unfinished",
     "SILENT": "a host answers, but its daemon does not",
-    "LINK": "a node is reachable over only some of its links, or is cut off from the network of an address",
+    "LINK": "a node is reachable over only some of its links, or has trouble in the network of an address",
     "OFFLINE": "a node or arbiter is not in the cluster",
     "STANDBY": "a node is in standby",
     "TICKET": "resources need a ticket that this site does not hold, or that is in standby",

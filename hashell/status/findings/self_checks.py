@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from hashell.outcomes import CRITICAL, WARNING, Finding, Summary
+from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding, Summary
 from hashell.status.findings.facts import Facts, lack_of, some
 from hashelld.model.cut_off import cut_off_from
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import by_count, listed, stated
-from hashelld.wire.self_check import SECRET, SelfCheck
+from hashelld.wire.self_check import SECRET, Reached, SelfCheck
 
 
 def lacks(facts: Facts) -> Iterator[Finding]:
@@ -114,14 +114,39 @@ def cut_off(facts: Facts) -> Iterator[Finding]:
     """Nodes that are cut off from the network of an address. It is critical if the address is still there."""
     for node in facts.view.nodes:
         for one in cut_off_from(node.status.attributes) if node.online else ():
-            parts = (part for name in one.resources for part in facts.primitives.get(name, ()))
-            here = tuple(dict.fromkeys(without_number(part.resource) for part in parts if node.node in part.nodes))
+            here = _running_on(facts, one.resources, node.node)
             names = here or one.resources
             text = f"{node.node} is cut off from the network of {some(names)}: {one.why}"
             text += f"; clients may not reach {by_count(len(here), 'it', 'them')} there" if here else ""
             advice = f"check the cable, switch port, VLAN and firewall of {one.interface} on {node.node}"
             state, command = (CRITICAL, f"why {here[0]}") if here else (WARNING, "")
             yield Finding(state, "link", "LINK", text, names[0], node.node, names, command, advice)
+
+
+def network_symptoms(facts: Facts) -> Iterator[Finding]:
+    """What is wrong in the network of an address, but moves nothing, because load or a filter can cause it too."""
+    networks = [(node, one) for node, check in facts.status.online_checks.items() for one in check.networks]
+    pinged = {host for _, one in networks for host, how in one.reached.items() if how is Reached.BY_PING}
+    cut = {(node.node, one.interface) for node in facts.view.nodes for one in cut_off_from(node.status.attributes)}
+    for node, one in networks:
+        unpinged = [host for host, how in one.reached.items() if how is Reached.BY_ARP and host in pinged]
+        if one.symptom:
+            state, symptom, suspects = WARNING, one.symptom, "load, cable and switch port"
+        elif unpinged and (node, one.interface) not in cut:
+            state, symptom, suspects = NOTE, f"only ARP reaches {listed(unpinged)}, and no ping", "firewall"
+        else:
+            continue
+        here = _running_on(facts, one.resources, node)
+        text = f"on {node}, {symptom}"
+        if here:
+            text += f"; {some(here)} {by_count(len(here), 'stays', 'stay')} there"
+        advice = f"check the {suspects} of {one.interface} on {node}"
+        yield Finding(state, "link", "LINK", text, node=node, advice=advice)
+
+
+def _running_on(facts: Facts, resources: Iterable[str], node: NodeId) -> tuple[str, ...]:
+    parts = (part for name in resources for part in facts.primitives.get(name, ()))
+    return tuple(dict.fromkeys(without_number(part.resource) for part in parts if node in part.nodes))
 
 
 def narrow_links(facts: Facts) -> Iterator[Finding]:

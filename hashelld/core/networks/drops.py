@@ -1,8 +1,11 @@
-"""Counts how often a link drops. One that keeps dropping has failed, unless those of all peers drop, too."""
+"""Counts how often a link drops or loses packets. That only counts while the link of a peer is steady.
+
+A drop is what load cannot cause: the carrier is lost, or the interface receives nothing at all for a second. Answers
+that are only lost or late may have met a full port, so they move nothing.
+"""
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Sequence
 from typing import Final
 
@@ -19,29 +22,32 @@ _ONE_DROP_MS: Final[Millis] = 2_000
 _COMPARED_MS: Final[Millis] = 5_000
 """So long after a drop, the peers' links are compared. The drop itself may keep their reports away."""
 _DROP_ROUNDS: Final = 5
-"""A silence for so long is a drop, too: that of the first ping nodes or gateways, or one that a peer does not share."""
-_LOSSY_ROUNDS: Final = 9
-"""So is the loss of most requests in so many rounds."""
+"""So many rounds of requests in a row without a single packet are a drop."""
 
 
 class Drops:
     """The recent past of one link."""
 
     def __init__(self) -> None:
-        self.has_failed = False
         self.is_steady = True
         """It has not even faltered for `DROPS_WITHIN_MS`. That is stricter, so chance does not single out a node."""
         self._faltered_ms: Millis = 0
-        self._dropped_ms: Millis | None = None
-        self._counted: list[Millis] = []
-        """The drops that a peer did not share."""
+        self._drops, self._losses = _Series(), _Series()
         self._first_silence = 0
-        """The rounds in a row in which the first ping nodes or gateways were silent."""
-        self._answered: deque[bool] = deque(maxlen=_LOSSY_ROUNDS)
-        """Whether they answered in each of the last rounds."""
-        self._silent: dict[str, Reached] = {}
-        """The witnesses whose silence was the last drop, and how they had answered."""
+        """The rounds in a row in which the first ping nodes or gateways did not answer as usual."""
+        self._empty_rounds = 0
+        """Those in which the interface has received nothing."""
         self._is_in_drop = False
+
+    @property
+    def has_failed(self) -> bool:
+        """Does it keep dropping?"""
+        return self._drops.is_frequent
+
+    @property
+    def is_lossy(self) -> bool:
+        """Does it keep losing several answers in a row?"""
+        return self._losses.is_frequent
 
     @property
     def is_open(self) -> bool:
@@ -54,45 +60,56 @@ class Drops:
 
     def on_carrier_lost(self, now: Millis) -> None:
         """It may be back by now."""
-        self._drop(now, ())
+        self.on_faltered(now)
+        self._drops.add(now, ())
 
-    def on_round(
-        self, now: Millis, first: Sequence[Witness], missed: Sequence[Witness], silence: int, *, has_carrier: bool
-    ) -> None:
-        """`first` are the ping nodes, or else the gateways. `missed` and `silence` are those of the `Judge`."""
-        is_expected = any(one.expected for one in first)
-        is_silent = is_expected and not any(one.is_fine for one in first)
+    def on_round(self, now: Millis, first: Sequence[Witness], missed: Sequence[Witness], *, is_empty: bool) -> None:
+        """`first` are the ping nodes, or else the gateways. `is_empty`: it has a carrier, but has received nothing."""
+        is_silent = any(one.expected for one in first) and not any(one.is_as_usual for one in first)
         self._first_silence = max(self._first_silence + 1, MISSES) if is_silent else 0
         if self._first_silence == MISSES:
             self.on_faltered(now)
-        is_answered = any(one.is_fine and not one.is_in_doubt for one in first)
-        self._answered.append(is_answered or not is_expected)
-        is_lossy = is_answered and self._answered.count(False) > _LOSSY_ROUNDS // 2
-        is_drop = is_lossy or max(self._first_silence, silence if missed else 0) >= _DROP_ROUNDS
-        if is_drop and has_carrier and not self._is_in_drop:
-            self._drop(now, missed or first)
-        self._is_in_drop = is_drop or (self._is_in_drop and bool(silence or self._first_silence))
-        if self._is_in_drop:
-            self._answered.clear()
+            self._losses.add(now, first)
+        self._empty_rounds = self._empty_rounds + 1 if is_empty else 0
+        is_drop = self._empty_rounds >= _DROP_ROUNDS and (is_silent or bool(missed))
+        if is_drop and not self._is_in_drop:
+            self.on_faltered(now)
+            self._drops.add(now, missed or first)
+        self._is_in_drop = is_drop or (self._is_in_drop and (is_silent or bool(missed)))
 
     def on_time(self, now: Millis, peers: Sequence[Network]) -> None:
         """Judge it again."""
         self.is_steady = self.is_steady or now >= self._faltered_ms + DROPS_WITHIN_MS
-        if (dropped_ms := self._dropped_ms) is None:
-            return
-        has_steady_peer = any(map(self._has_no_drops, peers))
-        if has_steady_peer and now < dropped_ms + _COMPARED_MS and dropped_ms not in self._counted:
-            self._counted = [*(at_ms for at_ms in self._counted if dropped_ms < at_ms + DROPS_WITHIN_MS), dropped_ms]
-            self.has_failed = self.has_failed or len(self._counted) >= DROPS
-        self.has_failed = self.has_failed and now < dropped_ms + DROPS_WITHIN_MS
+        self._drops.on_time(now, peers)
+        self._losses.on_time(now, peers)
 
-    def _drop(self, now: Millis, silent: Sequence[Witness]) -> None:
-        self.on_faltered(now)
+
+class _Series:
+    """Interruptions of one kind."""
+
+    def __init__(self) -> None:
+        self.is_frequent = False
+        self._newest_ms: Millis | None = None
+        self._counted: list[Millis] = []
+        """Those that a peer did not share."""
+        self._silent: dict[str, Reached] = {}
+        """The witnesses that were silent in the newest one, and how they had answered."""
+
+    def add(self, now: Millis, silent: Sequence[Witness]) -> None:
         self._silent = {one.way.address: max(one.expected, Reached.BY_ARP) for one in silent}
-        if self._dropped_ms is None or now >= self._dropped_ms + _ONE_DROP_MS:
-            self._dropped_ms = now
+        if self._newest_ms is None or now >= self._newest_ms + _ONE_DROP_MS:
+            self._newest_ms = now
 
-    def _has_no_drops(self, peer: Network) -> bool:
+    def on_time(self, now: Millis, peers: Sequence[Network]) -> None:
+        if (newest_ms := self._newest_ms) is None:
+            return
+        has_steady_peer = any(map(self._is_spared, peers))
+        if has_steady_peer and now < newest_ms + _COMPARED_MS and newest_ms not in self._counted:
+            self._counted = [*(at_ms for at_ms in self._counted if newest_ms < at_ms + DROPS_WITHIN_MS), newest_ms]
+            self.is_frequent = self.is_frequent or len(self._counted) >= DROPS
+        self.is_frequent = self.is_frequent and now < newest_ms + DROPS_WITHIN_MS
+
+    def _is_spared(self, peer: Network) -> bool:
         """A peer that does not ask the witness that has faltered shows nothing."""
         asks = (peer.reached.get(address, Reached.NOT) >= how for address, how in self._silent.items())
         return peer.is_steady and (not self._silent or any(asks))

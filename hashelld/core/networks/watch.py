@@ -7,7 +7,7 @@ sender's newest report, and no other counts.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 
 from msgspec.structs import replace
 
@@ -27,6 +27,7 @@ from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Primitive
 from hashelld.wire.features import WATCHES_NETWORKS
 from hashelld.wire.self_check import Network, SelfCheck
+from hashelld.wire.setup import Link
 
 
 class NetworkWatch:
@@ -97,16 +98,29 @@ class NetworkWatch:
     def _question(self) -> WatchNetworks:
         membership = self._state.membership
         peers = tuple(sorted(membership.heard))
-        reports = [self._current_report(peer) for peer in peers]
+        reports = {peer: self._current_report(peer) for peer in peers}
+        by_link = {
+            link.address: tuple(one for peer in self._partners(at, link) for one in reports.get(peer) or ())
+            for at, link in enumerate(membership.links)
+        }
         inherited = () if self._seen is not None else cut_off_from(self._lrm.table.attributes.items)
         return replace(
             self._watched,
             peers=peers,
-            reports=tuple(one for report in reports for one in report or ()),
-            is_told_by_all=None not in reports,
+            reports=tuple(one for report in reports.values() for one in report or ()),
+            reports_by_link=by_link,
+            is_told_by_all=None not in reports.values(),
             late=tuple(peer for peer in peers if membership.presence(peer) is not Presence.ALIVE),
             inherited=tuple(inherited),
         )
+
+    def _partners(self, at: int, link: Link) -> Iterator[NodeId]:
+        """The peers that are not silent on a link, and do not call this node silent there."""
+        for peer in link.peers:
+            check = self._report_of(peer)
+            is_unheard = check is not None and at < len(check.silent) and self._state.node in check.silent[at]
+            if peer not in link.silent and not is_unheard:
+                yield peer
 
     def _current_report(self, peer: NodeId) -> tuple[Network, ...] | None:
         membership, check = self._state.membership, self._report_of(peer)
@@ -119,12 +133,16 @@ class NetworkWatch:
 
 def _watched(addresses: Mapping[str, tuple[Identity, bool]], cib: Cib) -> WatchNetworks:
     """The addresses whose networks are watched, with their ping nodes."""
-    watched, ping_nodes = {}, {}
+    watched, ping_nodes, unwitnessed = {}, {}, set()
     for name, (identity, has_link) in addresses.items():
         primitive = cib.find(name)
-        words = ping_nodes_of(cib, primitive) if isinstance(primitive, Primitive) else [NONE]
-        if NONE not in words and (words or has_link):
+        if not isinstance(primitive, Primitive):
+            continue
+        words = ping_nodes_of(cib, primitive)
+        if has_link or (words and NONE not in words):
             watched[name] = identity
-        if hosts := tuple(filter(is_host, words)):
+        if NONE in words:
+            unwitnessed.add(name)
+        elif hosts := tuple(filter(is_host, words)):
             ping_nodes[name] = hosts
-    return WatchNetworks(addresses=watched, ping_nodes=ping_nodes)
+    return WatchNetworks(addresses=watched, ping_nodes=ping_nodes, unwitnessed=frozenset(unwitnessed))

@@ -13,7 +13,7 @@ MISSES: Final = 2
 EXPECTED_MS: Final[Millis] = 60_000
 """So long after a witness has stopped answering everybody, nothing more is expected of it."""
 _SHARED_MS: Final[Millis] = 5_000
-"""The same for its answers to pings, if it answers this node and the peers by ARP alone."""
+"""The same for its answers to pings, if it answers by ARP alone while the peers are heard."""
 
 
 class Way(NamedTuple):
@@ -24,29 +24,34 @@ class Way(NamedTuple):
     """False: the interface has no address of its own to send from."""
     has_arp: bool = True
     """False: the host is behind a gateway. With IPv6, neighbour discovery stands for ARP."""
+    is_named: bool = False
+    """A user has named it in `ping-nodes`."""
 
 
 class Witness:
     """What one host has answered.
 
-    ARP passes firewalls, so silence to it always counts. Silence to a ping only counts if pings were answered before:
-    a firewall may never have let those of this node through.
+    ARP passes firewalls, so silence to it counts. Silence to pings does not, because a filter for ICMP causes it too.
+    The exception is a host that a user has named, if it has answered this node's pings before.
     """
 
-    def __init__(self, way: Way, expected: Reached = Reached.NOT) -> None:
+    def __init__(self, way: Way) -> None:
         self.way = way
-        self.expected = expected
+        self.expected = Reached.NOT
         """How it was reached at best."""
         self._expected_ms: Millis | None = None
         self._shared_ms: Millis | None = None
         self._has_answered = Reached.NOT
         self._pings = self._arps = 0
         """The requests in a row that had no answer."""
+        self.silence = 0
+        """The rounds in a row without any answer."""
 
     def on_round(self, now: Millis, answer: Reached, *, was_arped: bool) -> None:
         """It was asked a moment ago, and this is its best answer."""
         self._pings = 0 if answer is Reached.BY_PING else self._pings + 1
         self._arps = 0 if answer else self._arps + was_arped
+        self.silence = 0 if answer else self.silence + 1
         self._has_answered = max(self._has_answered, answer)
         if self.reached >= self.expected or self._expected_ms is None:
             self.expected, self._expected_ms = max(self.expected, self.reached), now
@@ -57,8 +62,9 @@ class Witness:
             self.expected = self.reached
 
     def compare(self, now: Millis, by_peer: Reached) -> None:
-        """A firewall that stops the pings of all nodes cuts off none."""
-        if {self.reached, by_peer} != {Reached.BY_ARP}:
+        """Get used to a filter for pings. For a named host, it has to stop those of all nodes."""
+        is_filtered = by_peer is Reached.BY_ARP if self.way.is_named else bool(by_peer)
+        if self.reached is not Reached.BY_ARP or not is_filtered:
             self._shared_ms = None
         elif self._shared_ms is None:
             self._shared_ms = now
@@ -73,9 +79,14 @@ class Witness:
         return Reached.BY_ARP if self._has_answered and self.way.has_arp and self._arps < MISSES else Reached.NOT
 
     @property
-    def is_fine(self) -> bool:
+    def is_as_usual(self) -> bool:
         """Does it answer as well as it did?"""
         return self.reached >= max(self.expected, Reached.BY_ARP)
+
+    @property
+    def is_fine(self) -> bool:
+        """Does it show that this node is in its network?"""
+        return self.is_as_usual if self.way.is_named else bool(self.reached)
 
     @property
     def is_in_doubt(self) -> bool:
@@ -94,4 +105,5 @@ class Witness:
     def is_missed(self, by_peer: Reached) -> bool:
         """Does it answer a peer in a way in which it should answer this node, too?"""
         is_silent = self.way.has_arp and not self.reached and not self.is_in_doubt
-        return by_peer > self.reached and (self.reached < self.expected or is_silent)
+        has_lost_pings = self.way.is_named and self.reached < self.expected
+        return by_peer > self.reached and (is_silent or has_lost_pings)

@@ -35,7 +35,7 @@ _NEW_LABEL, _DELETE_LABEL, _GET_LABEL = 72, 73, 74
 _REQUEST, _ACKNOWLEDGE, _INTERRUPTED, _DUMP, _CREATE_NEW = 0x01, 0x04, 0x10, 0x300, 0x600
 _IFA_ADDRESS, _IFA_LOCAL, _IFA_LABEL, _IFA_BROADCAST, _IFA_CACHEINFO, _IFA_FLAGS = 1, 2, 3, 4, 6, 8
 _IFAL_ADDRESS, _IFAL_LABEL = 1, 2
-_IFLA_ADDRESS, _IFLA_NAME, _IFLA_MTU, _IFLA_INFO, _IFLA_FAMILIES = 1, 3, 4, 18, 26
+_IFLA_ADDRESS, _IFLA_NAME, _IFLA_MTU, _IFLA_INFO, _IFLA_COUNTERS, _IFLA_FAMILIES = 1, 3, 4, 18, 23, 26
 _INFO_KIND, _INFO_MASTER_KIND = 1, 4
 _INET6_SETTINGS, _DISABLE_IPV6, _IPV6_SMALLEST_MTU = 2, 26, 1280
 _SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, _EXTENDED_ACKNOWLEDGEMENT = 270, 10, 11
@@ -56,6 +56,8 @@ _LINK: Final = struct.Struct("=BxHiII")
 _ROUTE: Final = struct.Struct("=BBBBBBBBI")
 _HOP: Final = struct.Struct("=Hxxi")
 _NEIGHBOUR: Final = struct.Struct("=BxxxiHBB")
+_RECEIVED: Final = struct.Struct("=Q8xQ")
+"""The packets and bytes, at the beginning of `rtnl_link_stats64`."""
 _ROUTES_READ: Final = 10_000
 _BUFFER_BYTES: Final = 1 << 16
 _DUMP_TRIES_MAX: Final = 20
@@ -183,6 +185,18 @@ def link(which: int | str) -> Link | None:
         if failure.errno not in (errno.ENODEV, errno.ERANGE):
             raise
         return None
+
+
+def received(index: int) -> tuple[int, int]:
+    """The packets and bytes that an interface has received so far; none if it is gone."""
+    try:
+        [(_, body)] = _ask(_GET_LINK, _ACKNOWLEDGE, _LINK.pack(0, 0, index, 0, 0))
+    except OSError as failure:
+        if failure.errno != errno.ENODEV:
+            raise
+        return 0, 0
+    packets, size = _RECEIVED.unpack_from(_attributes(body, _LINK.size)[_IFLA_COUNTERS])
+    return packets, size
 
 
 def ipv6_flaw(index: int) -> str:

@@ -15,7 +15,8 @@ from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any, Final
 
-from hashelld.core.networks.judge import Requests
+from hashelld.core.networks.judge import Received, Requests
+from hashelld.io.addresses import netlink
 from hashelld.io.addresses.announce import (
     ADVERTISEMENT,
     ETHERTYPE_ARP,
@@ -52,6 +53,7 @@ class Asker:
         """Who in this network has asked for which address, the newest first."""
         self._token = os.urandom(8)
         self._number = 0
+        self._counters = 0, 0
         self._sockets: dict[int, socket.socket] = {}
         """By IP version, and for `ETHERTYPE_ARP`."""
 
@@ -77,6 +79,11 @@ class Asker:
         for address, how in self._answers():
             found[address] = max(how, found.get(address, how))
         return found
+
+    def received(self) -> Received:
+        """What the interface has received since the last call. A driver that resets may begin its count again."""
+        before, self._counters = self._counters, netlink.received(self.link.index)
+        return Received(abs(self._counters[0] - before[0]), abs(self._counters[1] - before[1]))
 
     def close(self) -> None:
         """Close the sockets."""

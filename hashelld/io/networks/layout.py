@@ -19,6 +19,8 @@ from hashelld.model.floating import Identity
 
 _PER_RANK: Final = 4
 """So many witnesses of one rank are asked."""
+_CARRIER_ON_DEMAND: Final = ("bridge", "tun")
+"""The drivers whose interfaces may have no carrier until a guest or a program starts, as on any standby."""
 
 
 class Layout:
@@ -39,36 +41,51 @@ class Layout:
         found = {}
         for name, identity in self._asked.addresses.items():
             link = self._link_of(identity) or (self._link(before[name].name) if name in before else None)
-            if link is not None and link.is_ethernet and link.has_arp and not link.is_in_vrf:
+            if link is not None:
                 found[name] = link
         return found
 
     def segment(self, link: Link, resources: tuple[str, ...], before: Segment | None) -> Segment:
-        """A gateway outlasts its route while the interface is down, or while a peer reaches it: DHCP may replace it."""
+        """An interface that has always been down may wait for its address: the agents switch it on."""
         config, asked = self._config, self._asked
+        here = {one.ip for one in self._assigned if one.index == link.index}
         own = {one.ip for one in self._own if one.index == link.index}
+        held = tuple(name for name in resources if asked.addresses[name].ip in here)
+        is_in_use = link.is_up or bool(own) or (before is not None and before.expects_carrier)
+        can_ask = link.is_ethernet and link.has_arp and not link.is_in_vrf
+        segment = Segment(
+            link.name,
+            resources,
+            has_all_links=own.issuperset(map(ip_address, config.own.addresses)),
+            links=tuple(address for address in config.own.addresses if ip_address(address) in own),
+            held=held,
+            unwitnessed=asked.unwitnessed if can_ask else frozenset(resources),
+            expects_carrier=bool(held) or (is_in_use and link.driver not in _CARRIER_ON_DEMAND),
+        )
+        return self._with_witnesses(segment, link, before) if segment.witnessed else segment
+
+    def _with_witnesses(self, segment: Segment, link: Link, before: Segment | None) -> Segment:
+        """A gateway outlasts its route while the interface is down, or while a peer reaches it: DHCP may replace it."""
+        config, asked, resources = self._config, self._asked, segment.witnessed
         of_peers = {entry.name: [*map(ip_address, entry.addresses)] for entry in config.peers}
         near = (next((ip for ip in of_peers.get(peer, ()) if self._is_near(link, ip)), None) for peer in asked.peers)
-        has_all_links = own.issuperset(map(ip_address, config.own.addresses))
         targets = (one for group in (config.ping.targets.values() if config.ping else ()) for one in group)
         sources = {one.ip for one in self._assigned if one.index == link.index}
         of_cluster = [one for one in targets if (source := source_to(one)) and ip_address(source) in sources]
-        named = (one for name in resources for one in asked.ping_nodes.get(name, ()))
-        pinged = [*map(ip_address, (*named, *of_cluster))]
+        named = (ip_address(one) for name in resources for one in asked.ping_nodes.get(name, ()))
         routes = [one for one in self._gateways if one.index == link.index]
         routes = [one for one in routes if not any(one.ip in addresses for addresses in of_peers.values())]
         versions = {asked.addresses[name].ip.version for name in resources}
         routes = [one for one in routes if one.ip.version in versions] or routes
         widest = [one.ip for one in routes if one.prefix == min(other.prefix for other in routes)]
         reached = {address for report in asked.reports for address in report.reached}
-        former = (one.address for one in (before.gateways if before else ()) if link.flaw or one.address in reached)
-        return Segment(
-            link.name,
-            resources,
-            ping_nodes=self.ways(link, pinged, are_near=False),
-            gateways=self.ways(link, [*map(ip_address, former), *widest]),
-            peers=() if has_all_links else self.ways(link, filter(None, near)),
-            has_all_links=has_all_links,
+        known = (one.address for one in (before.gateways if before else ()) if one.has_arp)
+        former = (ip_address(address) for address in known if link.flaw or address in reached)
+        outside = self.ways(link, [*former, *widest]) + self.ways(link, map(ip_address, of_cluster), are_near=False)
+        return segment._replace(
+            ping_nodes=tuple(way._replace(is_named=True) for way in self.ways(link, named, are_near=False)),
+            gateways=tuple(dict.fromkeys(outside)),
+            peers=() if segment.has_all_links else self.ways(link, filter(None, near)),
         )
 
     def ways(self, link: Link, hosts: Iterable[Ip], *, are_near: bool = True) -> tuple[Way, ...]:

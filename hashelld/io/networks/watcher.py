@@ -109,7 +109,7 @@ class _Networks:
 
     def ask(self, asked: WatchNetworks) -> None:
         before, self._asked = self._asked, asked
-        if (asked.addresses, asked.ping_nodes, asked.peers) != (before.addresses, before.ping_nodes, before.peers):
+        if _basis_of_layout(asked) != _basis_of_layout(before):
             self._is_outdated, self._look_ms = True, 0
         for judge, _ in self._watched.values() if set(asked.late) - set(before.late) else ():
             judge.hurry(self._clock.now())  # By the time that the peer is lost, it is known who is cut off.
@@ -121,14 +121,11 @@ class _Networks:
             return None
         now = self._clock.now()
         for judge, _ in self._watched.values():
-            judge.peers = [
-                one for one in self._asked.reports if not {*one.resources}.isdisjoint(judge.segment.resources)
-            ]
-            judge.is_told_by_all = self._asked.is_told_by_all
+            self._tell_reports(judge)
         self._follow_kernel(now)
         for judge, asker in self._watched.values():
             if now >= judge.due_ms:
-                judge.on_round(now, asker.answers())
+                judge.on_round(now, asker.answers(), asker.received())
                 if judge.needs_neighbours:
                     self._tell_neighbours(now, judge, asker)
                 is_announcing = ANNOUNCEMENTS.is_on(asker.link)
@@ -161,11 +158,11 @@ class _Networks:
         if changes != netlink.Changes():
             self._is_outdated = True
             for judge, asker in self._watched.values():
-                if judge.has_carrier and asker.link.index in changes.broken:
+                if not judge.carrier.flaw and asker.link.index in changes.broken:
                     judge.on_carrier_lost(now)
-                if not judge.has_carrier or asker.link.index in changes.broken:
+                if judge.carrier.flaw or asker.link.index in changes.broken:
                     link = netlink.link(asker.link.index)
-                    judge.has_carrier = link is not None and not link.flaw
+                    judge.carrier.flaw = f"{asker.link.name} is gone" if link is None else link.flaw
         if self._is_outdated and now >= self._look_ms:
             began_s = time.thread_time()
             self._look(now)
@@ -188,10 +185,17 @@ class _Networks:
                 asker.close()
                 asker = None
             asker = asker or Asker(link, layout)
-            judge.segment, judge.has_carrier, asker.link, asker.layout = segment, not link.flaw, link, layout
+            judge.segment, judge.carrier.flaw, asker.link, asker.layout = segment, link.flaw, link, layout
             self._watched[link.name] = judge, asker
         for _, asker in before.values():
             asker.close()
+
+    def _tell_reports(self, judge: Judge) -> None:
+        asked, segment = self._asked, judge.segment
+        judge.peers = [one for one in asked.reports if not {*one.resources}.isdisjoint(segment.resources)]
+        by_links = [one for address in segment.links for one in asked.reports_by_link.get(address, ())]
+        judge.partners = [one for one in judge.peers if one in by_links]
+        judge.is_told_by_all = asked.is_told_by_all
 
     def _tell_neighbours(self, now: Millis, judge: Judge, asker: Asker) -> None:
         link, ways = asker.link, partial(asker.layout.ways, asker.link)
@@ -206,6 +210,10 @@ class _Networks:
             of_peers=ways(_parsed(peer.neighbours for peer in judge.peers)),
             clients_of_peers=ways(_parsed(peer.clients for peer in judge.peers)),
         )
+
+
+def _basis_of_layout(asked: WatchNetworks) -> tuple[object, ...]:
+    return asked.addresses, asked.ping_nodes, asked.unwitnessed, asked.peers
 
 
 def _parsed(lists: Iterable[tuple[str, ...]]) -> list[netlink.Ip]:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from itertools import permutations
 from random import Random
 
-from hashelld.core.networks.judge import Judge, Requests, Segment
+from hashelld.core.networks.judge import ROUND_MS, Judge, Received, Requests, Segment
 from hashelld.core.networks.witness import Way
 from hashelld.model.cut_off import CutOffFrom
 from hashelld.model.ids import Millis
@@ -15,6 +16,7 @@ from hashelld.wire.self_check import Network, Reached
 GATEWAY, CLIENT, SERVER = "gateway", "client", "server"
 STEP_MS = 50
 WALL_MS = 1_700_000_000_000
+PACKET_BYTES = 100
 
 
 class Wire:
@@ -38,6 +40,11 @@ class Wire:
         self.filtered: set[str] = set()
         """Those that only speak ARP."""
         self.announcing: set[str] = set()
+        self.traffic: dict[str, int] = {}
+        """The packets in a round that reach a node from clients, even if its port passes nothing else."""
+        self.holder = ""
+        """The node with the address. `follow_verdicts` moves it."""
+        self.moves: list[str] = []
         self.passes: Callable[[str, str], bool] = lambda _node, _host: True
         self.neighbours = {"n1": [Way(CLIENT)]}
         self.clients: dict[str, list[Way]] = {}
@@ -50,7 +57,9 @@ class Wire:
         self.requests: list[tuple[Millis, str, Requests]] = []
         self.verdicts: dict[str, Millis] = {}
         """When each node first counted as cut off."""
-        self._deadtime_ms, self._apart_ms = deadtime_ms, clocks_apart_ms
+        self._deadtime_ms, self._apart_ms, self._has_links = deadtime_ms, clocks_apart_ms, has_links
+        self._beats_ms = dict.fromkeys(permutations(self.names, 2), 0)
+        """When each node last got a heartbeat of each peer over this wire."""
         self._segments = {
             name: Segment(
                 "eth1",
@@ -75,22 +84,45 @@ class Wire:
         for _ in range(span_ms // STEP_MS):
             reports = {name: judge.report() for name, judge in self.judges.items()}
             self._told = self._told if self.is_stalled else reports
+            for name, peer in self._beats_ms:
+                if self._has_links and self.now % ROUND_MS == 0 and self._reaches(name, peer):
+                    self._beats_ms[name, peer] = self.now
             for name, judge in self.judges.items():
                 judge.peers = [one for peer, one in self._told.items() if peer != name and one == reports[peer]]
                 judge.peers = [] if self.is_unheard else judge.peers
+                beating = (self._told.get(peer) for peer in self._heard(name, self._deadtime_ms))
+                judge.partners = [one for one in beating if one in judge.peers]
+                judge.segment = judge.segment._replace(held=("vip",) if name == self.holder else ())
                 judge.is_told_by_all = len(judge.peers) == len(self.names) - 1
                 if self.now >= judge.due_ms:
                     self._turn(name, judge)
             self.now += STEP_MS
         return self
 
-    def drop_carrier(self, *names: str, for_ms: Millis) -> None:
+    def follow_verdicts(self, span_ms: Millis, fault: Callable[[], object] = lambda: None) -> Wire:
+        """Move the address as the cluster does. `fault` is called before each step."""
+        for _ in range(span_ms // STEP_MS):
+            fault()
+            cut_off = self.run(STEP_MS).cut_off()
+            if self.holder in cut_off and (free := [name for name in self.names if name not in cut_off]):
+                self.holder = free[0]
+                self.moves.append(self.holder)
+        return self
+
+    def pull_cable(self, *names: str) -> None:
         for name in names:
             self.judges[name].on_carrier_lost(self.now)
-            self.judges[name].has_carrier = False
-        self.silence(*names, for_ms=for_ms)
+            self.judges[name].carrier.flaw = "eth1 has no carrier"
+        self.silent |= {*names}
+
+    def plug_cable(self, *names: str) -> None:
         for name in names:
-            self.judges[name].has_carrier = True
+            self.judges[name].carrier.flaw = ""
+        self.silent -= {*names}
+
+    def drop_carrier(self, *names: str, for_ms: Millis) -> None:
+        self.pull_cable(*names)
+        self.run(for_ms).plug_cable(*names)
 
     def silence(self, *names: str, for_ms: Millis) -> None:
         self.silent |= {*names}
@@ -98,7 +130,8 @@ class Wire:
         self.silent -= {*names}
 
     def _turn(self, name: str, judge: Judge) -> None:
-        judge.on_round(self.now, self._answers[name])
+        packets = len(self._answers[name]) + len(self._heard(name, ROUND_MS)) + self.traffic.get(name, 0)
+        judge.on_round(self.now, self._answers[name], Received(packets, packets * PACKET_BYTES))
         if judge.needs_neighbours:
             judge.on_neighbours(
                 own=self.neighbours.get(name, []) * judge.needs_table,
@@ -114,6 +147,11 @@ class Wire:
         self._answers[name] = dict.fromkeys(arped, Reached.BY_ARP) | dict.fromkeys(pinged, Reached.BY_PING)
         if judge.verdict:
             self.verdicts.setdefault(name, self.now)
+
+    def _heard(self, name: str, within_ms: Millis) -> list[str]:
+        """The peers whose heartbeats have come over this wire in the last time."""
+        peers = [peer for peer in self.names if peer != name and self._has_links]
+        return [peer for peer in peers if self.now < self._beats_ms[name, peer] + within_ms]
 
     def _reaches(self, node: str, host: str) -> bool:
         return self.silent.isdisjoint({node, host}) and self.passes(node, host)

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from hashelld.wire.self_check import Reached
-from tests.e2e.networks.lab import LIMIT_S, THREE, running
+from tests.e2e.networks.lab import LIMIT_S, QUIET_S, THREE, running
 from tests.labs.hosts.faulty import Wiring
-from tests.labs.hosts.netns import CLIENT, command, ip, ip_lines
+from tests.labs.hosts.netns import CLIENT, GATEWAY, command, ip, ip_lines
 from tests.labs.loopback import CALM, CALM_UPGRADE, PATIENT
-from tests.labs.waiting import wait_until
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "nft", "ping", "fence_dummy")]
@@ -70,12 +70,93 @@ def test_without_a_gateway_the_peers_and_the_client_are_witnesses(tmp_path: Path
         lab.await_served_by("node2", "node3")
 
 
-@pytest.mark.parametrize("names", [THREE[:2], THREE], ids=len)
-def test_the_same_witnesses_show_a_firewall_that_lets_only_arp_out(tmp_path: Path, names) -> None:
-    with running(tmp_path, Wiring(networks=2, has_gateway=False), names) as lab:
+def test_a_filter_for_pings_moves_the_address_only_with_ping_nodes(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
         lab.await_witnesses()
-        lab.network.drop_output("node1")
-        lab.await_served_by("node2", "node3")
+        repair = lab.network.drop_icmp("node1")
+        lab.nothing_happens(8.0)
+        assert f"on node1, only ARP reaches {GATEWAY}, and no ping; vip stays there" in lab.say("status")
+        assert lab.say("check").startswith("HASHELL OK")
+        repair()
+        lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", CLIENT).ok()
+        wait_until(lambda: lab.reached() == [{CLIENT: Reached.BY_PING}] * 2, LIMIT_S, "both ping that host", 0.2)
+        lab.network.drop_icmp("node1")
+        wait_until(lambda: lab.network.holders() == ["node2"], LIMIT_S, "the address has moved")
+
+
+@pytest.mark.parametrize("wiring", [Wiring(), Wiring(networks=2, has_service_link=False)], ids=["one", "two"])
+def test_an_address_stays_when_its_clients_fill_the_port(tmp_path: Path, wiring: Wiring) -> None:
+    with running(tmp_path, wiring, THREE, timers={**CALM, "deadtime": "3s"}) as lab:
+        lab.await_witnesses()
+        lab.network.fill_port()
+        lab.nothing_happens(60.0)
+        text = "loses many packets, and may be overloaded; vip stays there"
+        wait_until(lambda: text in lab.say("status"), 2 * LIMIT_S, "the status tells of the loss", 1.0)
+
+
+def test_heartbeats_through_the_interface_keep_the_address_until_the_port_is_mute(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2)) as lab:
+        lab.await_witnesses()
+        lab.network.hide_gateway("node1")
+        lab.nothing_happens()
+        assert f"eth1 does not reach {GATEWAY}, but exchanges heartbeats with a node that does" in lab.say("check")
+        lab.network.mute("node1")
+        lab.await_served_by("node2")
+
+
+def test_a_filter_that_follows_the_address_moves_it_only_once(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2, has_service_link=False), THREE) as lab:
+        ip(lab.network.gateway, f"address add {FAR}/32 dev lo")
+        lab.network["node2"].shell("resource", "meta", "vip", "set", "ping-nodes", FAR).ok()
+        wait_until(lambda: all(FAR in reached for reached in lab.reached()), LIMIT_S, "all reach that host", 0.2)
+        repair = lab.network.drop_icmp("node1")
+        [holder] = wait_until(lambda: {*lab.network.holders()} - {"node1"}, LIMIT_S, "the address has moved")
+        lab.network.drop_icmp(holder)
+        repair()
+        wait_until(lambda: "the last move for that has not helped" in lab.say("status"), LIMIT_S, "it stays", 0.3)
+        stays(lambda: lab.network.holders() == [holder], QUIET_S, f"{holder} keeps the address")
+        assert sum(lab.log(name).count("event=network.cut-off") for name in THREE) == 1
+
+
+@pytest.mark.needs("heartbeat:IPaddr2")
+@pytest.mark.parametrize(("flaw", "ping_nodes"), [("is down", "auto"), ("has no carrier", "none")])
+def test_any_address_leaves_a_dead_interface_without_a_witness(tmp_path: Path, flaw: str, ping_nodes: str) -> None:
+    with running(tmp_path, BARE, agent="ocf:heartbeat:IPaddr2") as lab:
+        first = lab.network["node1"]
+        first.shell("resource", "meta", "vip", "set", "ping-nodes", ping_nodes).ok()
+        if flaw == "is down":
+            ip(first.namespace, "link set eth1 down")
+        else:
+            lab.network.pull_cable("node1")
+        lab.await_served_by("node2")
+        assert f"node1 is cut off from the network of vip: eth1 {flaw}" in lab.say("check")
+        lab.network.repair()
+        ip(first.namespace, "link set eth1 up")
+        wait_until(lambda: "event=network.back" in lab.log("node1"), LIMIT_S, "node1 is back")
+
+
+@pytest.mark.needs("heartbeat:IPaddr2")
+def test_a_switch_that_restarts_moves_no_address_without_a_witness(tmp_path: Path) -> None:
+    with running(tmp_path, BARE, agent="ocf:heartbeat:IPaddr2") as lab:
+        lab.network.restart_switch(dark_s=5.0, silent_s=0.1)
+        lab.nothing_happens(10.0)
+
+
+@pytest.mark.parametrize("kind", ["bridge", "veth"])
+def test_a_standby_whose_interface_waits_for_its_address_is_not_cut_off(tmp_path: Path, kind: str) -> None:
+    """A bridge has no carrier until a guest starts, and the agent switches an interface on."""
+    with running(tmp_path, BARE) as lab:
+        for host in lab.network.hosts.values():
+            if kind == "bridge":
+                ip(host.namespace, "link add spare up type bridge")
+                ip(host.namespace, "link add port up master spare type veth peer far")
+            else:
+                ip_lines(host.namespace, "link add spare type veth peer far")
+        ip_lines(lab.network["node1"].namespace, "link set far up", "link set spare up")
+        text = "primitive inner ocf:hashell:Address ip=10.99.0.1 cidr_netmask=24 nic=spare\nlocation at inner 1: node1"
+        lab.network["node1"].shell("--force", "--wait", "configure", "load", "update", "-", text=text).ok()
+        lab.nothing_happens()
+        assert "event=network.cut-off" not in lab.log("node2")
 
 
 @pytest.mark.needs("heartbeat:IPaddr2")

@@ -58,6 +58,7 @@ def links_in(world: SimWorld) -> list[tuple[str, str]]:
     [
         ("", True, ()),
         ("meta ping-nodes=none", False, ()),
+        ("check_link_status=false meta ping-nodes=none", False, ()),
         ("check_link_status=false", False, ()),
         ("check_link_status=false meta ping-nodes=auto", True, ()),
         ('meta ping-nodes="192.0.2.7, 192.0.2.8"', True, ("192.0.2.7", "192.0.2.8")),
@@ -66,7 +67,9 @@ def links_in(world: SimWorld) -> list[tuple[str, str]]:
 def test_every_node_watches_the_network_unless_that_is_switched_off(more, is_watched, hosts):
     world = with_address(more=more)
     for asked in (world.daemon(name).watched_networks for name in world.names):
-        assert ("vip" in asked.addresses, asked.ping_nodes.get("vip", ())) == (is_watched, hosts)
+        has_witnesses = "vip" in asked.addresses.keys() - asked.unwitnessed
+        assert (has_witnesses, asked.ping_nodes.get("vip", ())) == (is_watched, hosts)
+        assert ("vip" in asked.addresses) == (is_watched or "check_link_status" not in more)
 
 
 def test_the_address_moves_and_its_outage_counts_from_the_silence():
@@ -132,6 +135,20 @@ def test_a_network_that_nothing_watches_is_only_a_note():
     found = say(world, "cluster readiness")
     assert found.is_ready
     assert [note for note in found.notes if note.endswith("resource meta vip set ping-nodes ADDRESS")]
+
+
+def test_a_symptom_is_a_warning_and_a_filter_for_pings_a_note():
+    world = with_address()
+    [first] = world.active_on("vip")
+    see_gateway(world, other(world, first))
+    filtered = replace(REACHED, reached={"192.0.2.1": Reached.BY_ARP})
+    world.daemon(first).take(NetworksSeen(networks=(filtered,)))
+    world.run(500)
+    assert links_in(world) == [("note", f"on {first}, only ARP reaches 192.0.2.1, and no ping; vip stays there")]
+    world.daemon(other(world, first)).take(NetworksSeen(networks=(replace(filtered, symptom="eth1 loses packets"),)))
+    world.run(500)
+    assert links_in(world) == [("warning", f"on {other(world, first)}, eth1 loses packets")]
+    assert world.active_on("vip") == [first]
 
 
 def test_a_report_counts_only_while_the_heartbeats_name_no_newer_one():
