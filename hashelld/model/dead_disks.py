@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import re
 from typing import Final
 
 from hashelld.model.ids import Millis
@@ -18,6 +19,12 @@ LASTING_FOR_STOP_MS: Final[Millis] = 10_000
 """A unit that is stopping waits longer for its disk, because data is lost otherwise. That does not depend on timers."""
 LOOK_PAUSE_MS: Final[Millis] = 1_000
 """The time between two looks at a disk. It only sets a pace."""
+_FOR_LOGS: Final = re.compile(r"(.*_)?(err|error|stdout|stderr)?log_?(file|dir|path)?", re.IGNORECASE)
+
+
+def is_for_logs(parameter: str) -> bool:
+    """Does an agent's parameter of this name say where messages go? A service works without them."""
+    return _FOR_LOGS.fullmatch(parameter) is not None
 
 
 class ErrorSeries:

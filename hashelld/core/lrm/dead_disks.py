@@ -1,7 +1,8 @@
 """Finds out whether a disk is dead that a resource needs (hashelld-safety(7), A dead disk is evidence).
 
 Rule: the node looks only while it waits for the resource, that is during a hold, or during the stop of a unit that has
-no timeout. What it has seen counts only while that wait lasts, and while the resource is managed.
+no timeout. What it has seen counts only while that wait lasts, and while the resource is managed. A hold and a
+stop ask different questions (`disk_look`), so what was seen for the one never counts for the other.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from hashelld.core.lrm.unasked import MARKED_PAUSE_MS, Unasked
 from hashelld.core.lrm.unit_stops import UnitStops
 from hashelld.core.lrm.watches import Watches
 from hashelld.model.action import Action
-from hashelld.model.dead_disks import LASTING_FOR_STOP_MS, LOOK_PAUSE_MS, ErrorSeries
+from hashelld.model.dead_disks import LASTING_FOR_STOP_MS, LOOK_PAUSE_MS, ErrorSeries, is_for_logs
 from hashelld.model.ids import Millis, ResourceId, without_number
 from hashelld.model.secrecy.texts import secrets_of_value
 from hashelld.model.units import unit_name
@@ -39,13 +40,14 @@ class _Wait:
     action: Action
     due_ms: Millis
     """When the next look begins, or when the one under way has begun."""
+    is_for_stop: bool = False
     run: int | None = None
     series: ErrorSeries = field(default_factory=ErrorSeries)
     lasting_error: str = ""
 
 
 class DeadDisks:
-    """At most one look for each resource is under way."""
+    """At most one look for each hold and each stop is under way."""
 
     def __init__(
         self,
@@ -59,38 +61,37 @@ class DeadDisks:
     ) -> None:
         self._next_run, self._started, self._unasked, self._watches = next_run, started, unasked, watches
         self._stops, self._is_unmanaged, self._exists = stops, is_unmanaged, exists
-        self._waits: dict[ResourceId, _Wait] = {}
+        self._holds: dict[ResourceId, _Wait] = {}
+        self._stopping: dict[ResourceId, _Wait] = {}
         self._looks: dict[int, _Wait] = {}
 
     def on_unanswered(self, now: Millis, action: Action) -> None:
         """An agent has not answered, so its resource may be held from now on."""
-        self._waits.setdefault(resource_of(action), _Wait(action, now))
+        self._holds.setdefault(resource_of(action), _Wait(action, now))
 
     def why_dead(self, resource: ResourceId) -> str:
-        """A path that the resource needs, with its lasting error; empty if there is none."""
-        wait = self._waits.get(resource)
+        """A path that the held resource needs, with its lasting error; empty if there is none."""
+        wait = self._holds.get(resource)
         return "" if wait is None or self._is_unmanaged(resource) else wait.lasting_error
 
     def on_time(self, now: Millis) -> list[RunAgent | KillAgent]:
-        """Begin the looks that are due. End those for which nothing waits: they would keep a mount busy."""
+        """Begin the looks that are due. End those for which nothing waits: they would keep a mount busy.
+
+        A planned stop gets its looks, too. If a monitor fails in its middle, the disk need not be watched anew.
+        """
         stops = {resource_of(run.job.action): run for run in self._stops.to_cut_short(self._started.cib)}
         for resource, run in stops.items():
-            series = ErrorSeries(LASTING_FOR_STOP_MS)
-            self._waits.setdefault(resource, _Wait(run.job.action, run.started + USUAL_STOP_MS, series=series))
-        out: list[RunAgent | KillAgent] = []
-        for resource, wait in list(self._waits.items()):
-            if self._is_unmanaged(resource) or not (resource in stops or self._unasked.is_held(resource)):
-                del self._waits[resource]
-                out += [] if wait.run is None else [KillAgent(wait.run)]
-            elif wait.run is None and wait.due_ms <= now:
-                out += self._look(now, wait)
-        return out
+            first_ms, series = run.started + USUAL_STOP_MS, ErrorSeries(LASTING_FOR_STOP_MS)
+            self._stopping.setdefault(resource, _Wait(run.job.action, first_ms, is_for_stop=True, series=series))
+        holds = self._follow(now, self._holds, self._unasked.is_held)
+        return holds + self._follow(now, self._stopping, stops.__contains__)
 
     def deadline(self) -> Millis | None:
         """When the next look is due."""
-        if not self._waits:
+        if not (self._holds or self._stopping):
             return None
-        return min((wait.due_ms for wait in self._waits.values() if wait.run is None), default=None)
+        waits = (*self._holds.values(), *self._stopping.values())
+        return min((wait.due_ms for wait in waits if wait.run is None), default=None)
 
     def owns(self, run: int) -> bool:
         """Is this one of its looks?"""
@@ -102,17 +103,33 @@ class DeadDisks:
         resource, error = resource_of(wait.action), tail(event.stdout) if event.rc == 0 else ""
         was_dead, is_dead = bool(wait.lasting_error), wait.series.has_lasted(wait.due_ms, now, is_error=bool(error))
         wait.run, wait.lasting_error = None, error if is_dead else ""
-        wait.due_ms = now + (LOOK_PAUSE_MS if error and not is_dead else MARKED_PAUSE_MS)
-        if self._waits.get(resource) is not wait or not self.why_dead(resource):
+        is_undecided = wait.is_for_stop or not is_dead
+        wait.due_ms = now + (LOOK_PAUSE_MS if error and is_undecided else MARKED_PAUSE_MS)
+        if not is_dead or self._is_unmanaged(resource):
             return []
-        if not was_dead:
+        if self._stopping.get(resource) is wait:
+            return self._stops.cut_short(self._started.cib, resource, error)
+        if self._holds.get(resource) is wait and not was_dead:
             self._unasked.try_by(resource, now)  # The agent gets a last chance, and the table decides.
-        return self._stops.cut_short(self._started.cib, resource, error)
+        return []
+
+    def _follow(
+        self, now: Millis, waits: dict[ResourceId, _Wait], is_awaited: Callable[[ResourceId], bool]
+    ) -> list[RunAgent | KillAgent]:
+        out: list[RunAgent | KillAgent] = []
+        for resource, wait in list(waits.items()):
+            if self._is_unmanaged(resource) or not is_awaited(resource):
+                del waits[resource]
+                out += [] if wait.run is None else [KillAgent(wait.run)]
+            elif wait.run is None and wait.due_ms <= now:
+                out += self._look(now, wait)
+        return out
 
     def _look(self, now: Millis, wait: _Wait) -> list[RunAgent]:
         action, resource = wait.action, resource_of(wait.action)
         needed, pid = list(self._needed(resource)), self._watches.process_of(resource)
-        own = (value for name, value in action.parameters.items() if not secrets_of_value(name, value))
+        parameters = {name: value for name, value in action.parameters.items() if not is_for_logs(name)}
+        own = (value for name, value in parameters.items() if not secrets_of_value(name, value))
         mounted = (provided_path(agent_type(one), one.parameters) for one in needed)
         paths = [path for path in (*own, *mounted) if path.startswith("/")]
         mount_units = (one for one in needed if agent_type(one).endswith(".mount"))
@@ -123,7 +140,8 @@ class DeadDisks:
             return []
         wait.run, wait.due_ms = self._next_run(), now
         self._looks[wait.run] = wait
-        return [RunAgent.of(disk_look.invocation(paths, pid, units), wait.run, f"{resource}-{LABEL}")]
+        look = disk_look.invocation(paths, pid, units, is_for_stop=wait.is_for_stop)
+        return [RunAgent.of(look, wait.run, f"{resource}-{LABEL}")]
 
     def _needed(self, resource: ResourceId) -> Iterator[Action]:
         """For each resource on this node without which that one cannot run, the action that has started or found it."""

@@ -105,7 +105,7 @@ class Lrm(Schedule):
         self.started = self._history.started
         self._devices = StartedDevices(devices)
         self.transient = Attributes(self._history)
-        self.unit_stops = UnitStops(self._runs)
+        self.unit_stops = UnitStops(self._runs, self._history)
         self.advice = Advice(settings, next_run, read, self._history, self._wakes)
         self._exists = Scripts(read, self.started).exists
         self._unasked = Unasked(self._history, expects_migration)

@@ -1,7 +1,8 @@
 """Limits the stop of a unit that has no timeout, from the moment at which a recovery waits for it.
 
 The limit then stays, because the service is down even if the fault heals. Only a planned stop gets systemd's time back
-when the quorum returns. A unit whose disk is dead cannot save anything, so its stop fails before the limit.
+when the quorum returns. A unit that has failed, and whose data are on a dead device, cannot save anything. Only its
+stop fails before the limit.
 """
 
 from __future__ import annotations
@@ -13,20 +14,23 @@ from msgspec.structs import replace
 from hashelld.agents.systemd import is_at_work
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.cib.relations import with_needed
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import LOCAL, Run, resource_of
 from hashelld.core.lrm.unasked import why_unasked
 from hashelld.model.history import OCF_ERR_GENERIC
-from hashelld.model.ids import Millis, ResourceId
+from hashelld.model.ids import Millis, ResourceId, without_number
 from hashelld.model.units import FOLLOWS_UNIT
 
 
 class UnitStops:
     """The stops of one node that follow systemd."""
 
-    def __init__(self, runs: Mapping[int, Run]) -> None:
-        self._runs = runs
+    def __init__(self, runs: Mapping[int, Run], history: OperationHistory) -> None:
+        self._runs, self._history = runs, history
+        self._alone: Container[ResourceId] = ()
 
     def running(self) -> list[Run]:
         """Those under way."""
@@ -34,7 +38,7 @@ class UnitStops:
         return [run for run in runs if run.job.action.operation == "stop" and FOLLOWS_UNIT in run.job.action.meta]
 
     def to_cut_short(self, cib: Cib) -> list[Run]:
-        """Those that get no time on a dead disk: their failure can lead to a fencing.
+        """Those that may be cut short on a dead disk: their failure can lead to a fencing.
 
         Any other would only block its resource, although systemd may still end the unit.
         """
@@ -42,15 +46,24 @@ class UnitStops:
         return stops if stops and properties(cib).has_fencing else []
 
     def cut_short(self, cib: Cib, resource: ResourceId, error: str) -> list[KillAgent]:
-        """A disk of this resource is dead: stop waiting for its unit. The unit's processes may live on."""
+        """The unit's data disk is dead: stop waiting for it, if it has failed. Its processes may live on."""
         for run in self.to_cut_short(cib):
-            if run.job.action.resource == resource and not run.disk_error:
+            if run.job.action.resource == resource and not run.disk_error and self._has_failed(cib, run):
                 run.disk_error = error
                 return [KillAgent(number) for number, one in self._runs.items() if one is run]
         return []
 
+    def _has_failed(self, cib: Cib, run: Run) -> bool:
+        """Does a recovery wait for this stop, because the unit, something that it needs, or its node has failed?"""
+        resource = resource_of(run.job.action)
+        if run.ends_ms is None:
+            return False
+        failed = set(map(without_number, self._history.failed()))
+        return resource in self._alone or not failed.isdisjoint(with_needed(cib, [without_number(resource)]))
+
     def limit(self, now: Millis, *, by_dc: Container[ResourceId], alone: Container[ResourceId]) -> None:
         """A recovery waits for these resources: according to the DC, or because this node has to stop them alone."""
+        self._alone = alone
         for run in self.running():
             resource, key = resource_of(run.job.action), run.job.key
             is_own = key is not None and key.epoch.node == LOCAL

@@ -12,7 +12,7 @@ from hashelld.model.resource import Agent
 from hashelld.model.unasked import UNANSWERED
 from hashelld.model.units import FOLLOWS_UNIT
 from tests.build import configuration
-from tests.core.lrm.lrm_rig import VIP, WALL_MS, Rig, act, watch
+from tests.core.lrm.lrm_rig import DUMMY, VIP, WALL_MS, Rig, act, watch
 
 
 ERROR = "/srv/data: Input/output error"
@@ -32,6 +32,11 @@ class Node(Rig):
     def configure(self, text):
         self.take(self.lrm.on_configuration(configuration(text), WALL_MS))
 
+    def fail(self, name, agent=DUMMY):
+        self.order(watch(ResourceId(name), interval_ms=900_000, agent=agent))
+        self.end(f"{name}_monitor", 0 if agent == UNIT else 1, stdout="ActiveState=failed\n")
+        self.lrm.unit_stops.limit(self.now, by_dc={VIP}, alone=())
+
     def next_look(self):
         while not self.looks:
             assert self.now < 60_000
@@ -41,7 +46,7 @@ class Node(Rig):
 
     @property
     def failures(self):
-        return [(one.operation, one.reason) for one in self.lrm.status().operations if one.is_failed]
+        return [(one.operation, one.reason) for one in self.lrm.table.of(VIP) if one.is_failed]
 
 
 def held(parameters=DATA, node=None):
@@ -54,12 +59,15 @@ def held(parameters=DATA, node=None):
     return node
 
 
-def stopping(text="", **meta):
+def stopping(text="", failed="fs", **meta):
+    """The unit vip needs fs, and is being stopped. A recovery waits for that if a resource has failed."""
     node = Node()
-    node.configure(f"primitive vip systemd:app\n{text}")
+    node.configure(f"primitive vip systemd:app\nprimitive fs Dummy\nprimitive other Dummy\ngroup g fs vip\n{text}")
     node.order(watch(agent=UNIT))
     node.end("vip", stdout="ActiveState=active\nMainPID=77\n")
     node.order(act("stop", agent=UNIT, timeout_ms=100_000, meta=meta))
+    if failed:
+        node.fail(failed)
     return node
 
 
@@ -147,15 +155,75 @@ def test_the_look_covers_the_process_the_paths_and_the_needed_mounts_but_no_othe
     assert node.next_look() == ("/proc/77/cwd", "/srv/data", "/fs", "srv.mount")
 
 
+def test_the_look_leaves_out_where_an_agent_has_its_service_log():
+    logs = dict.fromkeys(("log", "logfile", "errlogfile", "log_dir", "ctdb_logfile", "script_log"), "/srv/logs/db")
+    node = held(logs | DATA | {"catalog": "/srv/catalog", "binlog_dir": "/srv/binlog"})
+    node.end_looks()
+    assert sorted(node.next_look()) == ["/srv/binlog", "/srv/catalog", "/srv/data"]
+
+
 @pytest.mark.parametrize("written", [{}, {"on_fail": "fence"}])
 def test_a_unit_gets_no_time_to_save_on_a_dead_disk(written):
     node = stopping(**{FOLLOWS_UNIT: "true"}, **written)
-    assert (node.next_look(), node.now) == (("/proc/77/cwd", "app.service"), 2_000)
+    assert (node.next_look(), node.now) == (("/proc/77/cwd", "app.service", "--for-stop"), 2_000)
     node.run(11_500, ERROR, rc=None)
     assert node.killed == list(node.running)
     node.end("vip_stop", None)
     assert node.failures == [("stop", f"the unit gets no time to save its data on a dead disk: {ERROR}")]
-    assert node.lrm.active() == {VIP}
+    assert VIP in node.lrm.active()
+
+
+def test_a_failed_unit_gets_no_time_on_a_dead_disk():
+    node = Node()
+    node.configure("primitive vip systemd:app")
+    node.order(act(agent=UNIT))
+    node.end("vip")
+    node.fail("vip", UNIT)
+    node.order(act("stop", agent=UNIT, timeout_ms=100_000, meta={FOLLOWS_UNIT: "true"}))
+    node.lrm.unit_stops.limit(node.now, by_dc={VIP}, alone=())
+    node.run(13_500, ERROR, rc=None)
+    assert [node.running[run].label for run in node.killed] == ["vip_stop_0@node1"]
+
+
+@pytest.mark.parametrize("failed", ["", "other"], ids=["a planned stop", "the recovery of another resource"])
+def test_a_unit_that_has_not_failed_keeps_its_time_on_a_dead_disk(failed):
+    node = stopping(failed=failed, **{FOLLOWS_UNIT: "true"})
+    node.run(60_000, ERROR, rc=None)
+    node.end("vip_stop")
+    assert (node.killed, node.failures) == ([], [])
+
+
+def test_a_failure_for_which_no_recovery_waits_costs_no_time():
+    node = stopping(failed="", **{FOLLOWS_UNIT: "true"})
+    node.order(watch(ResourceId("fs"), interval_ms=900_000))
+    node.end("fs_monitor", 1)
+    node.run(60_000, ERROR, rc=None)
+    assert not node.killed
+
+
+@pytest.mark.parametrize(("error", "is_cut_short"), [(ERROR, True), ("", False)], ids=["still dead", "back"])
+@pytest.mark.parametrize("is_alone", [False, True], ids=["the mount fails", "the quorum is lost"])
+def test_a_failure_in_the_middle_of_a_planned_stop_counts_with_the_next_look(is_alone, error, is_cut_short):
+    node = stopping(failed="", **{FOLLOWS_UNIT: "true"})
+    node.run(30_000, ERROR, rc=None)
+    if is_alone:
+        node.lrm.unit_stops.limit(node.now, by_dc=(), alone={VIP})
+    else:
+        node.fail("fs")
+    node.run(1_100, error, rc=None)
+    assert bool(node.killed) == is_cut_short
+
+
+def test_the_errors_of_a_hold_do_not_count_for_the_stop_after_it():
+    node = held()
+    node.configure("primitive vip systemd:app")
+    node.run(7_500, ERROR)
+    node.order(act("stop", agent=UNIT, timeout_ms=100_000, meta={FOLLOWS_UNIT: "true"}, ends_hold=True))
+    node.lrm.unit_stops.limit(node.now, by_dc={VIP}, alone=())
+    node.run(11_000, ERROR, rc=None)
+    assert not node.killed
+    node.run(2_500, ERROR, rc=None)
+    assert node.killed == list(node.running) != []
 
 
 def test_a_unit_whose_disk_is_back_after_some_seconds_keeps_its_time_to_save():
@@ -171,7 +239,7 @@ def test_a_stop_that_is_cut_short_counts_only_if_it_has_just_succeeded(end, is_s
     node = stopping(**{FOLLOWS_UNIT: "true"})
     node.run(14_000, ERROR, rc=None)
     node.end("vip_stop", **end)
-    assert (node.done[2].is_failed, not node.lrm.active()) == (not is_stopped, is_stopped)
+    assert (node.done[2].is_failed, VIP not in node.lrm.active()) == (not is_stopped, is_stopped)
 
 
 @pytest.mark.parametrize(
@@ -188,7 +256,7 @@ def test_other_stops_keep_their_time(text, meta, error):
     node = stopping(text, **meta)
     node.run(60_000, error, rc=None)
     node.end("vip_stop")
-    assert (node.killed, node.failures, node.lrm.active()) == ([], [], set())
+    assert (node.killed, node.failures, VIP in node.lrm.active()) == ([], [], False)
 
 
 def test_a_look_ends_with_the_stop_so_that_the_mount_is_free():
