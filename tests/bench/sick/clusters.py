@@ -11,7 +11,7 @@ from pathlib import Path
 from hashelld.config.timers import INIT_TIMERS, TIMER_SETS
 from tests.bench.scale import tree_of
 from tests.bench.sick.faults import Fault
-from tests.bench.sick.services import DISK, Service
+from tests.bench.sick.services import DISK, LOG_DISK, Service
 from tests.labs.hosts.fenced import THREE
 from tests.labs.hosts.netns import Host, command
 from tests.labs.loopback import ROOT, Ran
@@ -69,8 +69,8 @@ def cluster_for(fault: Fault, stack: str, folder: Path, logs: Path) -> Iterator[
     names = PAIR if fault.is_pair else THREE
     with ExitStack() as exits:
         count = len(names) if fault.service.own_disk else 1
-        pills, *data = exits.enter_context(loop_devices(folder, 1 + count, DISK_MIB))
-        at_boot = _format_data_disks(fault.service, names, data) + making(SBD_DISK, pills)
+        pills, spare, *data = exits.enter_context(loop_devices(folder, 2 + count, DISK_MIB))
+        at_boot = _format_data_disks(fault.service, names, data) + making(SBD_DISK, pills) + making(LOG_DISK, spare)
         if fault.has_sbd:
             at_boot += f"sbd -d {SBD_DISK} dump || sbd -d {SBD_DISK} -1 6 -4 12 create\n"
             at_boot += f'sbd -d {SBD_DISK} allocate "$(hostname)"\n'

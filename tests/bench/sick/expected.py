@@ -50,6 +50,8 @@ EXPECTED = {
     "check-binary": FENCED,
     "redis-disk-dies": FENCED_SOON,
     "postgresql-disk-dies": FENCED_SOON,
+    "storage-stutters": RECOVERED,
+    "log-disk-dies": RECOVERED,
     "state-d": FENCED,
     "stop-in-state-d": FENCED,
     "slow-stop": UNDISTURBED,
@@ -61,7 +63,7 @@ EXPECTED = {
     "root-disk-full": RECOVERED,
     "root-disk-read-only": FENCED_IF_NEEDED,  # A restart may work before the node gives up its disk.
     "run-full": RECOVERED,
-    "data-read-only": FENCED_SOON,  # Redis does not end while it cannot save.
+    "data-read-only": FENCED,  # The device works, so the stop keeps its time. Redis does not end while it cannot save.
     "data-full": UNDISTURBED,
     "data-hangs": FENCED,
     "systemd-hangs": UNDISTURBED,

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from tests.bench.sick import steps, toy
 from tests.bench.sick.services import (
     DISK,
+    LOG_DISK,
     NGINX,
     NGINX_AGENT,
     NGINX_CONFIG,
@@ -22,6 +23,9 @@ from tests.bench.sick.services import (
     QUIET_POSTGRESQL,
     REDIS,
     REDIS_DATA,
+    REDIS_LOGS,
+    SLOW_NGINX_UNIT,
+    SLOW_REDIS,
     Service,
 )
 from tests.bench.sick.steps import Step, configure, kill_server, on_all, on_other, on_second, on_sick
@@ -190,6 +194,20 @@ FAULTS = {
         (steps.await_end_of_monitor("pgsqlms"), steps.lose_data_disk(POSTGRESQL_DATA)),
         after_start=(steps.await_idle, on_sick(f"{PSQL} -c CHECKPOINT"), steps.pause(_LAST_WRITE_S)),
         limit_s=90,
+    ),
+    "storage-stutters": Fault(
+        "The shared disk returns errors for 12 s, and the unit on it needs 20 s to stop",
+        SLOW_NGINX_UNIT,
+        (steps.interrupt_data_disk(PAGES, 12),),
+    ),
+    "log-disk-dies": Fault(
+        "The disk for the logs of Redis dies, and its node goes into standby; Redis needs 20 s to save",
+        SLOW_REDIS,
+        (steps.lose_data_disk(REDIS_LOGS, LOG_DISK), on_other("hashell --yes --force node standby $SICK")),
+        before_start=(on_sick(f"mkfs.xfs -q {LOG_DISK}; mount {LOG_DISK} {REDIS_LOGS}; chown redis: {REDIS_LOGS}"),),
+        after_start=(on_sick("redis-cli INCRBY written 1000000"),),  # After a loss, the client cannot catch up.
+        watch_s=30,
+        limit_s=75,
     ),
     "state-d": Fault(
         "The monitor and the stop hang in state D, and nginx dies",

@@ -53,6 +53,21 @@ def _set_key(server: socket.socket) -> bool:
     return _read_all(server).startswith(b":")
 
 
+class _Counter:
+    """A client of Redis that counts as served only while nothing is lost that was acknowledged to it."""
+
+    def __init__(self) -> None:
+        self._acknowledged = 0
+
+    def __call__(self, server: socket.socket) -> bool:
+        server.sendall(b"INCR written\r\nQUIT\r\n")
+        count = re.match(rb":(\d+)", _read_all(server))
+        if count is None or int(count[1]) <= self._acknowledged:
+            return False
+        self._acknowledged = int(count[1])
+        return True
+
+
 def _insert_row(server: socket.socket) -> bool:
     return b"INSERT 0 1\0Z" in _query(server, b"INSERT INTO written VALUES (1)")
 
@@ -77,8 +92,8 @@ DEFAULTS = "rsc_defaults " + " ".join(map("=".join, META.items()))
 ADDRESS = (
     f"primitive address ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24 op monitor interval=10s timeout=20s"
 )
-DISK = "/dev/data"
-PAGES, REDIS_DATA = "/srv/www", "/var/lib/redis"
+DISK, LOG_DISK = "/dev/data", "/dev/logs"
+PAGES, REDIS_DATA, REDIS_LOGS = "/srv/www", "/var/lib/redis", "/var/log/redis"
 NGINX_AGENT, NGINX_CONFIG = "/usr/lib/ocf/resource.d/heartbeat/nginx", "/etc/nginx/nginx.conf"
 
 
@@ -100,6 +115,13 @@ location home service 50: $SICK
 
 def _on_the_disk(script: str) -> str:
     return f'if [ "$(hostname)" = "$SICK" ]; then mount {DISK} /mnt; (cd /mnt; {script}); umount /mnt; fi\n'
+
+
+def _added_to(unit: str, lines: str) -> str:
+    return (
+        f"printf '[Service]\\n{lines}\\n' | install -Dm644 /dev/stdin /etc/systemd/system/{unit}.service.d/more.conf\n"
+        "systemctl daemon-reload\n"
+    )
 
 
 _INSTALL_NGINX = f"""\
@@ -141,6 +163,16 @@ NGINX_ON_A_DISK = msgspec.structs.replace(
     file_system="xfs",
 )
 """Its agent looks for a program on the shared disk before each operation."""
+_SLOW_STOP_S = 20
+SLOW_NGINX_UNIT = msgspec.structs.replace(
+    NGINX,
+    configuration=_group("systemd:nginx op monitor interval=10s", PAGES, "xfs"),
+    install=_INSTALL_NGINX
+    + _on_the_disk("echo served >page")
+    + _added_to("nginx", rf"WorkingDirectory={PAGES}\nTimeoutStopSec=90\nExecStop=\nExecStop=sleep {_SLOW_STOP_S}"),
+    file_system="xfs",
+)
+"""It works on the shared disk, and its stop takes long."""
 
 REDIS = Service(
     configuration=_group("systemd:redis-server op monitor interval=10s", REDIS_DATA, "ext4"),
@@ -152,6 +184,13 @@ REDIS = Service(
     needs=("redis-server",),
     file_system="ext4",
 )
+SLOW_REDIS = msgspec.structs.replace(
+    REDIS,
+    install=f"{REDIS.install}\necho rdb-key-save-delay {_SLOW_STOP_S}000000 >>/etc/redis/redis.conf\n"
+    + _added_to("redis-server", "LogsDirectory=redis"),
+    use=_Counter(),
+)
+"""It takes long to save. If that is cut short, it never counts as back."""
 
 
 def _recipe_for_paf() -> str:

@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import sys
+import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
@@ -157,9 +158,25 @@ def hang(folder: str) -> Step:
     return on_sick(f"{sys.executable} -IS {hung_mount.__file__} {folder}")
 
 
-def lose_data_disk(folder: str) -> Step:
-    """The host loses its way to the shared disk, which is mounted here."""
-    return on_sick(f'[ "$(findmnt -no SOURCE {folder})" = {DISK} ]; xfs_io -x -c shutdown {folder}; rm {DISK}')
+def lose_data_disk(folder: str, disk: str = DISK) -> Step:
+    """The host loses its way to the disk that is mounted here."""
+    return on_sick(f'[ "$(findmnt -no SOURCE {folder})" = {disk} ]; xfs_io -x -c shutdown {folder}; rm {disk}')
+
+
+def interrupt_data_disk(folder: str, span_s: float) -> Step:
+    """The shared disk returns errors to all hosts for a while. A write fails, so its file system shuts down."""
+
+    def step(scene: Scene) -> None:
+        device = f"/proc/{scene.lab[scene.others[-1]].pid}/root{DISK}"
+        set_loop_offset(device, BEHIND_THE_END)
+        ends = time.monotonic() + span_s
+        try:
+            on_sick(f"mountpoint {folder}; ! {{ touch {folder}/written && sync {folder}/written; }}")(scene)
+            let_pass(max(ends - time.monotonic(), 0))
+        finally:
+            set_loop_offset(device, 0)
+
+    return step
 
 
 def fill(folder: str) -> Step:
