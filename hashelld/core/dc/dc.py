@@ -14,6 +14,7 @@ import msgspec
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.two_node import Confirmed
+from hashelld.core.dc.cleanups import Cleanups
 from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
 from hashelld.core.dc.handover import Offers
@@ -66,6 +67,7 @@ class Dc:
         self.tickets = TicketOffice(state, self.nodes)
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
         self.commits = Commits(state, self.nodes.replication, self.controller.attempts)
+        self.cleanups = Cleanups(state, self.controller)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.controller.reports.listeners.append(self.recorder.on_status)
         self.pictures = PictureSender(state, self.recorder, self._table_of, now)
@@ -189,6 +191,7 @@ class Dc:
         self._answers += self.quorum_changes.on_time(now)
         self.tickets.on_time(now)
         self.controller.on_time(now, is_leaving=is_leaving)
+        self.cleanups.on_time(now)  # After the controller, so that it has ordered what its plan begins with.
         self._answers += self.commits.on_time(now)
         is_idle = self.controller.phase(now) is Phase.IDLE
         self._restart_stops.on_time(now, is_idle=is_idle)
@@ -237,7 +240,7 @@ class Dc:
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
         moments += [self.pictures.deadline(), self.controller.disk_wait.until_ms]
         moments += [self.commits.deadline(now), self.quorum_changes.deadline(now)]
-        moments += [self.tickets.deadline(now), self._restart_stops.deadline()]
+        moments += [self.tickets.deadline(now), self._restart_stops.deadline(), self.cleanups.deadline(now)]
         return min((m for m in moments if m is not None), default=None)
 
     def _replicate(self, now: Millis) -> None:

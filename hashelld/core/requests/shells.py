@@ -381,7 +381,7 @@ class Requests:
         for resource in meant:
             forgive(state, nodes, resource)
             record_cleanup(self._machines, now, request.node, resource)
-            dc.controller.clean_up(now, resource, nodes, REFRESH if request.is_refresh and resource is None else "")
+        dc.cleanups.on_request(now, meant, nodes, REFRESH if request.is_refresh and request.resource is None else "")
         verb = "refreshed" if request.is_refresh else "cleaned up"
         text = f"{verb} {request.resource or 'all resources'} on {', '.join(nodes)}"
         self._record(now, dc, author, text)

@@ -1,0 +1,69 @@
+"""Keeps a stream of cleanups from starving the DC.
+
+A plan waits for the answers to a cleanup, and then has to probe before it starts anything. So cleanups that keep coming
+would put off every recovery and every fencing for ever. A few go to the nodes at once. If the DC has not come to rest
+after these, further ones wait, and then go together.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from hashelld.core.dc.controller import Controller
+from hashelld.core.dc.pace import CLEANUP_WAIT_MS
+from hashelld.core.dc.summary import Phase
+from hashelld.core.state import NodeState
+from hashelld.model.ids import Millis, NodeId, ResourceId
+
+
+FEW: Final = 5
+"""So many requests never wait. Nor do further ones while plans would still wait for the first."""
+PAUSE_MS: Final[Millis] = 5_000
+"""The DC gets this time between two rounds of cleanups, and more until it has planned and probed. It sets a pace."""
+HELD_MAX_MS: Final[Millis] = 60_000
+"""No cleanup waits longer: it may be the cure for what keeps the DC busy. It is a time for people."""
+
+
+class Cleanups:
+    """The cleanups that shells have asked of one DC."""
+
+    def __init__(self, state: NodeState, controller: Controller) -> None:
+        self._state, self._controller = state, controller
+        self._held: dict[tuple[ResourceId | None, tuple[NodeId, ...], str], None] = {}
+        self._rounds = 0
+        """How often cleanups were ordered since the DC was last at rest."""
+        self._first_ms: Millis = 0
+        self._last_ms: Millis = 0
+
+    def on_request(
+        self, now: Millis, resources: Iterable[ResourceId | None], nodes: tuple[NodeId, ...], kind: str
+    ) -> None:
+        """Order these cleanups, now or as soon as they may go; see `Controller.clean_up`."""
+        self._held.update(dict.fromkeys((resource, nodes, kind) for resource in resources))
+        self.on_time(now)
+
+    def on_time(self, now: Millis) -> None:
+        """Order those that wait, if their time has come. A node that has gone meanwhile is left out."""
+        state, controller = self._state, self._controller
+        if self._rounds and (controller.phase(now) is Phase.IDLE or now >= self._last_ms + HELD_MAX_MS):
+            self._rounds = 0
+        if not self._held or now < self._due_ms(now):
+            return
+        if not self._rounds:
+            self._first_ms = now
+        held, self._held = self._held, {}
+        self._rounds, self._last_ms = self._rounds + 1, now
+        for resource, nodes, kind in held:
+            joined = tuple(node for node in nodes if node == state.node or controller.nodes.is_joined(node))
+            controller.clean_up(now, resource, joined, kind)
+
+    def deadline(self, now: Millis) -> Millis | None:
+        """When those that wait may go."""
+        return max(self._due_ms(now), now) if self._held else None
+
+    def _due_ms(self, now: Millis) -> Millis:
+        if self._rounds < FEW or now < self._first_ms + self._state.settings.patience_ms(CLEANUP_WAIT_MS):
+            return now
+        is_deciding = self._controller.nodes.needs_plan or self._controller.orders.has_probes
+        return self._last_ms + (HELD_MAX_MS if is_deciding else PAUSE_MS)
