@@ -11,7 +11,8 @@ and its cleanup are such records, too: one for each node, resource and operation
 from __future__ import annotations
 
 from bisect import bisect_left, insort
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from msgspec.structs import replace
@@ -25,6 +26,9 @@ from hashelld.wire.said import Said
 
 OF_A_KIND_MAX: Final = 300
 """Of each kind, so many are kept: many failures must not displace the fencings."""
+SHARE: Final = 10
+"""When room is short, what a resource or node has beyond so many of a kind goes first. So a crash loop displaces only
+its own. Older daemons drop the oldest instead; their copies then stay different, which only costs comparisons."""
 AGE_MAX_MS: Final = 90 * 24 * 3_600_000
 """Older ones are dropped. The age is counted from the tenth newest incident, not from now: so all nodes drop the same
 ones, and a few with a wrong date do not displace all others."""
@@ -106,11 +110,15 @@ class Incidents:
     def recent(self, wall_ms: int, *, can_track: bool = True) -> tuple[Incident, ...]:
         """Those that are not over, or ended in the last day, as shells see them; oldest first.
 
-        If they are too many, those that need the least attention are left out: planned, acknowledged or old ones.
+        If they are too many, those that need the least attention are left out: planned, acknowledged or old ones,
+        and before the old ones those of a resource that has more than its share.
         """
         since_ms = wall_ms - RECENT_MS
         found = [one for one in self.shown(can_track=can_track) if not one.is_over or one.ended_ms >= since_ms]
-        found.sort(key=lambda one: (not one.is_over, not (one.is_planned or one.acknowledged_by)))
+        surplus = _surplus(found)
+        found.sort(
+            key=lambda one: (not one.is_over, not (one.is_planned or one.acknowledged_by), one.id not in surplus)
+        )
         return tuple(sorted(found[-RECENT_SHOWN_MAX:], key=_age))
 
     def acknowledgement(self, incident: Incident, user: str, wall_ms: int) -> Incident:
@@ -188,9 +196,13 @@ class Incidents:
         dropped = []
         for kind, ages in self._ages.items():
             too_old = 0 if kind == DISTRUST else bisect_left(ages, (oldest_ms, ""))
-            count = max(len(ages) - OF_A_KIND_MAX, too_old)
-            dropped += [name for _, name in ages[:count]]
-            del ages[:count]
+            dropped += [name for _, name in ages[:too_old]]
+            del ages[:too_old]
+            if len(ages) > OF_A_KIND_MAX:
+                surplus = _surplus(self.of_kind(kind))
+                ages.sort(key=lambda age: age[1] not in surplus)
+                dropped += [name for _, name in ages[:-OF_A_KIND_MAX]]
+                ages[:] = sorted(ages[-OF_A_KIND_MAX:])
         for name in dropped:
             del self._known[name], self._lines[name]
         self._ages = {kind: ages for kind, ages in self._ages.items() if ages}
@@ -242,6 +254,21 @@ def output_record(said: Said) -> Incident:
         output=tuple(lines),
         by=failure_id(said.node, said.resource, said.operation, said.ended_ms),
     )
+
+
+def _surplus(oldest_first: Sequence[Incident]) -> set[str]:
+    """The ids of the incidents whose resource, or else whose node, has `SHARE` newer ones of the same kind.
+
+    Further incidents can only add to these. So what one copy has dropped, a merged copy would drop too.
+    """
+    counts: Counter[tuple[str, str]] = Counter()
+    found = set()
+    for one in reversed(oldest_first):
+        key = one.kind, without_number(one.resource) or one.node
+        counts[key] += 1
+        if counts[key] > SHARE:
+            found.add(one.id)
+    return found
 
 
 def _record_id(kind: str, failure: Incident | Said) -> str:

@@ -5,11 +5,20 @@ from __future__ import annotations
 from itertools import permutations
 from random import Random
 
+import pytest
 from msgspec.structs import replace
 
-from hashelld.core.incidents import AGE_MAX_MS, DIFFERS_MS, OF_A_KIND_MAX, Comparison, Incidents
+from hashelld.core.incidents import (
+    AGE_MAX_MS,
+    DIFFERS_MS,
+    OF_A_KIND_MAX,
+    RECENT_SHOWN_MAX,
+    SHARE,
+    Comparison,
+    Incidents,
+)
 from hashelld.model.ids import NodeId
-from hashelld.model.incident import DISTRUST, FAILURE, FENCING, MOVED, RESTARTED, Incident
+from hashelld.model.incident import DISTRUST, FAILURE, FENCING, LOST, MOVED, OUTAGE, RESTARTED, Incident
 from hashelld.wire.client import GetHistory, GetStatus
 from tests.core.alone import ANNA, Alone
 
@@ -47,6 +56,46 @@ def test_two_halves_that_dropped_old_incidents_become_equal() -> None:
     assert one.digest == two.digest
     assert one.missing(two.all()) == two.missing(one.all()) == ()
     assert len([found for found in one.all() if found.kind == FAILURE]) == OF_A_KIND_MAX
+
+
+def ended(number: int, resource: str, kind: str = FAILURE) -> Incident:
+    return replace(incident(number, kind), resource=resource, ended_ms=number + 1)
+
+
+@pytest.mark.parametrize("kind", [FAILURE, OUTAGE])
+@pytest.mark.parametrize("instances", [["web"], [f"web:{number}" for number in range(32)]], ids=["primitive", "clone"])
+def test_a_crash_loop_pushes_only_its_own_incidents_out_of_the_record_and_the_status(
+    kind: str, instances: list[str]
+) -> None:
+    others = (ended(1, "db", kind), ended(2, "db", kind), ended(3, "mail", kind))
+    loop = [ended(number, instances[number % len(instances)], kind) for number in range(4, OF_A_KIND_MAX + 50)]
+    copy, stored = Incidents(others), set(others)
+    for one in loop:
+        record = copy.merge((one,))
+        assert record is not None
+        stored = {kept for kept in stored if kept.id not in record.dropped} | set(record.incidents)
+    assert copy.all() == Incidents(stored).all() == (*others, *loop[3 - OF_A_KIND_MAX :])
+    assert copy.recent(0) == (*others, *loop[3 - RECENT_SHOWN_MAX :])
+
+
+def test_a_node_that_is_lost_again_and_again_does_not_push_out_the_loss_of_another() -> None:
+    other = replace(incident(1, LOST), node=NodeId("n2"))
+    assert other.id in copy_of((other,), tuple(incident(number, LOST) for number in range(2, 2 * OF_A_KIND_MAX)))
+
+
+def test_old_failures_of_many_resources_give_way_to_the_new_ones_of_one() -> None:
+    old = tuple(ended(number, f"r{number}") for number in range(1, OF_A_KIND_MAX + 1))
+    new = tuple(ended(1_000 + number, "web") for number in range(SHARE))
+    assert copy_of(old, new).all() == (*old[SHARE:], *new)
+
+
+@pytest.mark.parametrize("resources", [3, 40, 400])
+def test_a_full_record_does_not_depend_on_the_order_of_merging(resources: int) -> None:
+    draw = Random(resources)
+    told = [ended(number, f"r{int(resources * draw.random() ** 3)}") for number in range(1, 2 * OF_A_KIND_MAX)]
+    whole = Incidents(told).all()
+    draw.shuffle(told)
+    assert copy_of(*(tuple(told[at : at + 7]) for at in range(0, len(told), 7))).all() == whole
 
 
 def test_only_news_is_stored_and_told() -> None:
