@@ -223,7 +223,11 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.core.log.COMMIT_IDS_MAX", "Commits whose outcome a shell can ask for",
               "The oldest is dropped."),
         Limit("hashelld.config.limits.ASIDE_ROWS_MAX", "Entries that a store keeps aside", "The oldest are deleted."),
-        Limit("hashelld.core.incidents.OF_A_KIND_MAX", "Incidents of one kind", "The oldest is dropped; first those beyond 10 of one resource or node."),
+        Limit(
+            "hashelld.core.incidents.OF_A_KIND_MAX",
+            "Incidents of one kind",
+            "The oldest is dropped; first those beyond 10 of one resource or node.",
+        ),
         Limit("hashelld.core.incidents.AGE_MAX_MS", "Age of an incident, counted from the tenth newest",
               "It is dropped.", Unit.MILLISECONDS),
         Limit("hashelld.core.fencing.history.HISTORY_MAX", "Fencings in `status`",

@@ -37,7 +37,10 @@ MOUNT_ALL = """
 mount /dev/data /srv/dead; mount --bind /srv/dead /var/log/dead
 mount /dev/passing /srv/passing; mount -t tmpfs -o size=1m full /srv/full
 """
-BREAK_ALL = "cp /dev/zero /srv/full; xfs_io -x -c shutdown /srv/dead /srv/passing; rm /dev/data"
+BREAK_ALL = """
+cp /dev/zero /srv/full
+xfs_io -x -c shutdown /srv/passing && xfs_io -x -c shutdown /srv/dead && rm /dev/data
+"""
 
 
 def configuration() -> str:
