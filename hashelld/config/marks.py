@@ -26,6 +26,7 @@ from typing import Final
 
 from hashelld.cib.digest import digest
 from hashelld.config.reading import content_of
+from hashelld.model.checksum import checksum
 from hashelld.model.ids import Millis, ResourceId
 
 
@@ -35,7 +36,9 @@ MARK_PREFIX: Final = "hashell-"
 JOURNAL_NAME: Final = "agents.journal"
 """A daemon keeps this file of its state directory open."""
 _VARIABLE: Final = "HASHELL_MARK"
-_START_VARIABLE: Final = "HASHELL_START"
+START_VARIABLE: Final = "HASHELL_START"
+PANE_VARIABLE: Final = "WINDOWID"
+"""tmux gives a new session the client's value of this variable, unlike that of ours. Without X, it means nothing."""
 
 
 def mark_of(state: str, resource: ResourceId) -> str:
@@ -48,6 +51,11 @@ def start_mark_of(mark: str, start_ms: Millis) -> str:
     return digest((mark, start_ms))
 
 
+def pane_mark_of(start_mark: str) -> str:
+    """The same mark as the number that `PANE_VARIABLE` has to be."""
+    return str(int.from_bytes(checksum(start_mark.encode(), 4)))
+
+
 @cache
 def _real_path(path: str) -> str:
     return os.path.realpath(path)
@@ -55,7 +63,10 @@ def _real_path(path: str) -> str:
 
 def mark_variables(mark: str, start_mark: str) -> dict[str, str]:
     """What a marked agent has in its environment. LVM's commands would warn of the open file."""
-    return {_VARIABLE: mark, "LVM_SUPPRESS_FD_WARNINGS": "1"} | ({_START_VARIABLE: start_mark} if start_mark else {})
+    variables = {_VARIABLE: mark, "LVM_SUPPRESS_FD_WARNINGS": "1"}
+    if start_mark:
+        variables |= {START_VARIABLE: start_mark, PANE_VARIABLE: pane_mark_of(start_mark)}
+    return variables
 
 
 def state_of(daemon: int) -> str | None:
@@ -75,7 +86,7 @@ def read_mark(pid: int) -> str:
 
 def read_start_mark(pid: int) -> str:
     """The same for the mark of its start. In the name of the file, that follows the other mark after a space."""
-    return _read(pid, 1, _START_VARIABLE)
+    return _read(pid, 1, START_VARIABLE)
 
 
 def _read(pid: int, word: int, variable: str) -> str:

@@ -8,6 +8,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents.kinds import Invocation
+from hashelld.agents.mounts import MountPoint
 from hashelld.agents.needs import Need, Service
 from hashelld.agents.signs import Sign
 from hashelld.model.cut_off import CutOffFrom
@@ -22,7 +23,7 @@ from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import BeatContent, Envelope, Lease, WatchdogPromise
 from hashelld.wire.sector import Sector
 from hashelld.wire.self_check import Network
-from hashelld.wire.started import SeenProcess, StartRecord
+from hashelld.wire.started import SeenMount, SeenProcess, StartRecord
 
 
 class Send(msgspec.Struct, frozen=True):
@@ -176,6 +177,22 @@ class Proof(msgspec.Struct, frozen=True, kw_only=True):
     """A stop waits for their end for the rest of its timeout, and not only for a moment."""
 
 
+class MountProof(msgspec.Struct, frozen=True, kw_only=True):
+    """The disk to look for around the agent of a mount. `AgentEnded.holder` says what keeps it in use."""
+
+    point: MountPoint
+    known: SeenMount | None = None
+    """What was mounted there earlier."""
+    others: tuple[str, ...] = ()
+    """The directories of this node's other mounts. The disk may stay mounted at those."""
+    may_unmount: bool = False
+    """Other mounts of the disk are detached."""
+    may_signal: bool = False
+    """Processes that hold it get TERM, then KILL."""
+    is_patient: bool = False
+    """As in `Proof`."""
+
+
 class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Run a program without a shell, in a process group of its own, and report `AgentEnded` with this `run`.
 
@@ -206,6 +223,7 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     pid_files: tuple[str, ...] = ()
     """These are read before the agent runs, for `AgentEnded.server`."""
     proof: Proof | None = None
+    mount: MountProof | None = None
 
     @classmethod
     def of(

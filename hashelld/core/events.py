@@ -16,7 +16,7 @@ from hashelld.wire.peer import BeatContent, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
 from hashelld.wire.self_check import Network, SbdDisk
 from hashelld.wire.setup import Link
-from hashelld.wire.started import SeenProcess
+from hashelld.wire.started import SeenMount, SeenProcess
 
 
 class HeardBeat(msgspec.Struct, frozen=True):
@@ -106,6 +106,12 @@ class AgentEnded(msgspec.Struct, frozen=True, kw_only=True):
     """The processes of `RunAgent.proof` that still live."""
     has_leftovers: bool = False
     """After a stop with a proof, a process with the resource's mark lives, whether the proof counts it or not."""
+    mount: SeenMount | None = None
+    """The disk of `RunAgent.mount`."""
+    holder: str = ""
+    """What keeps that disk in use although it is unmounted, in words."""
+    freed: tuple[str, ...] = ()
+    """What was done to free it, in words."""
 
 
 class SignGone(msgspec.Struct, frozen=True):

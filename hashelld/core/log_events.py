@@ -135,6 +135,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "agent.tolerated": (Level.WARNING, "a monitor failed, but not more often than monitor-retries allows"),
     "agent.refused": (Level.ERROR, "an agent cannot be run; the reason"),
     "agent.disproved": (Level.WARNING, "the repeat of a failed stop does not count: a process of the resource runs"),
+    "mount.freed": (Level.WARNING, "an unmounted disk was still in use: a process was ended, or a mount removed"),
     "watch.still-running": (Level.WARNING, "a forced cleanup did not count a resource as stopped: its process runs"),
     "watch.noticed": (Level.INFO, "something that a resource needs has gone: its monitor runs at once"),
     "address.restored": (Level.WARNING, "an address was removed from its interface, and has been put back"),

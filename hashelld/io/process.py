@@ -33,7 +33,7 @@ from hashelld.io.journal import Journal, members, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
 from hashelld.model.secret import SECRETS_DIR, Told
-from hashelld.wire.started import SeenProcess
+from hashelld.wire.started import SeenMount, SeenProcess
 
 
 _PROBE_MS: Final = 500
@@ -84,6 +84,7 @@ class _Run:
         "gone_by_ms",
         "is_early",
         "is_killed",
+        "mount",
         "outputs",
         "pid",
         "resolved",
@@ -94,6 +95,7 @@ class _Run:
     resolved: Told
     pid: int
     server: SeenProcess | None
+    mount: SeenMount | None
     awaited: int
     """The process whose end is awaited: the agent, and after it was killed each of its children."""
     outputs: tuple[_Output, _Output]
@@ -202,7 +204,7 @@ class Processes:
         """Watch the process of a start that has ended. Returns the event if there is no process."""
         number = run.effect.run
         launch = self._launches.pop(number)
-        started, run.server = launch.outcome(), launch.server
+        started, run.server, run.mount = launch.outcome(), launch.server, launch.mount
         if isinstance(started, AgentEnded):
             self._forget(number)
             return started
@@ -385,7 +387,7 @@ class Processes:
             self._held.add(run.effect.run)
             return None
         self._forget(run.effect.run)
-        if run.effect.proof is None:
+        if run.effect.proof is None and run.effect.mount is None:
             return ended
         self._survivors.begin(now, run.effect, ended, self._due_ms(run) - now)
         return None
@@ -404,6 +406,7 @@ class Processes:
             stderr=run.resolved.without_secrets(stderr.text, self._secrets.nodes),
             duration_ms=now - run.begun_ms,
             server=run.server,
+            mount=run.mount,
         )
 
     def _read(self, output: _Output) -> None:

@@ -16,6 +16,26 @@ class SeenProcess(msgspec.Struct, frozen=True):
     seen_ms: Millis
 
 
+class SeenMount(msgspec.Struct, frozen=True, kw_only=True):
+    """The file system on a disk that was mounted at a resource's directory."""
+
+    directory: str
+    id: int
+    """The kernel's number of that mount."""
+    number: str
+    """Major and minor number of the file system."""
+    kind: str
+    source: str
+    device: str
+    """The kernel's name of the block device."""
+    medium: str
+    """This changes when another disk gets that name."""
+    superblock: int
+    """This changes when the disk was released and is mounted again; 0 if the kernel does not tell."""
+    origin: str = ""
+    """For a bind mount or a subvolume, where the file system was mounted first. That mount is not the resource's."""
+
+
 class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """How an instance was started or found."""
 
@@ -43,3 +63,5 @@ class StartRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """A stop is under way. For the next daemon it has failed, because nobody has seen its end."""
     server: SeenProcess | None = None
     """The process that a stop was to end, if systemd, the agent or a pid file has named it."""
+    mount: SeenMount | None = None
+    """The disk that it has mounted. The kernel may keep that after any unmount, also after one by hand."""

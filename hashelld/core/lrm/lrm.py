@@ -29,7 +29,7 @@ from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.late import LateMonitors
 from hashelld.core.lrm.meanings import Meaning
-from hashelld.core.lrm.proofs import Proofs
+from hashelld.core.lrm.proofs import Proofs, notes_of_freed
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
@@ -168,7 +168,7 @@ class Lrm(Schedule):
             return [continued(now, run, queue.run)]
         queue.run, event = None, as_one_run(now, run, event)
         self._late.on_ended(now, run)
-        self._out += [*said(run, event), *note_restored(run.job, now, event)]
+        self._out += [*said(run, event), *note_restored(run.job, now, event), *notes_of_freed(run, event)]
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
         elif event.rc is None and run.awaits_dc and run.job.recurring is not None and run.job.key is None:
@@ -182,6 +182,7 @@ class Lrm(Schedule):
             if run.job.recurring is None or not is_unit(run.job.action, self._exists):
                 self.last_words.take(run.job.action, event, wall_ms)
             self._on_ended(now, wall_ms, run, event)
+        self._proofs.note_mount(resource, event)
         if run.job not in queue.jobs:
             self._schedule_next(now, run)
         self._pump(now, wall_ms, resource)

@@ -3,6 +3,9 @@
 A failed stop often destroys what the next one looks at, such as a pid file. A failed start may leave a server that has
 yet to write one. So from such a failure on, an agent's "stopped" counts only if the node sees no process of the
 resource either. The record of the instance says which processes count, so a cleanup or a new daemon changes nothing.
+
+The stop of a mount always needs a proof (A disk is free before another node mounts it). Its agent sees only one mount
+namespace, but the kernel writes to the disk until the last mount and the last open file are gone.
 """
 
 from __future__ import annotations
@@ -11,16 +14,19 @@ from msgspec.structs import replace
 
 from hashelld.agents.classes import is_unit, marked_sign
 from hashelld.agents.kinds import Exists
+from hashelld.agents.mounts import is_forced, mount_point
 from hashelld.agents.signs import process_sign
 from hashelld.agents.systemd import STOPPING_PREFIX
 from hashelld.cib.resources import stopped_by
-from hashelld.core.effects import Proof, RunAgent
+from hashelld.core.effects import Level, MountProof, Note, Proof, RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.core.lrm.agent_log import SHOWN_LINES_MAX
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Run, resource_of
 from hashelld.core.lrm.results import result_of_agent
 from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.watches import Watches
+from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
 from hashelld.model.ids import Millis, ResourceId, without_number
@@ -40,7 +46,8 @@ class Proofs:
         """Complete the effect of an operation that begins."""
         action = run.began.action
         resource, marked = resource_of(action), marked_sign(action, self._exists)
-        effect = replace(effect, resource=resource, operation=action.operation)
+        mount = self._mount_proof(run, may_signal=may_signal)
+        effect = replace(effect, resource=resource, operation=action.operation, mount=mount)
         if action.operation in STARTS and marked is not None:
             self._started.amend(resource, unproven_start_ms=now)
             return replace(effect, start_ms=now, pid_files=marked.pid_files)
@@ -66,6 +73,28 @@ class Proofs:
             effect = replace(effect, proof=replace(proof, may_signal=may_signal, is_patient=is_ordered))
         return replace(effect, pid_files=marked.pid_files) if is_stop and marked is not None else effect
 
+    def _mount_proof(self, run: Run, *, may_signal: bool) -> MountProof | None:
+        """A recurring monitor needs none: a stop follows its "not running", and the record stays until then."""
+        action = run.began.action
+        point, is_stop = mount_point(action.agent, action.parameters), action.operation == "stop"
+        if point is None or not (is_stop or is_probe(action) or action.operation == "start"):
+            return None
+        record = self._started.record_of(resource_of(action))
+        others = (mount_point(one.agent, one.parameters) for one in self._started.records() if one is not record)
+        return MountProof(
+            point=point,
+            known=None if record is None else record.mount,
+            others=tuple(one.directory for one in others if one is not None),
+            may_unmount=may_signal,
+            may_signal=may_signal and is_forced(action.parameters),
+            is_patient=is_stop and not run.job.is_own_stop,
+        )
+
+    def note_mount(self, resource: ResourceId, event: AgentEnded) -> None:
+        """Hold on to the disk that it has mounted. Call it after the result is recorded, which may make the record."""
+        if event.mount is not None:
+            self._started.amend(resource, mount=event.mount)
+
     def note_server(self, now: Millis, action: Action, event: AgentEnded) -> None:
         """Hold on to the process that a stop was to end, unless it has succeeded. The next stop may not find it."""
         resource = resource_of(action)
@@ -83,11 +112,13 @@ class Proofs:
         older = self._older.get(resource_of(run.job.action))
         # The agent can still see a process that its pid file names, so it leaves an older one on purpose.
         survivors = [pid for pid in event.survivors if older is None or older != event.server or pid != older.pid]
-        if not survivors or run.job.is_own_trial:
+        if not (survivors or event.holder) or run.job.is_own_trial:
             return ""
         result = result_of_agent(run.began, run.began.wall_ms, event, self._exists)
         if not (result.finds_stopped or (result.operation == "stop" and not result.is_failed)):
             return ""
+        if event.mount is not None and event.holder:
+            return f"{event.mount.source} is still in use after the unmount: {event.holder}"
         return f"the agent calls it stopped, but process {survivors[0]} still runs"
 
     def is_proven(self, resource: ResourceId, stop: AgentEnded) -> bool:
@@ -103,3 +134,11 @@ class Proofs:
             return
         if not self._history.has_failed_stop(record.resource):
             self._started.amend(record.resource, has_failed_stop=False, is_stopping=False, server=None)
+
+
+def notes_of_freed(run: Run, event: AgentEnded) -> list[Note]:
+    """What the log says about the processes and mounts that a stop has removed from its disk."""
+    if event.mount is None:
+        return []
+    fields = {"resource": run.job.action.resource, "device": event.mount.source}
+    return [Note("mount.freed", {**fields, "text": text}, Level.WARNING) for text in event.freed[:SHOWN_LINES_MAX]]

@@ -90,6 +90,10 @@ class Started:
         """The record of an instance, if it has one."""
         return self._records.get(resource)
 
+    def records(self) -> Iterable[StartRecord]:
+        """The records of all instances."""
+        return self._records.values()
+
     def amend(self, resource: ResourceId, **fields: object) -> None:
         """Change fields of a record, if there is one."""
         if (record := self._records.get(resource)) is not None:
@@ -294,6 +298,7 @@ class Started:
             terms=terms if terms.stop_ms else self._configured.added_to(terms, resource, action.agent),
             is_doubtful=is_doubtful,
             has_worked=not is_doubtful,
+            mount=self._records[resource].mount if resource in self._records else None,
         )
         self._set(resource, record)
 

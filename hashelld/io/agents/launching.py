@@ -28,9 +28,10 @@ from hashelld.io.agents.unprivileged import Accounts, launcher_input
 from hashelld.io.agents.watching import watch
 from hashelld.io.calls import Calls
 from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, processes, signal_group
+from hashelld.io.mounts.superblocks import mounted_at
 from hashelld.io.secrets import Secrets
 from hashelld.model.secret import SecretRefused, Told
-from hashelld.wire.started import SeenProcess
+from hashelld.wire.started import SeenMount, SeenProcess
 
 
 _F_SETPIPE_SZ: Final = 1031
@@ -74,6 +75,8 @@ class Launch:
         self._is_cancelled = False
         self.server: SeenProcess | None = None
         """What the effect's pid files named before the agent ran."""
+        self.mount: SeenMount | None = None
+        """The disk of the effect's mount before the agent ran."""
         self.call = launcher.calls.begin(self._start)
 
     def outcome(self) -> Started | AgentEnded:
@@ -120,6 +123,8 @@ class Launch:
             mark = f"{mark} {start_mark}".rstrip()
         if effect.pid_files and (named := main_processes((), effect.pid_files, reapers())):
             self.server = SeenProcess(named[0].pid, named[0].started_ms)
+        if effect.mount is not None:
+            self.mount = mounted_at(effect.mount.point, effect.mount.known)
         home = {} if account is None else {"HOME": account.home}
         environment = {**launcher.variables, **home, **resolved.environment, **own}
         shell = "" if account is None else shell_for(self._path)

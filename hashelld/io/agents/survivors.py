@@ -1,14 +1,13 @@
 """Looks for the processes that contradict an agent's "stopped", and ends those that the `Proof` allows.
 
 Threads do that, because reading a process that hangs in the kernel blocks. Only agents that follow a failure have a
-proof, so ordinary operations never wait for it.
+proof of processes, so ordinary operations never wait for it. That of a mount only asks the kernel, unless the disk is
+still in use.
 """
 
 from __future__ import annotations
 
-import os
 import select
-import signal
 from contextlib import suppress
 from functools import partial
 from typing import Final, NamedTuple
@@ -19,19 +18,17 @@ from hashelld.config.limits import KILL_AFTER_MS
 from hashelld.config.marks import mark_of, read_mark, read_start_mark, start_mark_of
 from hashelld.core.effects import Proof, RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
+from hashelld.io.agents.shared_servers import is_needed, is_others_pane, is_own_pane, is_tmux
 from hashelld.io.agents.watching import ticks_ms
 from hashelld.io.calls import Call, Calls
 from hashelld.io.clock import Clock
-from hashelld.io.journal import ProcessStat, processes, read_stat
+from hashelld.io.journal import ProcessStat, processes
+from hashelld.io.mounts.release import Release
+from hashelld.io.mounts.superblocks import is_mounted, mounted_at
 from hashelld.model.ids import Millis, ResourceId
 
 
-_PAUSE_MS: Final[Millis] = 20
-"""The first pause between two looks. It only sets a pace."""
-_LONGEST_PAUSE_MS: Final[Millis] = 320
-"""The pause between two looks doubles up to this. It only sets a pace."""
-_KILL_BEFORE_END_MS: Final[Millis] = 5_000
-"""SIGKILL gets this much of a stop's time, and at most half. It depends on servers, not on timers."""
 _UNREAD: Final = "the processes of this node could not be read"
 
 
@@ -48,20 +45,48 @@ class Survivors:
     def __init__(self, calls: Calls, state: str) -> None:
         self._calls, self._state = calls, state
         self._looks: list[_Look] = []
-        self._asked: dict[ResourceId, set[tuple[int, int]]] = {}
+        self._asked: dict[ResourceId, set[Key]] = {}
         """Pid and start time of what has got SIGTERM. Some servers take a second one as the order not to save."""
+        self._started: dict[ResourceId, str] = {}
+        """The directories that starts have mounted. A stop under way has not been told of the newest ones."""
+        self._directories: set[str] = set()
+        """Where the cluster has mounted anything. A namespace may have inherited copies of those mounts."""
 
     def begin(self, now: Millis, effect: RunAgent, ended: AgentEnded, left_ms: Millis) -> None:
         """An agent has exited, with so much of its timeout left."""
-        assert effect.proof is not None, effect.label
         assert effect.resource is not None, effect.label
-        is_stop = effect.operation == "stop"
-        wait_ms = max(left_ms if effect.proof.is_patient else 0, KILL_AFTER_MS)
-        mark, asked = mark_of(self._state, effect.resource), self._asked.setdefault(effect.resource, set())
-        search = _Search(mark, effect.proof, asked, is_done=is_stop and ended.rc == 0)
-        call = self._calls.begin(partial(search.added_to, ended, wait_ms))
+        self._started.pop(effect.resource, None)
+        if effect.mount is not None:
+            self._directories.add(effect.mount.point.directory)
+            if effect.operation == "start" and ended.rc == 0:
+                self._started[effect.resource] = effect.mount.point.directory
+        asked = self._asked.setdefault(effect.resource, set())
+        mark = mark_of(self._state, effect.resource)
+        call = self._calls.begin(partial(self._proven, effect, ended, left_ms, mark, asked))
         self._looks.append(_Look(call, ended, now, now + max(left_ms, KILL_AFTER_MS) + KILL_AFTER_MS))
         call.wait(0)  # From now on, its end wakes the loop.
+
+    def _proven(self, effect: RunAgent, ended: AgentEnded, left_ms: Millis, mark: str, asked: set[Key]) -> AgentEnded:
+        """The agent's result with what its proofs have found. This runs in a thread."""
+        clock, is_done = Clock(), effect.operation == "stop" and ended.rc == 0
+        due_ms = clock.now() + left_ms
+
+        def wait_ms(*, is_patient: bool) -> Millis:
+            return max(due_ms - clock.now() if is_patient else 0, KILL_AFTER_MS)
+
+        if effect.proof is not None:
+            search = _Search(mark, effect.proof, asked, is_done=is_done)
+            ended = search.added_to(ended, wait_ms(is_patient=effect.proof.is_patient))
+        if (mount := effect.mount) is None:
+            return ended
+        if effect.operation == "start":
+            return replace(ended, mount=mounted_at(mount.point, ended.mount))
+        is_absent = effect.operation == "monitor" and not is_mounted(mount.point)
+        if ended.mount is None or ended.survivors or not (is_done or is_absent):
+            return ended
+
+        release = Release(ended.mount, mount, self._started, self._directories, asked)
+        return release.added_to(ended, wait_ms(is_patient=mount.is_patient))
 
     def deadlines(self) -> list[Millis]:
         """When the looks are given up if they hang."""
@@ -83,9 +108,9 @@ class Survivors:
 class _Search:
     """One proof. `is_done`: it follows a stop that has succeeded."""
 
-    def __init__(self, mark: str, proof: Proof, asked: set[tuple[int, int]], *, is_done: bool) -> None:
+    def __init__(self, mark: str, proof: Proof, asked: set[Key], *, is_done: bool) -> None:
         self._mark, self._proof, self._asked, self._is_done = mark, proof, asked, is_done
-        self._of_start: set[tuple[int, int]] = set()
+        self._of_start: set[Key] = set()
         """Pid and start time of what the start has left. A child without the mark still counts when its parent ends."""
 
     def added_to(self, ended: AgentEnded, wait_ms: Millis) -> AgentEnded:
@@ -96,12 +121,12 @@ class _Search:
 
     def _survivors(self, wait_ms: Millis) -> tuple[int, ...]:
         """The processes that still live after this time, the oldest first. It returns as soon as there are none."""
-        clock, pause_ms, was_empty = Clock(), _PAUSE_MS, False
+        clock, pauses, ending, was_empty = Clock(), pauses_ms(), Ending(self._asked), False
         begun_ms = clock.now()
         while True:
             spent_ms = clock.now() - begun_ms
             living = sorted(processes(), key=lambda one: one.start)
-            self._asked.intersection_update(map(_key, living))
+            self._asked.intersection_update(map(key_of, living))
             left, marked = self._left_by_start(living), self._marked(living)
             found = [*self._server(living), *left, *marked]
             is_awaited = self._is_done or (bool(left) and self._proof.may_signal)
@@ -110,11 +135,11 @@ class _Search:
             if not found and was_empty:  # One look misses a process that forks and exits, or is in an `exec`.
                 return ()
             if self._proof.may_signal:
-                is_late = spent_ms >= wait_ms - min(_KILL_BEFORE_END_MS, wait_ms // 2)
-                self._end(left, marked if self._is_done else [], is_late=is_late)
+                leftovers = marked if self._is_done else []
+                ending.end([*left, *leftovers] if self._proof.kills_marked else left, spent_ms, wait_ms)
+                ending.ask(leftovers)
             was_empty = not found
-            select.poll().poll(pause_ms if found else _PAUSE_MS)
-            pause_ms = min(pause_ms * 2, _LONGEST_PAUSE_MS)
+            select.poll().poll(next(pauses) if found else PAUSE_MS)
 
     def _server(self, living: list[ProcessStat]) -> list[ProcessStat]:
         """A process that is younger than the one that was seen has only got the same pid."""
@@ -125,36 +150,25 @@ class _Search:
         return [one for one in living if read_mark(one.pid) == self._mark] if self._proof.counts_marked else []
 
     def _left_by_start(self, living: list[ProcessStat]) -> list[ProcessStat]:
-        """The processes with the mark of the start, and their descendants."""
+        """The processes with the mark of the start, and their descendants, but for other people's sessions."""
         start_ms = self._proof.start_ms
         if start_ms is None:
             return []
         mark = start_mark_of(self._mark, start_ms)
         younger = [one for one in living if ticks_ms(one.start + 1) >= start_ms]
-        found = {one.pid for one in younger if _key(one) in self._of_start or read_start_mark(one.pid) == mark}
-        while children := {one.pid for one in younger if one.parent in found} - found:
+        found = {one.pid for one in younger if key_of(one) in self._of_start or _is_of_start(one.pid, mark)}
+        while children := {one.pid for one in younger if one.parent in found and not _is_guest(one, mark)} - found:
             found |= children
         left = [one for one in younger if one.pid in found]
-        self._of_start = set(map(_key, left))
-        return left
-
-    def _end(self, left: list[ProcessStat], marked: list[ProcessStat], *, is_late: bool) -> None:
-        """Send SIGTERM to each process once, and SIGKILL when its time is over."""
-        for one in (*left, *marked):
-            if _key(one) not in self._asked:
-                self._asked.add(_key(one))
-                _signal(one, signal.SIGTERM)
-        if is_late:
-            for one in (*left, *marked) if self._proof.kills_marked else left:
-                _signal(one, signal.SIGKILL)
+        self._of_start = set(map(key_of, left))
+        return [one for one in left if not is_needed(one, found, younger)]
 
 
-def _key(process: ProcessStat) -> tuple[int, int]:
-    return process.pid, process.start
+def _is_of_start(pid: int, start_mark: str) -> bool:
+    if read_start_mark(pid) == start_mark:
+        return not is_others_pane(pid, start_mark)
+    return is_own_pane(pid, start_mark)
 
 
-def _signal(process: ProcessStat, number: int) -> None:
-    """The search may have taken long, and another process may have the pid by now."""
-    if (found := read_stat(process.pid)) is not None and found.start == process.start:
-        with suppress(ProcessLookupError, PermissionError):
-            os.kill(process.pid, number)
+def _is_guest(child: ProcessStat, start_mark: str) -> bool:
+    return is_tmux(child.parent) and is_others_pane(child.pid, start_mark)

@@ -1,0 +1,169 @@
+"""Waits until the kernel has released an unmounted disk, and frees it from what holds it.
+
+(hashelld-safety(7), A disk is free before another node mounts it.) Each holder loses as little as possible:
+
+- A process that uses a file of the disk is ended.
+- So are all processes of a namespace into which the disk was mounted on purpose, as a container's volume is.
+- A mount that is left after that is detached: one made by hand, or the copy that a namespace has only inherited.
+- If that is not possible, the processes of that namespace are ended.
+"""
+
+from __future__ import annotations
+
+import os
+import select
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from hashelld.config.reading import text_in
+from hashelld.core.effects import MountProof
+from hashelld.core.events import AgentEnded
+from hashelld.io.agents.ending import Ending, Key, key_of, pauses_ms
+from hashelld.io.agents.main_processes import reapers
+from hashelld.io.clock import Clock
+from hashelld.io.journal import ProcessStat, processes
+from hashelld.io.mounts.namespaces import Namespace, namespaces, unmount
+from hashelld.io.mounts.superblocks import is_kept, is_mounted_anew
+from hashelld.io.mounts.table import Row, own_rows, real_directory
+from hashelld.io.mounts.users import uses
+from hashelld.model.ids import Millis, ResourceId
+from hashelld.wire.started import SeenMount
+
+
+_MOMENT_MS: Final[Millis] = 3_000
+"""A holder is left alone so long, and at most for a third of the time. It depends on programs, not on timers."""
+_UNKNOWN: Final = "no process was found that holds it: look for a loop device, an overlay or an export on it"
+
+
+class _Holders(NamedTuple):
+    users: list[ProcessStat]
+    mounts: list[tuple[Namespace, Row]]
+    """The newest first, so a mount comes before the one that it is mounted on."""
+
+
+class Release:
+    """One proof. The loop goes on changing `started` and `directories`: see `Survivors`."""
+
+    def __init__(
+        self, seen: SeenMount, proof: MountProof, started: dict[ResourceId, str], directories: set[str], asked: set[Key]
+    ) -> None:
+        self._seen, self._proof, self._started, self._directories = seen, proof, started, directories
+        self._ending = Ending(asked)
+        self._mount_ids = {seen.id}
+        self._awaited: dict[str, set[Key]] = {}
+        """By namespace, the processes that may finish their work before the disk is detached there."""
+        self._stuck: set[str] = set()
+        """The namespaces in which the disk could not be detached."""
+        self._done: dict[Key | int, str] = {}
+        """What was done to each process or mount, in words."""
+
+    def added_to(self, ended: AgentEnded, wait_ms: Millis) -> AgentEnded:
+        """The agent's result with what holds the disk after this time. It returns as soon as nothing does."""
+        holder = self._holder(wait_ms)
+        return replace(ended, holder=_printable(holder), freed=tuple(map(_printable, self._done.values())))
+
+    def _holder(self, wait_ms: Millis) -> str:
+        clock, pauses = Clock(), pauses_ms()
+        begun_ms = clock.now()
+        while not self._is_free():
+            spent_ms = clock.now() - begun_ms
+            if spent_ms >= wait_ms:
+                holders = self._holders()
+                return "" if self._is_free() else self._described(holders)
+            if self._proof.may_unmount and spent_ms >= min(_MOMENT_MS, wait_ms // 3):
+                self._free(self._holders(), clock.now() - begun_ms, wait_ms)
+            select.poll().poll(next(pauses))
+        return ""
+
+    def _is_free(self) -> bool:
+        """A disk that was mounted anew counts only with a holder: containers that act as nodes share one kernel."""
+        if is_kept(self._seen):
+            return self._is_wanted()
+        return not is_mounted_anew(self._seen) or self._is_wanted() or self._holders() == ([], [])
+
+    def _is_wanted(self) -> bool:
+        """Is it the node's own disk, or does another resource have it mounted? The stop of that one gets the proof."""
+        rows = own_rows()
+        mounted = {row.directory for row in rows if row.is_of(self._seen)}
+        if not mounted.isdisjoint({"/", self._seen.origin}):
+            return True
+        others = {*self._proof.others, *self._started.copy().values()}
+        return bool(mounted) and any(real_directory(one, rows) in mounted for one in others)
+
+    def _holders(self) -> _Holders:
+        living = sorted(processes(), key=lambda one: one.start)
+        mounts = []
+        for namespace in namespaces(living):
+            for row in reversed(namespace.rows):
+                if row.is_of(self._seen):
+                    mounts.append((namespace, row))
+                    self._mount_ids.add(row.id)
+                else:
+                    self._mount_ids.discard(row.id)  # The kernel has given the number to another mount.
+        return _Holders([one for one in living if uses(one.pid, self._seen, self._mount_ids)], mounts)
+
+    def _free(self, holders: _Holders, spent_ms: Millis, wait_ms: Millis) -> None:
+        if self._is_wanted():  # The search has taken a while.
+            return
+        to_end = dict.fromkeys(holders.users, "it has a file or directory open on the disk")
+        for namespace, row in holders.mounts:
+            if not namespace.is_host and (namespace.name in self._stuck or not self._is_inherited(row)):
+                for one in namespace.members:
+                    to_end.setdefault(one, f"its mount namespace has the disk at {row.directory}")
+        for namespace, row in holders.mounts:
+            working = {key_of(one) for one in namespace.members if one in to_end}
+            if self._awaited.setdefault(namespace.name, working).isdisjoint(working):
+                self._detach(namespace, row)
+        if self._proof.may_signal:
+            spared = {os.getpid(), *reapers()}
+            ended = [one for one in to_end if one.pid not in spared and _is_program(one)]
+            for one in ended:
+                self._done.setdefault(key_of(one), f"ending {_named(one)}, because {to_end[one]}")
+            self._ending.end(ended, spent_ms, wait_ms)
+
+    def _detach(self, namespace: Namespace, row: Row) -> None:
+        if namespace.name in self._stuck and namespace.members:
+            return
+        if unmount(namespace, row):
+            self._done[row.id] = f"unmounted it {_place(namespace, row)}"
+        else:
+            self._stuck.add(namespace.name)
+
+    def _is_inherited(self, row: Row) -> bool:
+        """Is it where the host had it? A monitoring container has all mounts of the host below some directory."""
+        known = (self._seen.directory, self._seen.origin, *self._proof.others, *self._directories.copy())
+        return row.directory.endswith(tuple(filter(None, known)))
+
+    def _described(self, holders: _Holders) -> str:
+        if holders.users:
+            return f"{_named(holders.users[0])} has a file or directory open on it"
+        return f"it is mounted {_place(*holders.mounts[0])}" if holders.mounts else _UNKNOWN
+
+
+def _place(namespace: Namespace, row: Row) -> str:
+    if namespace.is_host:
+        return f"at {row.directory}"
+    if namespace.members:
+        return f"at {row.directory} in the mount namespace of {_named(namespace.members[0])}"
+    return f"at {row.directory} in the mount namespace {namespace.path}"
+
+
+def _named(process: ProcessStat) -> str:
+    with suppress(OSError):
+        return f"process {process.pid} ({text_in(f'/proc/{process.pid}/comm').strip()})"
+    return f"process {process.pid}"
+
+
+def _is_program(process: ProcessStat) -> bool:
+    """A thread of the kernel has no executable."""
+    with suppress(OSError):
+        return bool(Path(f"/proc/{process.pid}/exe").readlink())
+    return False
+
+
+def _printable(text: str) -> str:
+    """Any user can choose the names of processes and directories, and they need not be UTF-8."""
+    return "".join(letter if letter.isprintable() else "?" for letter in text)

@@ -1,0 +1,62 @@
+"""Reads the mounts of a namespace, in the format of proc_pid_mountinfo(5)."""
+
+from __future__ import annotations
+
+import os
+import re
+from typing import Final, NamedTuple
+
+from hashelld.config.reading import content_of
+from hashelld.wire.started import SeenMount
+
+
+_ESCAPE: Final = re.compile(rb"\\([0-3][0-7]{2})")
+
+
+class Row(NamedTuple):
+    """One mount."""
+
+    id: int
+    parent: int
+    number: str
+    """Major and minor number of the file system, as `8:1`. They are the same for all of its mounts."""
+    root: str
+    """The directory of the file system that is mounted."""
+    directory: str
+    is_shared: bool
+    """What is mounted below it also appears in other places."""
+    kind: str
+    source: str
+
+    def is_of(self, seen: SeenMount) -> bool:
+        """Is it a mount of that file system? A number with the major 0, as btrfs has it, is soon given to another."""
+        if self.number.startswith("0:"):
+            return (self.kind, self.source) == (seen.kind, seen.source)
+        return self.number == seen.number
+
+
+def own_rows() -> list[Row]:
+    """The mounts that the daemon and its agents see, the oldest first."""
+    return rows_in(content_of("/proc/self/mountinfo"))
+
+
+def rows_in(table: bytes) -> list[Row]:
+    """The mounts in the text of a table."""
+    rows = []
+    for line in table.split(b"\n"):
+        before, separator, after = line.partition(b" - ")
+        if separator:
+            own, parent, number, root, directory, _, *tags = map(_unescaped, before.split(b" "))
+            kind, source, *_ = map(_unescaped, after.split(b" "))
+            is_shared = any(tag.startswith("shared:") for tag in tags)
+            rows.append(Row(int(own), int(parent), number, root, directory, is_shared, kind, source))
+    return rows
+
+
+def real_directory(directory: str, rows: list[Row]) -> str:
+    """The path without symbolic links. A mount point is not touched, because its server or device may hang."""
+    return directory if any(row.directory == directory for row in rows) else os.path.realpath(directory)
+
+
+def _unescaped(word: bytes) -> str:
+    return os.fsdecode(_ESCAPE.sub(lambda code: bytes([int(code[1], 8)]), word))
