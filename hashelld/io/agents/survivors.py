@@ -81,8 +81,9 @@ class Survivors:
             return ended
         if effect.operation == "start":
             return replace(ended, mount=mounted_at(mount.point, ended.mount))
-        is_absent = effect.operation == "monitor" and not is_mounted(mount.point)
-        if ended.mount is None or ended.survivors or not (is_done or is_absent):
+        if ended.mount is None or ended.survivors:
+            return ended
+        if not (is_done or (effect.operation == "monitor" and not is_mounted(mount.point))):
             return ended
 
         release = Release(ended.mount, mount, self._started, self._directories, asked)

@@ -88,9 +88,9 @@ class Release:
         """Is it the node's own disk, or does another resource have it mounted? The stop of that one gets the proof."""
         rows = own_rows()
         mounted = {row.directory for row in rows if row.is_of(self._seen)}
-        if not mounted.isdisjoint({"/", self._seen.origin}):
-            return True
         others = {*self._proof.others, *self._started.copy().values()}
+        if not mounted.isdisjoint({"/", self._seen.origin, *others}):
+            return True
         return bool(mounted) and any(real_directory(one, rows) in mounted for one in others)
 
     def _holders(self) -> _Holders:

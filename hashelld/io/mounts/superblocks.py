@@ -39,7 +39,7 @@ def mounted_at(point: MountPoint, known: SeenMount | None) -> SeenMount | None:
     """The disk that is mounted there; otherwise the `known` one, which somebody may have unmounted by hand."""
     with suppress(OSError):
         rows = own_rows()
-        directory = real_directory(point.directory, rows)
+        directory = _directory_of(point, rows)
         for row in reversed(rows):
             if row.directory == directory and row.kind not in _HARMLESS and (device := _device_of(row)):
                 superblock = _superblock_on(device)
@@ -62,7 +62,7 @@ def mounted_at(point: MountPoint, known: SeenMount | None) -> SeenMount | None:
 def is_mounted(point: MountPoint) -> bool:
     """Is anything mounted there?"""
     rows = own_rows()
-    directory = real_directory(point.directory, rows)
+    directory = _directory_of(point, rows)
     return any(row.directory == directory for row in rows)
 
 
@@ -81,6 +81,11 @@ def is_kept(seen: SeenMount) -> bool:
 def is_mounted_anew(seen: SeenMount) -> bool:
     """Has somebody mounted the same disk again, after it was released?"""
     return _medium_in(seen.device) == seen.medium and _superblock_on(seen.device) not in (0, seen.superblock)
+
+
+def _directory_of(point: MountPoint, rows: list[Row]) -> str:
+    """systemd follows no links, so it does not touch a directory on the way that hangs."""
+    return point.directory if point.unit else real_directory(point.directory, rows)
 
 
 def _device_of(row: Row) -> str:
