@@ -242,6 +242,17 @@ def processes() -> Iterator[ProcessStat]:
             yield found
 
 
+def open_files(pid: int) -> dict[str, str]:
+    """The links in /proc to what a process has open, each with its text."""
+    found = {}
+    with suppress(OSError):
+        for name in os.listdir(f"/proc/{pid}/fd"):  # noqa: PTH208 - a Path costs more than the calls
+            link = f"/proc/{pid}/fd/{name}"
+            with suppress(OSError):
+                found[link] = os.readlink(link)  # noqa: PTH115 - the same
+    return found
+
+
 def members(groups: set[int]) -> Iterator[ProcessStat]:
     """The living processes of these groups."""
     return (found for found in processes() if found.group in groups) if groups else iter(())

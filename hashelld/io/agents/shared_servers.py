@@ -7,12 +7,11 @@ process: a server of the resource that is overlooked would run twice.
 from __future__ import annotations
 
 from contextlib import suppress
-from pathlib import Path
 from typing import Final
 
 from hashelld.config.marks import PANE_VARIABLE, START_VARIABLE, pane_mark_of
 from hashelld.config.reading import text_in
-from hashelld.io.journal import ProcessStat
+from hashelld.io.journal import ProcessStat, open_files
 
 
 _TMUX, _SSH = "tmux: server", "ssh"
@@ -64,13 +63,8 @@ def _is_master_in_use(pid: int) -> bool:
 
 
 def _sockets_of(pid: int) -> set[str]:
-    inodes = set()
-    with suppress(OSError):
-        for link in Path(f"/proc/{pid}/fd").iterdir():
-            with suppress(OSError):
-                if (target := str(link.readlink())).startswith("socket:["):
-                    inodes.add(target.removeprefix("socket:[").removesuffix("]"))
-    return inodes
+    targets = open_files(pid).values()
+    return {one.removeprefix("socket:[").removesuffix("]") for one in targets if one.startswith("socket:[")}
 
 
 def _table(pid: int, name: str) -> list[list[str]]:

@@ -13,14 +13,14 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from hashelld.config.reading import content_of
-from hashelld.io.journal import ProcessStat
+from hashelld.io.journal import ProcessStat, open_files
 from hashelld.io.mounts.programs import output_within
 from hashelld.io.mounts.table import Row, own_rows, rows_in
 from hashelld.model.ids import Millis
 
 
-_ANSWER_MS: Final[Millis] = 1_500
-"""The program needs some milliseconds, unless the kernel writes to a disk. It does not depend on timers."""
+_ANSWER_MS: Final[Millis] = 5_000
+"""The program needs some milliseconds, unless the machine or a disk is slow. It does not depend on timers."""
 _PREFIX: Final = "mnt:["
 _TITLE: Final = "# hashell: looks into mount namespaces, and unmounts a disk there"
 _PROGRAM: Final = f"""{_TITLE}
@@ -115,16 +115,6 @@ def unmount(namespace: Namespace, row: Row) -> bool:
     if needs_cover and any(one.id == row.parent and one.is_shared for one in namespace.rows):
         return False  # The cover could appear in the host's namespace, too.
     return _run("cover" if needs_cover else "bare", namespace.path, str(row.id), row.directory) is not None
-
-
-def open_files(pid: int) -> dict[str, str]:
-    """The links in /proc to what a process has open, each with its text."""
-    found = {}
-    with suppress(OSError):
-        for link in Path(f"/proc/{pid}/fd").iterdir():
-            with suppress(OSError):
-                found[str(link)] = str(link.readlink())
-    return found
 
 
 def _name_of(pid: int) -> str:

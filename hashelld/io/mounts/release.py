@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from hashelld.config.reading import text_in
 from hashelld.core.effects import MountProof
 from hashelld.core.events import AgentEnded
-from hashelld.io.agents.ending import Ending, Key, key_of, pauses_ms
+from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
 from hashelld.io.agents.main_processes import reapers
 from hashelld.io.clock import Clock
 from hashelld.io.journal import ProcessStat, processes
@@ -66,17 +66,26 @@ class Release:
         return replace(ended, holder=_printable(holder), freed=tuple(map(_printable, self._done.values())))
 
     def _holder(self, wait_ms: Millis) -> str:
+        """On a large machine, a search takes seconds. So a pause as long follows it, and none begins at the end."""
         clock, pauses = Clock(), pauses_ms()
-        begun_ms = clock.now()
+        begun_ms, search_ms, holder = clock.now(), 0, ""
         while not self._is_free():
             spent_ms = clock.now() - begun_ms
-            if spent_ms >= wait_ms:
+            if holder and spent_ms >= wait_ms:
+                return holder
+            if spent_ms >= min(_MOMENT_MS, wait_ms // 3) and (not holder or spent_ms + search_ms < wait_ms):
                 holders = self._holders()
-                return "" if self._is_free() else self._described(holders)
-            if self._proof.may_unmount and spent_ms >= min(_MOMENT_MS, wait_ms // 3):
-                self._free(self._holders(), clock.now() - begun_ms, wait_ms)
-            select.poll().poll(next(pauses))
+                holder, search_ms = self._described(holders), clock.now() - begun_ms - spent_ms
+                if self._proof.may_unmount:
+                    self._free(holders, spent_ms + search_ms, wait_ms)
+            self._pause(clock, min(clock.now() + max(next(pauses), search_ms), begun_ms + wait_ms))
         return ""
+
+    def _pause(self, clock: Clock, until_ms: Millis) -> None:
+        """It ends early when the kernel releases the disk."""
+        was_kept = is_kept(self._seen)
+        while clock.now() < until_ms and is_kept(self._seen) == was_kept:
+            select.poll().poll(PAUSE_MS)
 
     def _is_free(self) -> bool:
         """A disk that was mounted anew counts only with a holder: containers that act as nodes share one kernel."""

@@ -32,7 +32,9 @@ _HARMLESS: Final = frozenset(
 _ENTRIES: Final = ("ext4/{}", "xfs/{}", "f2fs/{}", "btrfs/*/devices/{}")
 """The entries in /sys/fs, by the kernel's name of the device. The driver of ext4 also mounts ext2 and ext3."""
 _ANSWER_MS: Final[Millis] = 1_000
-"""So long a device or systemd may take to answer. It depends on the machine, not on timers."""
+"""So long a device may take to answer. It depends on the machine, not on timers."""
+_SYSTEMD_MS: Final[Millis] = 3_000
+"""So long systemd may take to print a unit. It depends on the machine, not on timers."""
 
 
 def mounted_at(point: MountPoint, known: SeenMount | None) -> SeenMount | None:
@@ -135,7 +137,7 @@ def _origin_of(point: MountPoint, row: Row, rows: list[Row]) -> str:
 
 def _is_bind_unit(unit: str) -> bool:
     """No answer counts as yes, or a stop could unmount a disk of the node itself."""
-    text = output_within(_ANSWER_MS, SYSTEMCTL, "cat", "--", unit)
+    text = output_within(_SYSTEMD_MS, SYSTEMCTL, "cat", "--", unit)
     if text is None:
         return True
     values = re.findall(r"^\s*(?:Options|Type)\s*=(.*)$", os.fsdecode(text), re.MULTILINE)

@@ -5,13 +5,14 @@ from __future__ import annotations
 import ctypes
 import errno
 import os
+import re
 import struct
 from collections.abc import Container
 from contextlib import suppress
 from typing import Final
 
 from hashelld.config.reading import text_in
-from hashelld.io.mounts.namespaces import open_files
+from hashelld.io.journal import open_files
 from hashelld.wire.started import SeenMount
 
 
@@ -74,6 +75,6 @@ def _mount_id_in(path: str) -> int:
 def _has_mapped(pid: int, seen: SeenMount) -> bool:
     major, minor = map(int, seen.number.split(":"))
     with suppress(OSError):
-        lines = text_in(f"/proc/{pid}/maps").splitlines()
-        return any(line.split()[3:4] == [f"{major:02x}:{minor:02x}"] for line in lines)
+        line = re.compile(rf"^\S+ \S+ \S+ {major:02x}:{minor:02x} ", re.MULTILINE)
+        return line.search(text_in(f"/proc/{pid}/maps")) is not None
     return False

@@ -56,7 +56,7 @@ class Host:
         self.daemon, self.folder, self.device, self._stack = daemon, folder, device, stack
 
     def _line(self, script: str) -> list[str]:
-        script = f"cd {self.folder}; DISK={self.device} PATH={SYSTEM_PATH}; {script}"
+        script = f"cd {self.folder}; export DISK={self.device} PATH={SYSTEM_PATH}; {script}"
         return [*self.daemon.prefix, "sh", "-ec", script]
 
     def run(self, script: str) -> str:

@@ -115,10 +115,11 @@ def test_a_namespace_that_needs_no_process_gives_the_disk_up(host: Host, is_moun
 
 
 @pytest.mark.parametrize("host", ["ext4", "xfs"], indirect=True)
-@pytest.mark.parametrize("use", ["exec 3>data/open", "cd data"])
+@pytest.mark.parametrize("use", ["exec 3>data/open", "cd data", "cp /bin/sleep data; PATH=$PWD/data"])
 def test_after_a_lazy_unmount_the_user_of_a_file_is_ended(host: Host, use: str):
     host.start()
     holder, bystander = host.hold(f"{use}; {WAIT}"), host.hold(WAIT)
+    wait_until(lambda: Path(f"/proc/{holder.pid}/comm").read_text() == "sleep\n", LIMIT_S, "it has its program")
     host.run("umount --lazy data")
     assert_freed(host)
     assert_ended(host, holder)
