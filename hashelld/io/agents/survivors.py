@@ -19,13 +19,13 @@ from hashelld.config.marks import mark_of, read_mark, read_start_mark, start_mar
 from hashelld.core.effects import Proof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
+from hashelld.io.agents.mounts.release import ClusterMounts, Release
+from hashelld.io.agents.mounts.superblocks import is_mounted, mounted_at
 from hashelld.io.agents.shared_servers import is_needed, is_others_pane, is_own_pane, is_tmux
 from hashelld.io.agents.watching import ticks_ms
 from hashelld.io.calls import Call, Calls
 from hashelld.io.clock import Clock
 from hashelld.io.journal import ProcessStat, processes
-from hashelld.io.mounts.release import Release
-from hashelld.io.mounts.superblocks import is_mounted, mounted_at
 from hashelld.model.ids import Millis, ResourceId
 
 
@@ -47,19 +47,12 @@ class Survivors:
         self._looks: list[_Look] = []
         self._asked: dict[ResourceId, set[Key]] = {}
         """Pid and start time of what has got SIGTERM. Some servers take a second one as the order not to save."""
-        self._started: dict[ResourceId, str] = {}
-        """The directories that starts have mounted. A stop under way has not been told of the newest ones."""
-        self._directories: set[str] = set()
-        """Where the cluster has mounted anything. A namespace may have inherited copies of those mounts."""
+        self._mounts = ClusterMounts()
 
     def begin(self, now: Millis, effect: RunAgent, ended: AgentEnded, left_ms: Millis) -> None:
         """An agent has exited, with so much of its timeout left."""
         assert effect.resource is not None, effect.label
-        self._started.pop(effect.resource, None)
-        if effect.mount is not None:
-            self._directories.add(effect.mount.point.directory)
-            if effect.operation == "start" and ended.rc == 0:
-                self._started[effect.resource] = effect.mount.point.directory
+        self._mounts.note(effect, ended)
         asked = self._asked.setdefault(effect.resource, set())
         mark = mark_of(self._state, effect.resource)
         call = self._calls.begin(partial(self._proven, effect, ended, left_ms, mark, asked))
@@ -86,7 +79,7 @@ class Survivors:
         if not (is_done or (effect.operation == "monitor" and not is_mounted(mount.point))):
             return ended
 
-        release = Release(ended.mount, mount, self._started, self._directories, asked)
+        release = Release(ended.mount, mount, self._mounts, asked)
         return release.added_to(ended, wait_ms(is_patient=mount.is_patient))
 
     def deadlines(self) -> list[Millis]:

@@ -7,8 +7,11 @@ import signal
 from collections.abc import Iterator
 from pathlib import Path
 
+import msgspec
 import pytest
 
+from hashelld.io.agents.mounts.superblocks import is_kept
+from hashelld.wire.started import StartRecord
 from tests.e2e.disks.mounting import LIMIT_S, Host, is_in_use, make_image, mounting_host
 from tests.labs.waiting import wait_until
 
@@ -164,6 +167,24 @@ def test_a_probe_does_not_call_a_disk_stopped_that_somebody_has_unmounted(host: 
     assert_ended(host, holder)
 
 
+def test_the_recovery_of_a_disk_that_somebody_has_unmounted_frees_it(host: Host):
+    host.start(f"{host.filesystem()} op monitor interval=1s")
+    holder = host.hold(VOLUME)
+    host.run("umount --lazy data")
+    assert host.result_of("data_stop_0") == "done"
+    assert_ended(host, holder)
+
+
+def test_of_a_file_system_without_an_entry_in_sysfs_the_device_is_asked(host: Host):
+    host.start()
+    (file,) = host.folder.glob("**/hashelld.started/*.json")
+    seen = wait_until(lambda: msgspec.json.decode(file.read_bytes(), type=StartRecord).mount, LIMIT_S, "it is noted")
+    seen = msgspec.structs.replace(seen, superblock=0)
+    assert is_kept(seen)
+    host.run("umount data")
+    assert not is_kept(seen)
+
+
 def test_without_force_unmount_the_stop_fails_and_names_the_holder_until_that_has_gone(host: Host):
     host.start(host.filesystem(more="force_unmount=false", stop_s=4))
     holder = host.hold(VOLUME)
@@ -233,8 +254,9 @@ def test_a_bind_mount_of_what_the_node_has_itself_costs_nothing(host: Host, sour
     assert_nothing_done(host)
 
 
-def test_a_file_system_without_a_disk_costs_nothing(host: Host):
-    host.start(host.filesystem(device="none", more="fstype=tmpfs"))
+@pytest.mark.parametrize(("device", "more"), [("none", "fstype=tmpfs"), ("", "options=ro")])
+def test_a_file_system_that_writes_to_no_disk_costs_nothing(host: Host, device: str, more: str):
+    host.start(host.filesystem(device=device, more=more))
     holder = host.hold(VOLUME)
     assert (host.stop(), holder.poll()) == ("done", None)
     assert_nothing_done(host)

@@ -1,6 +1,6 @@
 """Waits until the kernel has released an unmounted disk, and frees it from what holds it.
 
-(hashelld-safety(7), A disk is free before another node mounts it.) Each holder loses as little as possible:
+Each holder loses as little as possible (hashelld-safety(7), A disk is free before another node mounts it):
 
 - A process that uses a file of the disk is ended.
 - So are all processes of a namespace into which the disk was mounted on purpose, as a container's volume is.
@@ -19,16 +19,16 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from hashelld.config.reading import text_in
-from hashelld.core.effects import MountProof
+from hashelld.core.effects import MountProof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
 from hashelld.io.agents.main_processes import reapers
+from hashelld.io.agents.mounts.namespaces import Namespace, namespaces, unmount
+from hashelld.io.agents.mounts.superblocks import is_kept, is_mounted_anew
+from hashelld.io.agents.mounts.table import Row, own_rows, real_directory
+from hashelld.io.agents.mounts.users import uses
 from hashelld.io.clock import Clock
 from hashelld.io.journal import ProcessStat, processes
-from hashelld.io.mounts.namespaces import Namespace, namespaces, unmount
-from hashelld.io.mounts.superblocks import is_kept, is_mounted_anew
-from hashelld.io.mounts.table import Row, own_rows, real_directory
-from hashelld.io.mounts.users import uses
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.started import SeenMount
 
@@ -44,15 +44,39 @@ class _Holders(NamedTuple):
     """The newest first, so a mount comes before the one that it is mounted on."""
 
 
-class Release:
-    """One proof. The loop goes on changing `started` and `directories`: see `Survivors`."""
+class ClusterMounts:
+    """What the agents of this daemon have mounted. The loop writes it, and the threads read copies."""
 
-    def __init__(
-        self, seen: SeenMount, proof: MountProof, started: dict[ResourceId, str], directories: set[str], asked: set[Key]
-    ) -> None:
-        self._seen, self._proof, self._started, self._directories = seen, proof, started, directories
+    def __init__(self) -> None:
+        self._started: dict[ResourceId, str] = {}
+        self._seen: dict[ResourceId, SeenMount] = {}
+
+    def note(self, effect: RunAgent, ended: AgentEnded) -> None:
+        """An agent has exited."""
+        assert effect.resource is not None, effect.label
+        self._started.pop(effect.resource, None)
+        if effect.mount is not None and effect.operation == "start" and ended.rc == 0:
+            self._started[effect.resource] = effect.mount.point.directory
+        if ended.mount is not None:
+            self._seen[effect.resource] = ended.mount
+
+    def started(self) -> list[str]:
+        """The directories that starts have mounted. A stop under way has not been told of the newest ones."""
+        return list(self._started.copy().values())
+
+    def like(self, seen: SeenMount) -> list[SeenMount]:
+        """That mount, and those of the same disk by other resources. Their stops have left the proof to the last."""
+        others = self._seen.copy().values()
+        return [seen, *(one for one in others if (one.device, one.superblock) == (seen.device, seen.superblock))]
+
+
+class Release:
+    """One proof."""
+
+    def __init__(self, seen: SeenMount, proof: MountProof, mounts: ClusterMounts, asked: set[Key]) -> None:
+        self._seen, self._proof, self._mounts = seen, proof, mounts
         self._ending = Ending(asked)
-        self._mount_ids = {seen.id}
+        self._mount_ids = {one.id for one in mounts.like(seen)}
         self._awaited: dict[str, set[Key]] = {}
         """By namespace, the processes that may finish their work before the disk is detached there."""
         self._stuck: set[str] = set()
@@ -97,7 +121,7 @@ class Release:
         """Is it the node's own disk, or does another resource have it mounted? The stop of that one gets the proof."""
         rows = own_rows()
         mounted = {row.directory for row in rows if row.is_of(self._seen)}
-        others = {*self._proof.others, *self._started.copy().values()}
+        others = {*self._proof.others, *self._mounts.started()}
         if not mounted.isdisjoint({"/", self._seen.origin, *others}):
             return True
         return bool(mounted) and any(real_directory(one, rows) in mounted for one in others)
@@ -143,8 +167,7 @@ class Release:
 
     def _is_inherited(self, row: Row) -> bool:
         """Is it where the host had it? A monitoring container has all mounts of the host below some directory."""
-        known = (self._seen.directory, self._seen.origin, *self._proof.others, *self._directories.copy())
-        return row.directory.endswith(tuple(filter(None, known)))
+        return any(row.directory.endswith(one.directory) for one in self._mounts.like(self._seen))
 
     def _described(self, holders: _Holders) -> str:
         if holders.users:

@@ -19,16 +19,13 @@ from typing import Final
 from hashelld.agents.mounts import BIND_OPTIONS, MountPoint
 from hashelld.agents.systemd import SYSTEMCTL
 from hashelld.config.reading import text_in
-from hashelld.io.mounts.programs import output_within, result_within
-from hashelld.io.mounts.table import Row, own_rows, real_directory
+from hashelld.io.agents.mounts.programs import output_within, result_within
+from hashelld.io.agents.mounts.table import Row, own_rows, real_directory
 from hashelld.model.ids import Millis
 from hashelld.wire.started import SeenMount
 
 
-_HARMLESS: Final = frozenset(
-    {"gfs2", "ocfs2", "gpfs", "lustre", "cvfs", "cramfs", "erofs", "iso9660", "romfs", "squashfs"}
-)
-"""Several nodes may mount these: they are made for that, or are never written."""
+_OF_CLUSTERS: Final = frozenset({"gfs2", "ocfs2", "gpfs", "lustre", "cvfs"})
 _ENTRIES: Final = ("ext4/{}", "xfs/{}", "f2fs/{}", "btrfs/*/devices/{}")
 """The entries in /sys/fs, by the kernel's name of the device. The driver of ext4 also mounts ext2 and ext3."""
 _ANSWER_MS: Final[Millis] = 1_000
@@ -43,7 +40,7 @@ def mounted_at(point: MountPoint, known: SeenMount | None) -> SeenMount | None:
         rows = own_rows()
         directory = _directory_of(point, rows)
         for row in reversed(rows):
-            if row.directory == directory and row.kind not in _HARMLESS and (device := _device_of(row)):
+            if row.directory == directory and _is_for_one_node(row) and (device := _device_of(row)):
                 superblock = _superblock_on(device)
                 if known is not None and row.is_of(known) and superblock == known.superblock:
                     return known
@@ -88,6 +85,10 @@ def is_mounted_anew(seen: SeenMount) -> bool:
 def _directory_of(point: MountPoint, rows: list[Row]) -> str:
     """systemd follows no links, so it does not touch a directory on the way that hangs."""
     return point.directory if point.unit else real_directory(point.directory, rows)
+
+
+def _is_for_one_node(row: Row) -> bool:
+    return not row.is_read_only and row.kind not in _OF_CLUSTERS
 
 
 def _device_of(row: Row) -> str:

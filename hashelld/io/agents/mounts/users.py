@@ -21,6 +21,7 @@ _AT_FDCWD, _AT_STATX_DONT_SYNC = -100, 0x4000
 _STATX_BYTES: Final = 256
 _DEVICE: Final = struct.Struct("136xII")
 """`stx_dev_major` and `stx_dev_minor`."""
+_MAPPED: Final = re.compile(r"^\S+ \S+ \S+ (\S+) ", re.MULTILINE)
 
 
 def uses(pid: int, seen: SeenMount, mount_ids: Container[int]) -> bool:
@@ -75,6 +76,5 @@ def _mount_id_in(path: str) -> int:
 def _has_mapped(pid: int, seen: SeenMount) -> bool:
     major, minor = map(int, seen.number.split(":"))
     with suppress(OSError):
-        line = re.compile(rf"^\S+ \S+ \S+ {major:02x}:{minor:02x} ", re.MULTILINE)
-        return line.search(text_in(f"/proc/{pid}/maps")) is not None
+        return f"{major:02x}:{minor:02x}" in _MAPPED.findall(text_in(f"/proc/{pid}/maps"))
     return False

@@ -1,4 +1,4 @@
-"""Reads the mounts of a namespace, in the format of proc_pid_mountinfo(5)."""
+"""Reads the mounts of a namespace, as /proc/PID/mountinfo has them."""
 
 from __future__ import annotations
 
@@ -27,6 +27,8 @@ class Row(NamedTuple):
     """What is mounted below it also appears in other places."""
     kind: str
     source: str
+    is_read_only: bool
+    """Both the mount and the file system are. After an error of the disk, only the file system is."""
 
     def is_of(self, seen: SeenMount) -> bool:
         """Is it a mount of that file system? A number with the major 0, as btrfs has it, is soon given to another."""
@@ -46,10 +48,11 @@ def rows_in(table: bytes) -> list[Row]:
     for line in table.split(b"\n"):
         before, separator, after = line.partition(b" - ")
         if separator:
-            own, parent, number, root, directory, _, *tags = map(_unescaped, before.split(b" "))
-            kind, source, *_ = map(_unescaped, after.split(b" "))
+            own, parent, number, root, directory, options, *tags = map(_unescaped, before.split(b" "))
+            kind, source, *_, shared_options = map(_unescaped, after.split(b" "))
             is_shared = any(tag.startswith("shared:") for tag in tags)
-            rows.append(Row(int(own), int(parent), number, root, directory, is_shared, kind, source))
+            is_read_only = options.startswith("ro") and shared_options.startswith("ro")
+            rows.append(Row(int(own), int(parent), number, root, directory, is_shared, kind, source, is_read_only))
     return rows
 
 
