@@ -139,7 +139,7 @@ class Release:
         return _Holders([one for one in living if uses(one.pid, self._seen, self._mount_ids)], mounts)
 
     def _free(self, holders: _Holders, spent_ms: Millis, wait_ms: Millis) -> None:
-        if self._is_wanted():  # The search has taken a while.
+        if self._is_free():  # The search has taken a while, and another disk may have the device's number by now.
             return
         to_end = dict.fromkeys(holders.users, "it has a file or directory open on the disk")
         for namespace, row in holders.mounts:
