@@ -154,6 +154,15 @@ def floating_address(agent: Agent, parameters: Mapping[str, str]) -> Identity | 
     return need.attachment.identity if need and need.attachment else None
 
 
+def overlooked_address(agent: Agent, parameters: Mapping[str, str]) -> str:
+    """The address that a stop may leave on an interface that is down; empty if there is none.
+
+    Unless IPaddr2 has both the interface and the prefix, it looks for a route. Without one, its stop succeeds at once.
+    """
+    identity = None if agent == ADDRESS else floating_address(agent, parameters)
+    return "" if identity is None or (identity.nic and identity.prefix) else str(identity.ip)
+
+
 def counts_link(parameters: Mapping[str, str]) -> bool:
     """Do the parameters of a floating address let its link count?"""
     return False not in (parse_boolean(parameters.get(name, "")) for name in (WATCH_LINK, CHECK_LINK_STATUS))

@@ -224,6 +224,8 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """These are read before the agent runs, for `AgentEnded.server`."""
     proof: Proof | None = None
     mount: MountProof | None = None
+    address: str = ""
+    """If the agent succeeds, this address is removed from the interfaces that are down."""
 
     @classmethod
     def of(

@@ -387,7 +387,7 @@ class Processes:
             self._held.add(run.effect.run)
             return None
         self._forget(run.effect.run)
-        if run.effect.proof is None and run.effect.mount is None:
+        if run.effect.proof is None and run.effect.mount is None and not run.effect.address:
             return ended
         self._survivors.begin(now, run.effect, ended, self._due_ms(run) - now)
         return None

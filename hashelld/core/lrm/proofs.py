@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from hashelld.agents.classes import is_unit, marked_sign
 from hashelld.agents.kinds import Exists
 from hashelld.agents.mounts import is_forced, mount_point
+from hashelld.agents.needs import overlooked_address
 from hashelld.agents.signs import process_sign
 from hashelld.agents.systemd import STOPPING_PREFIX
 from hashelld.cib.resources import stopped_by
@@ -48,6 +49,8 @@ class Proofs:
         resource, marked = resource_of(action), marked_sign(action, self._exists)
         mount = self._mount_proof(run, may_signal=may_signal)
         effect = replace(effect, resource=resource, operation=action.operation, mount=mount)
+        if action.operation == "stop" and action.agent is not None:
+            effect = replace(effect, address=overlooked_address(action.agent, action.parameters))
         if action.operation in STARTS and marked is not None:
             self._started.amend(resource, unproven_start_ms=now)
             return replace(effect, start_ms=now, pid_files=marked.pid_files)
