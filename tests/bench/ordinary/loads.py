@@ -1,0 +1,121 @@
+"""The days with a peak of load. Each checks that its load has come about."""
+
+from __future__ import annotations
+
+import json
+import resource
+import socket
+import sys
+from contextlib import ExitStack
+from pathlib import Path
+
+from tests.bench.ordinary.service import DATA
+from tests.bench.ordinary.shares import slow_disks, small_memory, small_processor
+from tests.bench.sick.outside import note
+from tests.bench.sick.services import DISK, NGINX, REDIS
+from tests.bench.sick.steps import Scene
+from tests.databases.postgresql import PROGRAMS
+from tests.labs.hosts.frameswitch import in_network
+from tests.labs.hosts.netns import FLOATING, command
+from tests.labs.loopback import environment, run_to_end
+
+
+PEAK_S = 22
+"""Each monitor is due twice in this time."""
+UPLOADS_S, DOWNLOADS_S = 60, 40
+PROCESSOR_PERCENT = 40
+FULL_BITS_PER_S = 8e6
+TIMED_OUT = 124
+"""The exit code of `timeout`."""
+CURL = ("curl", "--silent", "--noproxy", "*", "--output", "/dev/null")
+CROWD = (*CURL, "--parallel", "--parallel-immediate", "--parallel-max", "30")
+_HOLD_MEMORY = "import signal; held = b'x' * (140 << 20); signal.pause()"
+_BACKUP = f"""\
+cd /var/backups
+while :; do
+    runuser -u postgres -- {PROGRAMS}/pg_dump --format=custom postgres >postgres.dump
+    redis-cli save
+    tar -czf data.tar.gz -C {DATA} . || [ $? = 1 ]
+    rsync --whole-file postgres.dump data.tar.gz $THIRD:/var/backups/
+done"""
+
+
+def uploads(scene: Scene) -> None:
+    """The queue is at the switch's port."""
+    file = scene.lab.shared / "upload"
+    file.write_bytes(bytes(1_000_000))
+    ports = [(scene.lab.network.switch, scene.lab[name].port) for name in scene.lab.names]
+    crowd = (*CROWD, "--upload-file", str(file), f"http://{FLOATING}/upload?[1-9999]")
+    _fill(scene, ports, 50, crowd, UPLOADS_S)
+
+
+def downloads(scene: Scene) -> None:
+    """The queue is at the host's interface."""
+    ports = [(scene.lab[name].namespace, scene.lab.network.world.interface) for name in scene.lab.names]
+    _fill(scene, ports, 1000, (*CROWD, f"http://{FLOATING}/film?[1-9999]"), DOWNLOADS_S)
+
+
+def processor(scene: Scene) -> None:
+    _work(scene, "for n in $(seq 16); do while :; do :; done & done; wait")
+
+
+def memory(scene: Scene) -> None:
+    """The file has no blocks, so that it fills the page cache without a disk."""
+    with small_memory(scene.sick, 200):
+        reading = "truncate -s 1G /var/tmp/large; while :; do cat /var/tmp/large >/dev/null; done"
+        _work(scene, f'{sys.executable} -IS -c "{_HOLD_MEMORY}" & {reading}')
+
+
+def disk_writes(scene: Scene) -> None:
+    """Each write of the cluster or of a server waits for about a second."""
+    shared = Path(f"/proc/{scene.sick.pid}/root{DISK}").stat().st_rdev
+    writer = "while :; do dd if=/dev/zero of=$folder/written$n bs=512k count=8 oflag=direct conv=fsync; done"
+    with slow_disks(scene.sick, {shared: 4, (scene.sick.disk / "disk").stat().st_dev: 4}):
+        _work(scene, f"for folder in {DATA} /var/tmp; do for n in $(seq 8); do {writer} & done; done; wait")
+    scene.run(scene.sick.name, f"rm /var/tmp/written? {DATA}/written?").ok()
+
+
+def backup(scene: Scene) -> None:
+    _work(scene, _BACKUP)
+    scene.run(scene.others[-1], "rm /var/backups/data.tar.gz").ok()
+
+
+def connections(scene: Scene) -> None:
+    """PostgreSQL allows 97, and the client that measures needs some."""
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    script = scene.lab.shared / "query"
+    script.write_text("SELECT 1;\n")
+    sessions = f"{PROGRAMS}/pgbench -n -c 90 -R 50 -T {PEAK_S} -f {script} -h {FLOATING} -U client postgres"
+    visits = f"timeout {PEAK_S} curl -s --noproxy '*' -0 --rate 100/s -o /dev/null 'http://{FLOATING}/page?[1-9999]'"
+    with small_processor(scene.sick, PROCESSOR_PERCENT), in_network(scene.lab.network.client), ExitStack() as held:
+        for port in (NGINX.port, NGINX.port, REDIS.port) * 1000:
+            held.enter_context(socket.create_connection((FLOATING, port), PEAK_S))
+        note(command("sh", "-ec", f"{visits} & {sessions}; wait"))
+
+
+def _work(scene: Scene, script: str) -> None:
+    """The active host runs a script for the time of a peak, on a small processor. It must not end by itself."""
+    scene.sick.write("/run/peak", script)
+    with small_processor(scene.sick, PROCESSOR_PERCENT):
+        job = f"systemd-run --wait --collect --setenv=THIRD timeout {PEAK_S} sh -e /run/peak"
+        ran = scene.run(scene.sick.name, job)
+    assert ran.code == TIMED_OUT, ran
+
+
+def _fill(scene: Scene, ports: list[tuple[str, str]], packets: int, crowd: tuple[str, ...], span_s: int) -> None:
+    """Run the crowd at the client, while these devices send 10 Mbit/s. They queue whole packets, as a switch does."""
+    with ExitStack() as exits:
+        for namespace, device in ports:
+            tc, where = ("tc", "-n", namespace, "qdisc"), ("dev", device)
+            command(*tc, "add", *where, "root", "handle", "1:", "tbf", "rate", "10mbit", "burst", "3k", "limit", "1")
+            exits.callback(command, *tc, "delete", *where, "root", check=False)  # A fenced host has no port.
+            command(*tc, "add", *where, "parent", "1:1", "pfifo", "limit", str(packets))
+        words = ["ip", "netns", "exec", scene.lab.network.client, "timeout", str(span_s), *crowd]
+        ran = run_to_end(words, limit_s=2 * span_s, env=environment())
+        assert ran.code == TIMED_OUT, ran
+        shown = (command("tc", "-n", space, "-s", "-j", "qdisc", "show", "dev", one, "root") for space, one in ports)
+        queues = [json.loads(text)[0] for text in shown]
+    sent, dropped = (sum(queue[key] for queue in queues) for key in ("bytes", "drops"))
+    note(f"the ports have sent {sent * 8 / span_s / 1e6:.1f} Mbit/s, and dropped {dropped} packets")
+    assert sent * 8 / span_s > FULL_BITS_PER_S, "no port was full"
