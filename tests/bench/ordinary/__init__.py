@@ -1,9 +1,9 @@
 """Ordinary days on hashelld and Pacemaker: nothing is broken, so nothing should be disturbed. Needs root.
 
-Three servers with systemd are in one network with a gateway, and have a power switch. One group runs on the DC: two
-floating addresses, ext4 on a shared disk, PostgreSQL through its agent, and Redis and nginx as units. hashelld has the
-timers of `cluster init`, and Pacemaker its defaults. Their configurations differ only in the agent of the first
-address, as those of the recipes do.
+Three servers with systemd have a power switch, and a link in each of two networks: a private one, and that of the
+clients and the gateway. One group runs on the DC: two floating addresses, ext4 on a shared disk, PostgreSQL through its
+agent, and Redis and nginx as units. hashelld has the timers of `cluster init`, and Pacemaker its defaults. Their
+configurations differ only in the agent of the first address, as those of the recipes do.
 
 The days of a stack follow each other on one cluster, which is built anew after a disturbance. Each day ends with a calm
 in which every monitor runs. No figure comes from the cluster:

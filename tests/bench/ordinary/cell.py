@@ -14,6 +14,7 @@ from pathlib import Path
 import msgspec
 
 from tests.bench.ordinary.days import DAYS
+from tests.bench.ordinary.links import add_private_link
 from tests.bench.ordinary.results import Result, result_of
 from tests.bench.ordinary.service import SERVERS, SERVICE, Watch
 from tests.bench.pairs import ADDRESS, IPADDR2
@@ -101,6 +102,7 @@ def _serving(stack: str, logs: Path) -> Iterator[Scene]:
             command("mount", "--mkdir", "-t", "tmpfs", "-o", "size=2g,mode=755", "cell", path)
             exits.callback(command, "umount", "--lazy", path)
         with cluster_for(CLUSTER, stack, Path(folder), logs) as lab:
+            add_private_link(lab)
             scene = Scene(lab, SERVICE, lab[lab.dc()], exits)
             agent = ADDRESS if isinstance(lab, HashelldLab) else IPADDR2
             on_all(SERVICE.install)(scene)

@@ -7,6 +7,7 @@ import os
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 
+from tests.bench.ordinary.links import private_port
 from tests.bench.ordinary.service import DATA
 from tests.bench.sick.outside import note
 from tests.bench.sick.steps import Scene, await_idle, on_all, on_other, on_sick
@@ -152,11 +153,12 @@ def _roll_out(scene: Scene, script: str, undo: str) -> None:
 @contextmanager
 def _paused(scene: Scene) -> Iterator[None]:
     """No process of the active host runs. Nothing reaches it either, or its kernel would answer."""
-    tc, port = ("tc", "-n", scene.lab.network.switch, "qdisc"), ("dev", scene.sick.port, "root")
+    tc = ("tc", "-n", scene.lab.network.switch, "qdisc")
     freezer = scene.sick.group() / "cgroup.freeze"
     with ExitStack() as exits:
-        command(*tc, "add", *port, "pfifo", "limit", "0")
-        exits.callback(command, *tc, "delete", *port)
+        for port in (scene.sick.port, private_port(scene.sick)):
+            command(*tc, "add", "dev", port, "root", "pfifo", "limit", "0")
+            exits.callback(command, *tc, "delete", "dev", port, "root")
         freezer.write_text("1")
         exits.callback(freezer.write_text, "0")
         yield

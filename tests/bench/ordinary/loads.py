@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import resource
 import socket
+import subprocess
 import sys
 from contextlib import ExitStack
 from pathlib import Path
@@ -16,8 +17,8 @@ from tests.bench.sick.services import DISK, NGINX, REDIS
 from tests.bench.sick.steps import Scene
 from tests.databases.postgresql import PROGRAMS
 from tests.labs.hosts.frameswitch import in_network
-from tests.labs.hosts.netns import FLOATING, command
-from tests.labs.loopback import environment, run_to_end
+from tests.labs.hosts.netns import FLOATING, GATEWAY, command
+from tests.labs.loopback import environment
 
 
 PEAK_S = 22
@@ -27,8 +28,11 @@ PROCESSOR_PERCENT = 40
 FULL_BITS_PER_S = 8e6
 TIMED_OUT = 124
 """The exit code of `timeout`."""
-CURL = ("curl", "--silent", "--noproxy", "*", "--output", "/dev/null")
-CROWD = (*CURL, "--parallel", "--parallel-immediate", "--parallel-max", "30")
+CURL = (
+    *("curl", "--silent", "--no-progress-meter", "--noproxy", "*", "--output", "/dev/null"),
+    *("--parallel", "--parallel-immediate", "--retry", "99", "--retry-all-errors", "--retry-delay", "1"),
+)
+"""Its transfers follow a service that moves."""
 _HOLD_MEMORY = "import signal; held = b'x' * (140 << 20); signal.pause()"
 _BACKUP = f"""\
 cd /var/backups
@@ -43,16 +47,16 @@ done"""
 def uploads(scene: Scene) -> None:
     """The queue is at the switch's port."""
     file = scene.lab.shared / "upload"
-    file.write_bytes(bytes(1_000_000))
+    file.write_bytes(bytes(10_000_000))
     ports = [(scene.lab.network.switch, scene.lab[name].port) for name in scene.lab.names]
-    crowd = (*CROWD, "--upload-file", str(file), f"http://{FLOATING}/upload?[1-9999]")
+    crowd = (*CURL, "--parallel-max", "300", "--upload-file", str(file), f"http://{FLOATING}/upload?[1-9999]")
     _fill(scene, ports, 50, crowd, UPLOADS_S)
 
 
 def downloads(scene: Scene) -> None:
     """The queue is at the host's interface."""
     ports = [(scene.lab[name].namespace, scene.lab.network.world.interface) for name in scene.lab.names]
-    _fill(scene, ports, 1000, (*CROWD, f"http://{FLOATING}/film?[1-9999]"), DOWNLOADS_S)
+    _fill(scene, ports, 1000, (*CURL, "--parallel-max", "30", f"http://{FLOATING}/film?[1-9999]"), DOWNLOADS_S)
 
 
 def processor(scene: Scene) -> None:
@@ -112,8 +116,9 @@ def _fill(scene: Scene, ports: list[tuple[str, str]], packets: int, crowd: tuple
             exits.callback(command, *tc, "delete", *where, "root", check=False)  # A fenced host has no port.
             command(*tc, "add", *where, "parent", "1:1", "pfifo", "limit", str(packets))
         words = ["ip", "netns", "exec", scene.lab.network.client, "timeout", str(span_s), *crowd]
-        ran = run_to_end(words, limit_s=2 * span_s, env=environment())
-        assert ran.code == TIMED_OUT, ran
+        with subprocess.Popen(words, env=environment()) as clients:
+            note(scene.run(scene.sick.name, f"ping -q -w {span_s // 2} -i 0.2 {GATEWAY}").out)
+        assert clients.returncode == TIMED_OUT
         shown = (command("tc", "-n", space, "-s", "-j", "qdisc", "show", "dev", one, "root") for space, one in ports)
         queues = [json.loads(text)[0] for text in shown]
     sent, dropped = (sum(queue[key] for queue in queues) for key in ("bytes", "drops"))

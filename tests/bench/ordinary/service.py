@@ -44,6 +44,7 @@ error_log /var/log/nginx/error.log;
 worker_rlimit_nofile 8192;
 events {{ worker_connections 4096; }}
 http {{
+    client_max_body_size 0;
     access_log /var/log/nginx/access.log;
     server {{ listen 80 backlog=4096; root {DATA}/www; location /upload {{ dav_methods PUT; }} }}
 }}
