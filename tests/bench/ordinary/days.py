@@ -18,7 +18,7 @@ class Day(msgspec.Struct, frozen=True):
 
 DAYS = {
     "uploads": Day(
-        "300 clients upload for a minute through ports of 10 Mbit/s with a queue of 50 packets", loads.uploads
+        "300 clients upload for a minute through ports of 2 Mbit/s with a queue of 50 packets", loads.uploads
     ),
     "processor": Day("16 busy programs share the active node's processor with its services", loads.processor),
     "backup": Day(

@@ -25,7 +25,7 @@ PEAK_S = 22
 """Each monitor is due twice in this time."""
 UPLOADS_S, DOWNLOADS_S = 60, 40
 PROCESSOR_PERCENT = 40
-FULL_BITS_PER_S = 8e6
+FULL_SHARE = 0.8
 TIMED_OUT = 124
 """The exit code of `timeout`."""
 CURL = (
@@ -45,18 +45,19 @@ done"""
 
 
 def uploads(scene: Scene) -> None:
-    """The queue is at the switch's port."""
+    """The queue is at the switch's port. It loses nearly half of the small packets, too; a faster one only a third."""
     file = scene.lab.shared / "upload"
     file.write_bytes(bytes(10_000_000))
     ports = [(scene.lab.network.switch, scene.lab[name].port) for name in scene.lab.names]
     crowd = (*CURL, "--parallel-max", "300", "--upload-file", str(file), f"http://{FLOATING}/upload?[1-9999]")
-    _fill(scene, ports, 50, crowd, UPLOADS_S)
+    _fill(scene, ports, crowd, mbit_per_s=2, packets=50, span_s=UPLOADS_S)
 
 
 def downloads(scene: Scene) -> None:
     """The queue is at the host's interface."""
     ports = [(scene.lab[name].namespace, scene.lab.network.world.interface) for name in scene.lab.names]
-    _fill(scene, ports, 1000, (*CURL, "--parallel-max", "30", f"http://{FLOATING}/film?[1-9999]"), DOWNLOADS_S)
+    crowd = (*CURL, "--parallel-max", "30", f"http://{FLOATING}/film?[1-9999]")
+    _fill(scene, ports, crowd, mbit_per_s=10, packets=1000, span_s=DOWNLOADS_S)
 
 
 def processor(scene: Scene) -> None:
@@ -107,12 +108,14 @@ def _work(scene: Scene, script: str) -> None:
     assert ran.code == TIMED_OUT, ran
 
 
-def _fill(scene: Scene, ports: list[tuple[str, str]], packets: int, crowd: tuple[str, ...], span_s: int) -> None:
-    """Run the crowd at the client, while these devices send 10 Mbit/s. They queue whole packets, as a switch does."""
+def _fill(
+    scene: Scene, ports: list[tuple[str, str]], crowd: tuple[str, ...], *, mbit_per_s: int, packets: int, span_s: int
+) -> None:
+    """Run the crowd at the client, while these devices are slow. They queue whole packets, as a switch does."""
     with ExitStack() as exits:
         for namespace, device in ports:
             tc, where = ("tc", "-n", namespace, "qdisc"), ("dev", device)
-            command(*tc, "add", *where, "root", "handle", "1:", "tbf", "rate", "10mbit", "burst", "3k", "limit", "1")
+            command(*tc, "add", *where, *f"root handle 1: tbf rate {mbit_per_s}mbit burst 3k limit 1".split())
             exits.callback(command, *tc, "delete", *where, "root", check=False)  # A fenced host has no port.
             command(*tc, "add", *where, "parent", "1:1", "pfifo", "limit", str(packets))
         words = ["ip", "netns", "exec", scene.lab.network.client, "timeout", str(span_s), *crowd]
@@ -122,5 +125,6 @@ def _fill(scene: Scene, ports: list[tuple[str, str]], packets: int, crowd: tuple
         shown = (command("tc", "-n", space, "-s", "-j", "qdisc", "show", "dev", one, "root") for space, one in ports)
         queues = [json.loads(text)[0] for text in shown]
     sent, dropped = (sum(queue[key] for queue in queues) for key in ("bytes", "drops"))
-    note(f"the ports have sent {sent * 8 / span_s / 1e6:.1f} Mbit/s, and dropped {dropped} packets")
-    assert sent * 8 / span_s > FULL_BITS_PER_S, "no port was full"
+    sent_mbit_per_s = sent * 8 / span_s / 1e6
+    note(f"the ports have sent {sent_mbit_per_s:.1f} Mbit/s, and dropped {dropped} packets")
+    assert sent_mbit_per_s > FULL_SHARE * mbit_per_s, "no port was full"
