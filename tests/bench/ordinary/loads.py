@@ -16,6 +16,7 @@ from tests.bench.sick.outside import note
 from tests.bench.sick.services import DISK, NGINX, REDIS
 from tests.bench.sick.steps import Scene
 from tests.databases.postgresql import PROGRAMS
+from tests.labs.hosts.faulty import slow_down
 from tests.labs.hosts.frameswitch import in_network
 from tests.labs.hosts.netns import FLOATING, GATEWAY, command
 from tests.labs.loopback import environment
@@ -111,13 +112,10 @@ def _work(scene: Scene, script: str) -> None:
 def _fill(
     scene: Scene, ports: list[tuple[str, str]], crowd: tuple[str, ...], *, mbit_per_s: int, packets: int, span_s: int
 ) -> None:
-    """Run the crowd at the client, while these devices are slow. They queue whole packets, as a switch does."""
+    """Run the crowd at the client, while these devices are slow."""
     with ExitStack() as exits:
         for namespace, device in ports:
-            tc, where = ("tc", "-n", namespace, "qdisc"), ("dev", device)
-            command(*tc, "add", *where, *f"root handle 1: tbf rate {mbit_per_s}mbit burst 3k limit 1".split())
-            exits.callback(command, *tc, "delete", *where, "root", check=False)  # A fenced host has no port.
-            command(*tc, "add", *where, "parent", "1:1", "pfifo", "limit", str(packets))
+            exits.callback(slow_down(namespace, device, mbit_per_s=mbit_per_s, packets=packets))
         words = ["ip", "netns", "exec", scene.lab.network.client, "timeout", str(span_s), *crowd]
         with subprocess.Popen(words, env=environment()) as clients:
             note(scene.run(scene.sick.name, f"ping -q -w {span_s // 2} -i 0.2 {GATEWAY}").out)

@@ -142,7 +142,7 @@ class FaultyNetwork(Network):
     def fill_port(self, clients: int = 30) -> Repair:
         """Clients upload to the floating address, wherever it goes. Each host's port is slow, and queues 50 packets."""
         for host in self.hosts.values():
-            self._until_repaired(slow_down(self.switch, host.port, 50))
+            self._until_repaired(slow_down(self.switch, host.port, mbit_per_s=10, packets=50))
         return self._until_repaired(Uploads(self, clients).end, is_first=True)
 
     def drop_icmp(self, name: str) -> Repair:
@@ -268,10 +268,10 @@ class FaultyNetwork(Network):
         return repair
 
 
-def slow_down(namespace: str, device: str, packets: int) -> Repair:
-    """The device sends 10 Mbit/s. It queues so many whole packets, as a switch does."""
+def slow_down(namespace: str, device: str, *, mbit_per_s: int, packets: int) -> Repair:
+    """Limit the rate of a device. It queues so many whole packets, as a switch does."""
     tc, where = ("tc", "-n", namespace, "qdisc"), ("dev", device)
-    command(*tc, "add", *where, "root", "handle", "1:", "tbf", "rate", "10mbit", "burst", "3k", "limit", "1")
+    command(*tc, "add", *where, *f"root handle 1: tbf rate {mbit_per_s}mbit burst 3k limit 1".split())
     command(*tc, "add", *where, "parent", "1:1", "pfifo", "limit", str(packets))
 
     def repair() -> None:
