@@ -325,10 +325,9 @@ class Builder:
         )  # fmt: skip
 
     def _dc(self, words: list[str], _options: dict[str, str]) -> None:
-        """`dc lost web`, `dc down web`, `dc new web`: what the DC remembers of resources (`ClusterView.down`…)."""
+        """`dc down web`, `dc new web`: what the DC remembers of resources (`ClusterView.down`, `ClusterView.new`)."""
         field, *names = words
-        for one in ("down", "lost") if field == "lost" else (field,):
-            self.fields[one] = tuple(names)
+        self.fields[field] = tuple(names)
 
     def _resumed(self, words: list[str], options: dict[str, str]) -> None:
         """`resumed web on n1`: that probe is due after a maintenance. `resumed web found=n3`: it has found it."""

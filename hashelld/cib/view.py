@@ -145,8 +145,6 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """`Recoveries.owed` of the plan before. It changes no action."""
     down: tuple[ResourceId, ...] = ()
     """The primitives that no online node has started, and that the DC does not know to be new."""
-    lost: tuple[ResourceId, ...] = ()
-    """Those of `down` that have ended with their node, or that a probe has found dead."""
     unmanaged: Unmanaged = Unmanaged()
     """According to earlier plans of the DC."""
     has_retries: bool = False

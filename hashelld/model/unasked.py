@@ -7,7 +7,7 @@ are at fault, and not those with which the resource runs.
 
 from typing import Final
 
-from hashelld.model.history import ActionResult, OpStatus
+from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult, OpStatus
 
 
 UNANSWERED: Final = "cannot-manage"
@@ -43,6 +43,11 @@ def not_run(mark: ActionResult) -> ActionResult:
 def is_not_run(answer: ActionResult) -> bool:
     """Is this such an answer?"""
     return answer.operation == TRIAL and answer.is_failed
+
+
+def is_lost_file(mark: ActionResult) -> bool:
+    """Does it say that the node cannot probe, because an agent or secret is gone that it had?"""
+    return mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED
 
 
 def mark_text(mark: ActionResult, node: str) -> str:

@@ -4,14 +4,20 @@ The promises have an order: at most one copy, then at least one, then no useless
 never started elsewhere, so the first always holds. This module chooses between the other two. Where it knows no reason
 to wait, it recovers as Pacemaker does.
 
-A *mark* is a node's report that an agent does not answer (`hashelld.model.unasked`). It puts a running copy on *hold*:
-plans leave it as it is. A copy is *stuck* if its stop has failed. Both keep what they need in place, and so may keep
-other resources down, or on a bad node (`hashelld.policy.served`).
+A copy is *in doubt* if it may run, and its node can neither ask nor stop it. Nothing starts in its place. A service
+*waits* if it is wanted, serves nobody, and would serve without that copy (`hashelld.policy.served`).
 
-| The copy is | because             | until                                                                     |
-|-------------|---------------------|---------------------------------------------------------------------------|
-| on hold     | its node has a mark | the agent answers; or it has failed or a recovery waits, and gets a stop  |
-| stuck       | a stop has failed   | a repeat of the stop succeeds, or its node is fenced                      |
+| The node                                      | If no service waits                  | If one waits                  |
+|-----------------------------------------------|--------------------------------------|-------------------------------|
+| ran it, and the agent gives no answer         | It is left alone.                    | A stop, which fails after 5 s |
+| did not run it, and cannot run a probe        | The resource avoids the node.        | The same stop                 |
+| has failed to stop it                         | It is blocked; the stop is repeated. | The node is fenced.           |
+
+Only evidence ends a doubt: an answer, a process that has ended, a dead disk, a copy that answers elsewhere, a reboot,
+or a cleanup. A plan never guesses where a copy runs.
+
+In the first two rows, the node reports a *mark* (`hashelld.model.unasked`), and the copy is on *hold* until it gets
+its stop. In the last, the copy is *stuck*. Both keep what they need in place, and so may keep other resources down.
 
 The node of a stuck copy is fenced at once if it shuts down, a ticket is lost, or the copy is one too many. Otherwise it
 is fenced unless one of these reasons holds for the stuck resource, and for each that it keeps down or on a bad node:
@@ -55,7 +61,7 @@ from hashelld.policy.state.items import Item
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Stage
-from hashelld.policy.unasked import is_ticket_revoked, is_too_sick_to_probe, most_copies, namesakes_of
+from hashelld.policy.unasked import has_lost_file, is_ticket_revoked, is_too_sick_to_probe, most_copies, namesakes_of
 
 
 class Choices(NamedTuple):
@@ -163,7 +169,11 @@ class _Case:
         return is_there and bool(item.why_held or item.why_unasked) and not self._served[item.history_id, False]
 
     def _is_down(self, item: Item) -> bool:
-        """A clone without a known primary counts. A new resource does not, nor one that may run under an old id."""
+        """A clone without a known primary counts. A new resource does not, nor one that may run under an old id.
+
+        One whose file a node has lost is not new: somebody may have started it there by hand.
+        """
+        situation = self._situation
         if item.may_be_promoted and item.is_promotable:
             return not any(one.stage is Stage.PROMOTED for one in self.items if one.base_id == item.base_id)
         if item.active:
@@ -172,7 +182,10 @@ class _Case:
             return True
         alike = [one for one in self.items if one.base_id == item.base_id]
         probed = {at for one in alike for at in one.known}
-        return item.base_id in self._situation.view.down and all(probed.issuperset(one.old_on) for one in self.items)
+        if not all(probed.issuperset(one.old_on) for one in self.items):
+            return False
+        is_file_lost = any(has_lost_file(node, item) for node in situation.nodes)
+        return item.base_id in situation.view.down or (is_file_lost and not any(one.active for one in alike))
 
     def to_fence(self) -> Collection[int]:
         """The nodes to fence: one if that will do, else those of one resource, else all."""
@@ -295,7 +308,7 @@ class _Case:
         failed = [item for item in self.items if item.is_failed]
         unstuck = [node for node in situation.nodes if not any(node.index in on for on in self._stuck.values())]
         off = set(map(situation.node_id, nodes))
-        off.update(node.id for node in unstuck for one in failed if is_too_sick_to_probe(situation, node, one))
+        off.update(node.id for node in unstuck for one in failed if is_too_sick_to_probe(node, one))
         views = tuple(_switched_off(one) if one.node in off else one for one in situation.view.nodes)
         joining = {one.node for one in situation.view.nodes if one.pending}
         may_start = situation.view.may_start or bool(joining and joining <= off)

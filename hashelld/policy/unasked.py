@@ -13,13 +13,12 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Final
 
 from hashelld.model.action import ActionKind
-from hashelld.model.history import OCF_ERR_INSTALLED, OCF_RUNNING_PROMOTED, ActionResult
+from hashelld.model.history import OCF_RUNNING_PROMOTED, ActionResult
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.unasked import UNANSWERED, UNPROBED, mark_text
+from hashelld.model.unasked import UNANSWERED, UNPROBED, is_lost_file, mark_text
 from hashelld.policy.history.consequences import note_known
 from hashelld.policy.history.migrations import is_migrating_from
 from hashelld.policy.history.observation import ban, block
-from hashelld.policy.history.partners import has_partner_on, lacks_its_dependents, may_have_moved_to
 from hashelld.policy.ordering.steps import RUNNABLE, Graph
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -90,20 +89,18 @@ def _found_before(situation: Situation, mark: ActionResult) -> list[NodeId]:
     ]
 
 
-def is_too_sick_to_probe(situation: Situation, node: Node, item: Item) -> bool:
-    """Does the node get a stop in place of the probe that it cannot run?
-
-    For a lost file, the resource must have failed or lost its node. Otherwise it may have been moved there by hand.
-    """
+def is_too_sick_to_probe(node: Node, item: Item) -> bool:
+    """Can the node not probe the item, and would it carry out a stop in place of the probe?"""
     _, mark = node.unasked.get(item.history_id, (None, None))
-    if mark is None or not _may_be_settled(node, mark) or node.view is None or node.view.keeps_holds:
+    if mark is None or mark.operation != UNPROBED:
         return False
-    return mark.rc != OCF_ERR_INSTALLED or item.is_failed or bool(item.tallies) or item.base_id in situation.view.lost
+    return not (node.is_maintenance or node.view is None or node.view.keeps_holds)
 
 
-def _may_be_settled(node: Node, mark: ActionResult) -> bool:
-    """Is it the mark of a missing probe, on a node that would carry out a stop?"""
-    return mark.operation == UNPROBED and not node.is_maintenance
+def has_lost_file(node: Node, item: Item) -> bool:
+    """Can the node not probe the item, because an agent or secret is gone that it had?"""
+    _, mark = node.unasked.get(item.history_id, (None, None))
+    return mark is not None and is_lost_file(mark)
 
 
 def waiting_to_move(situation: Situation, without_marks: Callable[[], Situation]) -> dict[str, str]:
@@ -142,8 +139,7 @@ def cancel_outdated(situation: Situation, graph: Graph) -> None:
     Also end the doubt about a node that has lost a file, once the resource runs elsewhere: it would block failovers.
     """
     for item, node, mark in _marked(situation):
-        has_lost_file = mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED
-        is_found = has_lost_file and _is_serving(situation, item, node)
+        is_found = is_lost_file(mark) and _is_serving(situation, item)
         if is_found or _is_outdated(situation, item, node, mark):
             step = graph.add(ActionKind.CANCEL, item, node.index, mark.operation, RUNNABLE)
             step.reason = "it runs on another node" if is_found else "its parameters changed since"
@@ -224,27 +220,16 @@ def _is_superseded(item: Item, mark: ActionResult) -> bool:
 
 
 def _heed_unstarted(situation: Situation, item: Item, node: Node, mark: ActionResult, *, is_released: bool) -> None:
-    """Ban the item from the node. If it runs nowhere and a recovery waits, a stop or a fencing ends the doubt.
-
-    A node that has lost the file gets no stop for the item's own sake. But beside a partner, the item is held there.
-    """
-    at, text = node.index, mark_text(mark, node.id)
-    is_in_doubt = item.is_managed and not item.active and _may_be_settled(node, mark)
-    is_sick = is_in_doubt and is_too_sick_to_probe(situation, node, item)
-    is_likely = is_in_doubt and not is_sick and may_have_moved_to(situation, item, at)
-    if is_released and (is_sick or is_likely):
-        _count_as_active(item, at)
-        item.is_failed = item.is_recovering = True
-        item.released_on += (at,)
-    elif is_sick or is_likely:
-        item.awaits_answer_on += (at,)
-    if is_likely and not is_released:
-        _count_as_active(item, at)
-        _hold(item, text)
-        if lacks_its_dependents(situation, item, at):
-            block(item, text)  # It may as well not run, so they must not start.
-    else:
-        ban(item, at, text)
+    """Ban the item from the node. If it runs nowhere and a recovery waits, a stop or a fencing ends the doubt."""
+    at = node.index
+    if item.is_managed and not item.active and is_too_sick_to_probe(node, item):
+        if is_released:
+            _count_as_active(item, at)
+            item.is_failed = item.is_recovering = True
+            item.released_on += (at,)
+        else:
+            item.awaits_answer_on += (at,)
+    ban(item, at, mark_text(mark, node.id))
 
 
 def _count_as_active(item: Item, at: int) -> None:
@@ -259,11 +244,8 @@ def _marked(situation: Situation) -> Iterator[tuple[Item, Node, ActionResult]]:
             yield item, node, mark
 
 
-def _is_serving(situation: Situation, item: Item, doubted: Node) -> bool:
-    """Does an instance run in its highest role, where the cluster manages it?
-
-    One whose agent does not answer is only presumed there. A partner on the doubted node outweighs that.
-    """
+def _is_serving(situation: Situation, item: Item) -> bool:
+    """Does an instance run in its highest role, where the cluster manages it and its agent answers?"""
     stage = Stage.PROMOTED if item.is_promotable else Stage.STARTED
     healthy = (
         one
@@ -271,8 +253,7 @@ def _is_serving(situation: Situation, item: Item, doubted: Node) -> bool:
         if one.is_managed and one.stage is stage and not (one.is_failed or one.pending)
     )
     seen = ((one, at) for one in healthy for at in one.active if situation.nodes[at].is_online and at in one.known)
-    may_have_moved = has_partner_on(situation, item, doubted.index)
-    return any(not (may_have_moved and _is_marked(situation, one, at)) for one, at in seen)
+    return any(not _is_marked(situation, one, at) for one, at in seen)
 
 
 def _to_stop(item: Item) -> tuple[int, ...]:

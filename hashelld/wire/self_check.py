@@ -30,6 +30,8 @@ class Lack(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """What is wrong, if it is there but cannot be used."""
     mend: str = ""
     """In `enabled_units`, what to do on the node. Empty from 0.4.0 and before."""
+    was_never_there: bool = False
+    """The daemon has missed it ever since it was first needed. False from 0.5.0 and before."""
 
 
 class SbdDisk(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

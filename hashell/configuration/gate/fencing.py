@@ -1,6 +1,11 @@
-"""A change that would get a node fenced says so first, and needs a confirmation or --force, also in a script."""
+"""A change that would get a node fenced says so first, and needs a confirmation or --force, also in a script.
+
+The end of a maintenance needs --force while a node has lost an agent or secret.
+"""
 
 from __future__ import annotations
+
+from typing import NoReturn
 
 from hashell.errors import HashellError, Refused
 from hashell.session.draft import edited
@@ -17,9 +22,7 @@ def fencing_warning(session: Session, intent: Intent) -> str:
 
     A cluster that cannot be seen or planned for hinders no change: it may be the one that repairs the cluster.
     """
-    is_setting = any(isinstance(one, SetAttribute | SetTicket) for one in intent.requests)
-    client = session.client
-    if not (intent.edits or intent.stops or is_setting) or not client.has_cluster or client.software != HASHELLD:
+    if not _may_cost_fencing(session, intent):
         return ""
     try:
         has_fencing = properties(edited(session.applied().cib, intent.edits)).has_fencing
@@ -33,15 +36,52 @@ def fencing_warning(session: Session, intent: Intent) -> str:
     return " ".join(f"{node} would be fenced: {why}." for node, why in found.items())
 
 
+def lost_files_warning(session: Session, intent: Intent) -> str:
+    """Which nodes have lost a file of a resource that a change lets the cluster manage again; else empty."""
+    if not _may_cost_fencing(session, intent):
+        return ""
+    try:
+        status = session.status()
+        if not any(check.lacks for check in status.checks.values()):
+            return ""
+        from hashell.planning.lost_files import lost_for_managed
+
+        found = lost_for_managed(session.applied_view(), status, intent)
+    except (HashellError, Unplannable):
+        return ""
+    return "\n".join(
+        f"{one.text}. So {one.node} cannot tell what runs there, and may be fenced before a start elsewhere. "
+        f"To mend that: {one.remedy}"
+        for one in found
+    )
+
+
 def to_confirm(session: Session, intent: Intent, harm: str = "") -> str:
     """The warning, with any other `harm`, if the user has yet to agree to it. Raises `Refused` if nobody can be asked.
 
     --yes does not count where another cluster's program has set it, or where it has agreed to a whole procedure.
+    Nor does it count for a lost file.
     """
     options = session.options
-    is_confirmed = options.yes and options.is_force_given is None and not session.is_in_procedure
-    warning = "" if is_confirmed or options.is_forced_by_user else f"{fencing_warning(session, intent)} {harm}".strip()
+    if options.is_forced_by_user:
+        return ""
+    if lost := lost_files_warning(session, intent):
+        _refuse(session, lost)
+    if options.yes and options.is_force_given is None and not session.is_in_procedure:
+        return ""
+    warning = f"{fencing_warning(session, intent)} {harm}".strip()
     if warning and (options.yes or session.is_in_procedure or not session.is_interactive):
-        how = "use hashell's own command with --force" if session.running.gate is None else "add --force"
-        raise Refused(f"{warning}\nThe change was not made. To make it anyway, {how}.", code="not-confirmed")
+        _refuse(session, warning)
     return warning
+
+
+def _may_cost_fencing(session: Session, intent: Intent) -> bool:
+    """Does the change concern a running hashelld, and is it of a kind that can lead to a fencing?"""
+    is_setting = any(isinstance(one, SetAttribute | SetTicket) for one in intent.requests)
+    client = session.client
+    return bool(intent.edits or intent.stops or is_setting) and client.has_cluster and client.software == HASHELLD
+
+
+def _refuse(session: Session, warning: str) -> NoReturn:
+    how = "use hashell's own command with --force" if session.running.gate is None else "add --force"
+    raise Refused(f"{warning}\nThe change was not made. To make it anyway, {how}.", code="not-confirmed")

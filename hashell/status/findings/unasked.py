@@ -8,9 +8,9 @@ from typing import Final
 from hashell.outcomes import WARNING, Finding
 from hashell.status.findings.facts import Facts, lack_of
 from hashelld.cib.properties import properties
-from hashelld.model.history import OCF_ERR_INSTALLED, ActionResult
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import without_number
-from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, NO_SYSTEMD, UNANSWERED, UNPROBED, mark_text
+from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, NO_SYSTEMD, UNANSWERED, UNPROBED, is_lost_file, mark_text
 from hashelld.model.wording import listed
 
 
@@ -37,7 +37,7 @@ def unasked(facts: Facts) -> Iterator[Finding]:
                 advice += f". If you are sure that it is not running there: resource cleanup {name} {view.node} --force"
             elif mark.operation == UNANSWERED:
                 advice += _ways_out(facts, name, view.node)
-            elif mark.operation == UNPROBED and mark.rc == OCF_ERR_INSTALLED:
+            elif is_lost_file(mark):
                 text += f". If you are sure that it is not running there: resource cleanup {name} {view.node}"
             yield Finding(
                 WARNING,

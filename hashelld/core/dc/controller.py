@@ -423,7 +423,6 @@ class Controller:
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._pace.on_planned(now, is_starved=self.attempts.is_starved and self.attempts.overtaken_by is None)
         self.nodes.reprobes.on_plan(made.unmanaged, self.orders.newest)
-        self.down.on_plan(made.unmanaged)
         self.disk_wait.on_plan(now, made.transition.actions, self.plan_reasons, was_busy=self._is_abandoned)
         if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
             self.nodes.replan("attributes or results of monitors changed while the plan was made")

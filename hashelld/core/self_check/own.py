@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Final
+
+from msgspec.structs import replace
 
 from hashelld import __version__
 from hashelld.agents.needs import Need, enabled_of
@@ -60,6 +62,8 @@ class OwnCheck:
         self._asked = CheckMachine(0, (), ())
         self._found = MachineChecked(0, {}, ())
         self._lacks: tuple[Lack, ...] = ()
+        self._had: set[Need] = set()
+        """The present needs that a check has found met."""
         self._unlisted = 0
         self._enabled: tuple[Lack, ...] = ()
         self._duplicates: tuple[Duplicate, ...] = ()
@@ -122,7 +126,10 @@ class OwnCheck:
             self._found = found
             seen = found.running if found.is_complete else ()
             self._confirmed = {need: call for need, call in self._suspects.items() if need in seen}
-            self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws)
+            self._had.intersection_update(self._needs.users)
+            if found.is_complete:
+                self._had.update(self._needs.users.keys() - found.flaws.keys())
+            self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws, found.flaws.keys() - self._had)
             self._enabled = enabled_of(self._needs.services, found.enabled)
             self._take_duplicates(found)
 
@@ -170,14 +177,17 @@ class OwnCheck:
         )
 
 
-def lacks_of(users: Mapping[Need, tuple[str, ...]], flaws: Mapping[Need, str]) -> tuple[tuple[Lack, ...], int]:
+def lacks_of(
+    users: Mapping[Need, tuple[str, ...]], flaws: Mapping[Need, str], never_met: Collection[Need] = ()
+) -> tuple[tuple[Lack, ...], int]:
     """The lacks that fit into a report, and the number of resources that were left out of them."""
-    merged: dict[tuple[str, str, str], list[str]] = {}
+    merged: dict[Lack, list[str]] = {}
     room, unlisted = RESOURCES_TOLD_MAX, 0
     for need, why in flaws.items():
         names = users.get(need, ())
         if told := names[:room]:
-            merged.setdefault((need.kind, need.name[:TEXT_TOLD_MAX], why[:TEXT_TOLD_MAX]), []).extend(told)
+            name, reason = need.name[:TEXT_TOLD_MAX], why[:TEXT_TOLD_MAX]
+            lack = Lack(kind=need.kind, name=name, why=reason, was_never_there=need in never_met)
+            merged.setdefault(lack, []).extend(told)
         room, unlisted = room - len(told), unlisted + len(names) - len(told)
-    lacks = (Lack(kind=kind, name=name, why=why, resources=tuple(ids)) for (kind, name, why), ids in merged.items())
-    return tuple(lacks), unlisted
+    return tuple(replace(lack, resources=tuple(ids)) for lack, ids in merged.items()), unlisted

@@ -21,6 +21,7 @@ from hashelld.policy.state.node import Node
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
+from hashelld.policy.unasked import has_lost_file
 
 
 _BLOCKS: Final = Edge.SEQUENCE | Edge.UNRUNNABLE_BLOCKS
@@ -178,17 +179,27 @@ class Prober:
             later = [*later, *(self._graph.event(after, f"pre_notify_{task}") for task in tasks)]
         if item.is_removed:
             later = [*self._graph.find(item, "demote"), *self._graph.find(item, "stop")]
-        is_active: bool | None = None
         link = self._graph.link
         for probe in probes:
             edge = Edge.SEQUENCE
-            if not probe.flags & RUNNABLE:
-                is_active = after.is_active() if is_active is None else is_active
-                edge = edge if is_active else _BLOCKS
+            if not probe.flags & RUNNABLE and not self._runs_elsewhere(after, item, probe):
+                edge = _BLOCKS
             for start in starts:
                 link(probe, start, edge)
             for step in later:
                 link(probe, step, Edge.SEQUENCE)
+
+    def _runs_elsewhere(self, whole: Item, item: Item, probe: Step) -> bool:
+        """May starts do without a probe that cannot be run, because the item or its clone is active on another node?
+
+        It may have been moved by hand to a node that has since lost a file. A copy that has failed, or whose node is
+        lost, does not disprove that: it may be the one from before the move.
+        """
+        assert probe.node is not None
+        nodes = self._maker.nodes
+        if not has_lost_file(nodes[probe.node], item):
+            return whole.is_active()
+        return any(not nodes[at].is_unclean for one in whole.primitives() if not one.is_failed for at in one.active)
 
     def _waiting(self, item: Item, task: str) -> list[Step]:
         return self._graph.find(item, task) if item.kind is Kind.PRIMITIVE else [self._graph.event(item, task)]

@@ -9,11 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from hashelld.cib.relations import Relation, With, is_required, with_dependents, with_needed
+from hashelld.model.constraint import Colocation
 from hashelld.model.history import ActionResult
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.on_fail import can_fence, is_weighed, on_fail_of
-from hashelld.policy.history.partners import has_partner_on
-from hashelld.policy.state.items import Item, is_discovered
+from hashelld.policy.state.items import UNAME, Item, is_discovered
 from hashelld.policy.state.links import Links
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
@@ -44,7 +45,7 @@ def may_be_stopped_alone(notes: Observation, item: Item, node: Node) -> bool:
     """Is there one healthy copy, and no partner or other surplus copy on that node, which might have to stop first?"""
     if not item.is_managed or item.is_failed or len(item.active) != 1:
         return False
-    if notes.situation.nodes[item.active[0]].is_unclean or has_partner_on(notes.situation, item, node.index):
+    if notes.situation.nodes[item.active[0]].is_unclean or _has_partner_on(notes.situation, item, node.index):
         return False
     suspected = [other for other, where, _ in notes.suspected if where is node]
     linked = _linked(notes.situation, item)
@@ -75,3 +76,16 @@ def has_failed_stop(results: list[ActionResult]) -> bool:
 def _linked(situation: Situation, item: Item) -> list[Item]:
     names = situation.cib.derived(Links).reached([item.base_id])
     return [one for one in situation.primitives() if one.base_id in names and one is not item]
+
+
+def _has_partner_on(situation: Situation, item: Item, at: int) -> bool:
+    """Does the node run a resource that must run together with the item? Clones run everywhere, and do not count."""
+    cib, own = situation.cib, [item.base_id]
+    names = {*with_needed(cib, own, _is_together), *with_dependents(cib, own, _is_together)} - {item.base_id}
+    return any(one.base_id in names and one.clone is None and at in one.active for one in situation.primitives())
+
+
+def _is_together(relation: Relation) -> bool:
+    """Must both have the same node, and not just nodes with the same attribute?"""
+    is_same_node = not isinstance(relation.source, Colocation) or relation.source.node_attribute == UNAME
+    return isinstance(relation, With) and is_required(relation) and is_same_node

@@ -57,7 +57,6 @@ def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
         expected=view.expected,
         recovering=view.recovering,
         down=view.down,
-        lost=view.lost,
         new=view.new,
         unmanaged=view.unmanaged,
         has_retries=view.has_retries,

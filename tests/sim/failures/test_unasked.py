@@ -7,72 +7,24 @@ from typing import Final
 import pytest
 
 from hashell.errors import Failed
-from hashell.outcomes import StatusReport
 from hashelld.core.events import Terminate
 from hashelld.wire.client import SetTicket
 from hashelld.wire.self_check import AGENT, SECRET
+from tests.sim.failures.lacking import BETWEEN, MIGRATING, SECRETIVE, WEB, WHILE_MS, Lacking
 from tests.sim.features.tickets.steps import TICKET, ask, grant
 from tests.sim.machines.agents import Running
 from tests.sim.machines.equipment import PROCESSES
-from tests.sim.options.trial import CHANGES, DATABASE, WATCHDOG, WATCHED, Trial, web
-from tests.sim.scenarios.steps import leave, say, switch_off_all_but
+from tests.sim.options.trial import DATABASE, WATCHDOG, WATCHED, web
+from tests.sim.scenarios.steps import switch_off_all_but
 
 
 pytestmark = pytest.mark.gate
 
-WHILE_MS: Final = 8_000
-SECRETIVE: Final = "params passwd=secret:pw"
-WEB: Final = web(f"{SECRETIVE} {WATCHED}")
-MIGRATING: Final = web(f"{SECRETIVE} meta allow-migrate=true {WATCHED}")
-BETWEEN: Final = "primitive fs Dummy\nprimitive ip Dummy\ngroup g fs web ip\n"
 PROMOTABLE: Final = (
     DATABASE.replace(" op ", f" {SECRETIVE} op ", 1)
     + "\nclone dbs db meta promotable=true notify=true\nlocation first dbs role=Promoted 100: n2\nprimitive ip Dummy"
     + "\ncolocation with inf: ip dbs:Promoted\norder then Mandatory: dbs:promote ip:start"
 )
-
-
-class Lacking(Trial):
-    def take(self, *nodes: str, thing: tuple[str, str] = (SECRET, "pw")) -> Lacking:
-        self.watch()
-        for node in nodes:
-            self.agents(node).equipment.take(*thing)
-        return self
-
-    def do(self, line: str = "") -> None:
-        if line:
-            say(self.world, line)
-        self.world.run(WHILE_MS)
-
-    def assert_no_plans(self, span_ms: int) -> None:
-        controller = self.world.daemon(self.world.dc()).node.machines.role.dc.controller
-        plans = controller.transition_number
-        self.world.run(span_ms)
-        assert controller.transition_number == plans
-
-    def mend(self) -> None:
-        """Give everything back. The cluster was at rest before, and has nothing left to tell afterwards."""
-        self.assert_no_plans(2_000)
-        for host in self.world.hosts.values():
-            host.agents.equipment.give_all()
-        self.do()
-        assert not self.told()
-
-    def told(self) -> list[str]:
-        report = say(self.world, "status")
-        assert isinstance(report, StatusReport)
-        return [one.text for one in report.findings if one.label in ("BLOCKED", "FAILED")]
-
-    def restart_daemon(self, node: str) -> None:
-        self.do("maintenance on")
-        leave(self.world, node)
-        self.world.host(node).start_daemon()
-        self.do()
-        self.do("maintenance off")
-
-    @property
-    def is_untouched(self) -> bool:
-        return not self.called(*CHANGES) and not self.fenced()
 
 
 @pytest.mark.parametrize("thing", [(SECRET, "pw"), (AGENT, "ocf:heartbeat:Dummy"), (PROCESSES, "")])
@@ -275,16 +227,6 @@ def test_a_node_that_can_neither_probe_nor_stop_is_fenced_for_a_dead_group_while
     assert trial.places("ip")
 
 
-def test_a_node_that_has_lost_a_file_and_runs_no_partner_is_not_fenced_with_the_one_that_runs_the_group():
-    trial = Lacking(WEB + f"primitive fs Dummy {WATCHED}\ngroup g fs web")
-    trial.do("maintenance on")
-    trial.take("n2", "n3").do("maintenance off")
-    trial.crash("fs", "n2")
-    trial.do()
-    trial.do()
-    assert (trial.places("web"), trial.fenced()) == ("n1", ["reboot n2"])
-
-
 BESIDE: Final = (
     f"primitive fs Dummy {SECRETIVE}\nprimitive app Dummy\ncolocation c inf: app fs\n"
     + web(WATCHED)
@@ -301,7 +243,7 @@ def test_a_stuck_partner_is_no_sign_that_a_resource_was_moved_to_its_node(dead):
     trial.take("n3").do("maintenance on")
     for name in dead:
         trial.agents("n2").running.pop(name)
-    trial.do("maintenance off")
+    trial.do("maintenance off --force")
     trial.do()
     assert (trial.places("fs"), trial.places("web"), trial.fenced()) == ("n2", "n2", ["reboot n3"])
 
@@ -313,7 +255,7 @@ def test_a_partner_that_can_run_without_a_resource_lets_nothing_start_after_it(d
     for name in (*dead, "app"):
         trial.agents("n2").running.pop(name)
     trial.agents("n3").running["app"] = Running.YES
-    trial.do("maintenance off")
+    trial.do("maintenance off --force")
     assert not [call for call in trial.called("start") if call.node == "n3"]
     trial.agents("n3").equipment.give_all()
     trial.do()
@@ -321,9 +263,9 @@ def test_a_partner_that_can_run_without_a_resource_lets_nothing_start_after_it(d
     assert trial.places("fs") == trial.places("web") == trial.places("app") != ""
 
 
-def test_nothing_starts_after_a_member_that_is_only_taken_to_run():
+def test_nothing_starts_after_a_member_that_its_only_node_cannot_probe():
     trial = Lacking(WEB + BETWEEN).take("n3")
-    for line in ("node standby n1", "node standby n2", "maintenance on", "maintenance off"):
+    for line in ("node standby n1", "node standby n2", "maintenance on", "maintenance off --force"):
         trial.do(line)
     assert [trial.places(name) for name in ("fs", "web", "ip")] == ["n3", "", ""]
     assert not trial.fenced()
@@ -351,9 +293,9 @@ def test_a_probe_for_a_migration_does_not_replace_the_one_after_a_maintenance():
     trial.take("n3").world.host("n2").power_cut()
     trial.do()
     trial.do("node fence n2 --confirm --yes")
-    trial.do("maintenance off")
-    assert trial.places("web") == "n3"
-    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
+    trial.do("maintenance off --force")
+    assert not trial.called("start")
+    assert trial.fenced()[-1] == "reboot n3"
 
 
 def test_a_new_dc_needs_an_answer_to_a_probe_for_both_a_migration_and_a_maintenance():
@@ -425,7 +367,7 @@ def test_a_node_that_cannot_start_a_resource_does_not_prolong_its_maintenance():
     trial = Lacking(WEB).take("n3")
     trial.configure("location second web 500: n3")
     trial.do("maintenance on")
-    trial.do("maintenance off")
+    trial.do("maintenance off --force")
     assert trial.is_untouched
     trial.crash("web", "n2")
     assert trial.places("web") == "n2"
@@ -497,37 +439,12 @@ def test_a_resource_that_cannot_restart_moves_soon_after_a_crash():
     assert trial.places("web") == "n3"
 
 
-@pytest.mark.parametrize("thing", [(SECRET, "pw"), (AGENT, "ocf:heartbeat:Dummy")])
-def test_no_second_copy_starts_after_a_move_by_hand_to_a_node_that_then_lacks_a_file(thing):
-    trial = Lacking(WEB)
-    trial.do("maintenance on")
-    trial.crash("web", "n2")
-    trial.start_by_hand("web", "n3")
-    trial.take("n3", thing=thing).do("maintenance off")
-    assert trial.is_untouched
-    assert any(text.startswith("web cannot be probed: n3") for text in trial.told())
-    trial.mend()
-    assert trial.changes("web") == "stop n3, start n2"
-
-
 @pytest.mark.parametrize("text", [WEB + BETWEEN, f"{WEB}clone c web meta clone-max=1"], ids=["group", "clone"])
 def test_a_standby_that_has_lost_a_file_blocks_no_failover_of_what_was_found_running(text):
     trial = Lacking(text)
     trial.do("maintenance on")
-    trial.take("n3").do("maintenance off")
+    trial.take("n3").do("maintenance off --force")
     assert trial.is_untouched
     trial.world.host("n2").power_cut()
     trial.do()
     assert trial.places("web") == "n1"
-
-
-@pytest.mark.parametrize("is_leaving", [False, True])
-def test_a_cleanup_or_a_departure_ends_the_wait_for_a_node_that_has_lost_a_file(is_leaving):
-    trial = Lacking(WEB).take("n3")
-    trial.do("maintenance on")
-    trial.crash("web", "n2")
-    trial.do("maintenance off")
-    if is_leaving:
-        leave(trial.world, "n3")
-    trial.do("" if is_leaving else "resource cleanup web")
-    assert trial.places("web") == "n2"

@@ -96,7 +96,7 @@ def test_a_node_that_has_not_checked_a_commit_is_not_current() -> None:
     world.host("n2").equipment.look_ms = 3_000
     commit(world, f"{STOPPED} params password=secret:db")
     assert [node for node, check in agreed(world).items() if not check.is_current] == ["n2"]
-    assert lacks(world) == {"n2": (Lack(kind=SECRET, name="db", resources=("db",)),)}
+    assert lacks(world) == {"n2": (Lack(kind=SECRET, name="db", resources=("db",), was_never_there=True),)}
 
 
 def test_a_transient_attribute_changes_what_is_needed() -> None:

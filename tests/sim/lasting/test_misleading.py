@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 import pytest
 
+from hashelld.model.ids import NodeId
+from tests.sim.lasting.cluster import Cluster
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
 from tests.sim.lasting.services import Kind, Link, Part
@@ -11,6 +15,8 @@ from tests.sim.lasting.steps import WEB, rebooted, roles
 
 
 pytestmark = pytest.mark.gate
+
+IP: Final = Part("ip", link=Link.GROUP)
 
 
 @pytest.mark.parametrize("hanging", [(), ("stop",)], ids=["fails", "times out"])
@@ -76,32 +82,52 @@ def test_a_copy_that_was_moved_by_hand_is_recovered_although_its_old_node_refuse
     assert len(cluster.serving(WEB)) == 1
 
 
+def move_and_lose_file(cluster: Cluster, sick: str, *, is_lost_on_both: bool = False) -> list[NodeId]:
+    """The service is moved by hand, and its new node then loses a file. Returns the old, the new and the third node."""
+    old, new, third = roles(cluster)
+    cluster.set_maintenance(is_on=True)
+    cluster.world.run(1_000)
+    cluster.move_by_hand(cluster.service, old, new)
+    cluster.give(Fault(Symptom.UNCALLABLE, sick), [old, new] if is_lost_on_both else [new])
+    return [old, new, third]
+
+
 @pytest.mark.parametrize("sick", ["web", "ip"])
-def test_a_group_that_was_moved_by_hand_to_a_node_that_loses_a_file_stays_until_it_dies(sick):
-    ip = Part("ip", link=Link.GROUP)
-    with checked(make_world(1, 3), (WEB, ip)) as cluster:
-        old, new, _ = roles(cluster)
-        cluster.set_maintenance(is_on=True)
-        cluster.world.run(1_000)
-        cluster.move_by_hand((WEB, ip), old, new)
-        cluster.give(Fault(Symptom.UNCALLABLE, sick), [new])
+def test_a_group_that_was_moved_by_hand_to_a_node_that_loses_a_file_starts_elsewhere_after_a_fencing(sick):
+    with checked(make_world(1, 3), (WEB, IP)) as cluster:
+        _, new, _ = move_and_lose_file(cluster, sick)
         cluster.set_maintenance(is_on=False)
-        cluster.world.run(20_000)
-        assert (cluster.serving(ip), rebooted(cluster)) == ([new], [])
-        cluster.kill(new, "ip" if sick == "web" else "web")
-    assert len(cluster.serving(ip)) == 1
+    assert (len(cluster.serving(IP)), rebooted(cluster)) == (1, [new])
 
 
-def test_a_copy_whose_agent_cannot_be_called_ends_no_doubt_about_the_node_to_which_it_was_moved():
-    ip = Part("ip", link=Link.GROUP)
-    with checked(make_world(1, 3), (WEB, ip)) as cluster:
-        old, new, _ = roles(cluster)
-        cluster.set_maintenance(is_on=True)
-        cluster.world.run(1_000)
-        cluster.move_by_hand((WEB, ip), old, new)
-        cluster.give(Fault(Symptom.UNCALLABLE, "ip"), [old, new])
+@pytest.mark.parametrize("service", [(WEB,), (WEB, IP)], ids=["alone", "group"])
+def test_one_copy_runs_after_a_move_by_hand_if_both_nodes_lack_the_file_and_the_old_one_is_lost(service):
+    with checked(make_world(5, 3), service) as cluster:
+        old, new, third = move_and_lose_file(cluster, service[-1].name, is_lost_on_both=True)
         cluster.set_maintenance(is_on=False)
         cluster.world.run(5_000)
+        assert cluster.world.dc() != old
+        cluster.crashing = old
         cluster.world.host(old).power_cut()
-        cluster.world.run(30_000)
-        assert len(cluster.world.active_on("ip")) == 1
+        cluster.crashing = None
+    assert (cluster.serving(service[-1]), rebooted(cluster)) == ([third], sorted([old, new]))
+
+
+@pytest.mark.parametrize("is_in_maintenance", [False, True], ids=["10 s later", "in the maintenance"])
+def test_one_copy_runs_after_a_move_by_hand_to_a_node_that_loses_the_file_and_a_cleanup(is_in_maintenance):
+    with checked(make_world(1, 3), (WEB,)) as cluster:
+        _, new, _ = move_and_lose_file(cluster, "web")
+        cluster.set_maintenance(is_on=is_in_maintenance)
+        cluster.world.run(10_000)
+        cluster.clean_up("web")
+        cluster.world.run(2_000)
+        cluster.set_maintenance(is_on=False)
+    assert (len(cluster.serving(WEB)), rebooted(cluster)) == (1, [new])
+
+
+def test_one_copy_runs_after_a_move_by_hand_to_a_node_that_loses_the_file_if_the_probe_fails_on_the_old_one():
+    with checked(make_world(1, 3), (WEB,)) as cluster:
+        old, new, _ = move_and_lose_file(cluster, "web")
+        cluster.give(Fault(Symptom.FAILS, "web", ("probe",)), [old])
+        cluster.set_maintenance(is_on=False)
+    assert (len(cluster.serving(WEB)), rebooted(cluster)) == (1, [new])
