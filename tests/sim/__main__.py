@@ -75,6 +75,7 @@ def _basic(options: argparse.Namespace) -> int:
     is_single = options.minutes is None and options.seeds * len(_jobs(options.seed, options)) == 1
     failed = total = 0
     cpu_s = 0.0
+    limits: dict[str, list[int]] = {}
     has_reforms = False if options.no_reforms else None
     kind = {"is_hostile": options.hostile, "is_replanned": options.replans}
     run = partial(run_seed, has_reforms=has_reforms, verbose=options.verbose, **kind)
@@ -87,9 +88,13 @@ def _basic(options: argparse.Namespace) -> int:
         total += 1
         cpu_s += verdict.cpu_s
         failed += bool(verdict.failure)
+        for limit in verdict.limits:
+            limits.setdefault(limit, []).append(verdict.seed)
         _show(verdict, detailed=is_single or options.trace, flags=flags)
         if sys.stderr.isatty():
             print(f"\r{total} runs, {failed} failed, {cpu_s:.0f} s of CPU", end="", file=sys.stderr)
+    for limit, seeds in sorted(limits.items()):
+        print(f"limit: {limit}: {len(seeds)} of the runs, such as seed {seeds[0]}")
     print(f"{total} runs, {failed} failed, {cpu_s:.1f} s of CPU")
     return 1 if failed else 0
 

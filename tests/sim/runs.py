@@ -64,6 +64,8 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     """Number, time and name of every disturbance."""
     features: tuple[str, ...] = ()
     """The features that really occurred (together/)."""
+    limits: tuple[str, ...] = ()
+    """The stated limits that the run has met (lasting/)."""
 
 
 def make_world(
@@ -141,6 +143,7 @@ def judged(world: SimWorld, job: Job, act: Callable[[], None], guard: Guard | No
         failure=failure,
         trace=trace,
         commits=len(world.checkers.commits),
+        limits=tuple(sorted(world.checkers.limits)),
         fencings=len(world.checkers.fencings),
     )
 

@@ -1,7 +1,7 @@
 """F1: each fencing and each reset by a watchdog has a cause. What the machines did decides, not what a daemon says.
 
 The causes are those of hashell-fencing(7), WHY A NODE IS FENCED. A stop whose agent never ran is none,
-unless a ticket depends on it.
+unless a ticket or a recovery depends on it, or it was meant for a primary that has been replaced by hand.
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ class Causes:
         self._bad_disk_until_ms: dict[NodeId, Millis] = {}
         self.requested: set[NodeId] = set()
         """An administrator has asked for the fencing of these nodes."""
+        self.demoted_by_hand: set[NodeId] = set()
+        """An administrator has promoted another instance in place of the one on these nodes, since their boot."""
 
     def on_bad_disk(self, node: NodeId, span_ms: Millis) -> None:
         """The disk of a node stalls, is slow or fails, from now on for this long."""
@@ -49,6 +51,8 @@ class Causes:
             return True
         if host.agents.has_missed_stop and any(one.agents.has_failure for one in self._world.hosts.values()):
             return True  # A recovery may wait for that stop.
+        if host.agents.has_missed_stop and host.name in self.demoted_by_hand:
+            return True  # For all that the cluster can know, it is a second primary.
         has_run = {name for _, _, name, _ in self._world.checkers.starts}
         if host.agents.has_missed_stop and not all(map(self._world.active_on, has_run)):
             return True  # What the cluster has stopped may wait for it, too.

@@ -53,6 +53,8 @@ class Checkers:
         self.causes = Causes(world)
         self.excused: set[NodeId] = set()
         """Nodes that may be fenced for a cause that the test has set up, and `causes` does not see."""
+        self.limits: set[str] = set()
+        """The stated limits that the run has met (`tests.sim.lasting.limits`)."""
 
     # -- 1: one DC in an epoch
 

@@ -12,5 +12,6 @@ Four promises are checked against what the machines really do:
 - No useless harm: each fencing and each stop has a cause (`harm`).
 - Others go on: a bystander never waits for the broken resources (`bystanders`).
 
-Each checker lists its allowances. A failure ends with the configuration and the story of its run.
+Each checker lists its allowances. A run that meets a limit which the manual states is counted, and is no failure
+(`limits`). A failure ends with the configuration and the story of its run.
 """

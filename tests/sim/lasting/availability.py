@@ -21,6 +21,7 @@ from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.shown import cib_on, instances_in, status_on
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, Cluster
+from tests.sim.lasting.limits import Limits
 from tests.sim.lasting.services import INTERVAL_MS, TIMEOUT_MS, Service, colocated, needed_by
 from tests.sim.machines.agents import Process
 
@@ -34,10 +35,12 @@ NOTICED_MS: Final[Millis] = INTERVAL_MS + TIMEOUT_MS + 5_000
 class Availability:
     """Looks all the time; raises `Violation`."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+    def __init__(self, cluster: Cluster, limits: Limits) -> None:
+        self._cluster, self._limits = cluster, limits
         self.down_ms: dict[str, Millis] = {}
         """Since when each part has served nobody that could run."""
+        self._excused: set[str] = set()
+        """Those of them that a stated limit keeps down."""
         self._doubted: set[str] = set()
         """The parts that only cured nodes could run, while others were still sick."""
         self._ran_ms: dict[tuple[NodeId, str], Millis] = {}
@@ -45,6 +48,11 @@ class Availability:
         cluster.world.on_begun.append(self._on_begun)
         self._look()
         self._read_status()
+
+    @property
+    def is_served(self) -> bool:
+        """Does everything serve that could, as far as no stated limit keeps it down?"""
+        return self._excused.issuperset(self.down_ms)
 
     def check_monitors(self) -> None:
         """At rest, the death of whatever serves on a healthy node would be noticed."""
@@ -72,9 +80,13 @@ class Availability:
             if not cluster.serving(part) and self._could_run(needed_by(service, part))
         ]
         self.down_ms = {name: self.down_ms.get(name, now) for name in down}
+        self._excused.clear()
         for name, since_ms in self.down_ms.items():
-            if now - max(since_ms, cluster.disturbed_ms) > self._limit_ms(name):
+            if now - max(since_ms, cluster.disturbed_ms) <= self._limit_ms(name):
+                continue
+            if not self._limits.excuse_outage(name):
                 raise Violation("at-least-one", f"{name} could run, and has served nobody since {since_ms} ms")
+            self._excused.add(name)
 
     def _limit_ms(self, resource: str) -> Millis:
         cluster = self._cluster

@@ -13,6 +13,7 @@ from hashelld.wire.client import Cleanup, Committed
 from tests.build import configuration
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import device, with_attribute
+from tests.sim.lasting.events import Event, What
 from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.services import (
     BYSTANDERS,
@@ -64,6 +65,7 @@ class Cluster:
         self.crashing: NodeId | None = None
         """The machine whose power the story is cutting."""
         self.story: list[str] = []
+        self.events: list[Event] = []
         self._commits = 0
         self._start()
         world.on_ended.append(self._on_ended)
@@ -177,6 +179,7 @@ class Cluster:
         if resource not in self.parts or not host.agents.is_running(resource):
             return
         self._touch(resource, f"{resource} dies on {node}")
+        self._note(What.DEATH, node, resource)
         if not self.parts[resource].has_process or host.daemon is None or self.is_in_maintenance:
             self.unwitnessed.add((node, resource))
         host.agents.let_die(resource)
@@ -184,6 +187,7 @@ class Cluster:
     def crash(self, node: NodeId) -> None:
         """A machine crashes, and boots again."""
         self._disturb(f"{node} crashes")
+        self._note(What.CRASH, node)
         self.crashing = node
         self.world.hosts[node].reset()
         self.crashing = None
@@ -191,6 +195,7 @@ class Cluster:
     def restart_daemon(self, node: NodeId) -> None:
         """A daemon is killed, and its supervisor restarts it."""
         self._disturb(f"the daemon of {node} restarts")
+        self._note(What.DAEMON_RESTART, node)
         self.world.hosts[node].crash_daemon(restart_after_ms=300)
 
     # -- administrators
@@ -201,6 +206,7 @@ class Cluster:
         self.unwitnessed.update((node, name) for node, host in self.world.hosts.items() for name in host.agents.died)
         self.configure(self._properties())
         self._disturb(f"maintenance {'on' if is_on else 'off'}")
+        self._note(What.MAINTENANCE_ON if is_on else What.MAINTENANCE_OFF)
 
     def move_by_hand(self, parts: Service, old: NodeId, new: NodeId) -> None:
         """Stop these parts on one node and start them on another; a primary and its standby change roles."""
@@ -215,12 +221,16 @@ class Cluster:
                 self._moved[new, part.name] = old
             elif part.kind is Kind.PROMOTABLE:
                 left.running[part.name], reached.running[part.name] = Running.YES, Running.PROMOTED
+                self.world.checkers.causes.demoted_by_hand.add(old)
+                self._note(What.DEMOTED_BY_HAND, old, part.name)
+                self._note(What.PROMOTED_BY_HAND, new, part.name)
             self._touch(part.name, f"{part.name} is moved by hand from {old} to {new}")
 
     def clean_up(self, resource: str) -> None:
         """Forget the failures of a resource, and probe it again."""
         if (node := self.world.some_running()) is not None:
             self._disturb(f"cleanup of {resource}")
+            self._note(What.CLEANUP, resource=resource)
             self.world.ask(node, Cleanup(resource=ResourceId(resource)))
 
     def stand_by(self, node: NodeId) -> None:
@@ -267,6 +277,9 @@ class Cluster:
         """Add a line to the story."""
         self.story.append(f"{self.now / 1000:7.2f} {text}")
 
+    def _note(self, what: What, node: NodeId | None = None, resource: str | None = None) -> None:
+        self.events.append(Event(self.now, what, node, resource))
+
     def _disturb(self, text: str) -> None:
         self.disturbed_ms = self.now
         self.tell(text)
@@ -286,6 +299,11 @@ class Cluster:
 
     def _on_power_cut(self, host: Host) -> None:
         self.tell(f"    {host.name} is off")
+        self.world.checkers.causes.demoted_by_hand.discard(host.name)
+        if host.name != self.crashing:
+            fault = self.faults.get(host.name)
+            is_for_stop = fault is not None and (host.agents.has_failed_stop or host.agents.has_missed_stop)
+            self._note(What.FENCING, host.name, fault.resource if fault and is_for_stop else "")
         self.touched_ms.update(dict.fromkeys(filter(host.agents.is_active, self.parts), self.now))
         self.unwitnessed = {one for one in self.unwitnessed if one[0] != host.name}
         if host.name in self.faults and self.faults[host.name].ends_with_reboot:

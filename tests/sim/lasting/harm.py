@@ -24,6 +24,7 @@ from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, NodeId
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.cluster import LOOK_EVERY_MS, NEVER, Cluster
+from tests.sim.lasting.limits import Limits
 from tests.sim.lasting.services import FAILING, Kind, Part, colocated
 from tests.sim.machines.agents import Process
 from tests.sim.machines.host import Host
@@ -43,8 +44,8 @@ _ENDING: Final = ("stop", "demote")
 class Harm:
     """Watches agents and power; raises `Violation`."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+    def __init__(self, cluster: Cluster, limits: Limits) -> None:
+        self._cluster, self._limits = cluster, limits
         self._failed_ms: dict[str, Millis] = {}
         self._ran: set[tuple[NodeId, str]] = set()
         """The instances that have run since their last stop that left no process."""
@@ -54,6 +55,7 @@ class Harm:
         """When there was last a cause to fence a node."""
         self._unquorate_ms = NEVER
         self._fencings: Counter[tuple[NodeId, Millis]] = Counter()
+        self._fencings_for_stops: Counter[tuple[NodeId, Millis]] = Counter()
         self.fenced_ms = NEVER
         """When a node was last fenced or reset."""
         cluster.world.on_begun.append(self._on_begun)
@@ -85,7 +87,11 @@ class Harm:
         self.fenced_ms = now
         self._note_causes()
         self._fencings[node, cluster.disturbed_ms] += 1
-        if self._fencings[node, cluster.disturbed_ms] > FENCINGS_MAX:
+        self._limits.on_fencing(node)
+        if any(at == node for at, _ in self._stuck):
+            self._fencings_for_stops[node, cluster.disturbed_ms] += 1
+        times, for_stops = (one[node, cluster.disturbed_ms] for one in (self._fencings, self._fencings_for_stops))
+        if times > FENCINGS_MAX and not self._limits.excuse_fencings(node, times, for_stops):
             raise Violation("no-useless-harm", f"{node} is fenced again and again")
         if not cluster.is_up(node) or now - self._unquorate_ms < LOSS_MS:
             return

@@ -17,6 +17,7 @@ from tests.sim.lasting.bystanders import Bystanders, is_settled
 from tests.sim.lasting.cluster import TIMERS, WATCHDOG, Cluster
 from tests.sim.lasting.faults import FOR_EVER_MS, Fault, Symptom
 from tests.sim.lasting.harm import Harm
+from tests.sim.lasting.limits import Limits
 from tests.sim.lasting.services import (
     BYSTANDERS,
     FAILING,
@@ -62,14 +63,15 @@ def make_world(seed: int, nodes: int, *, verbose: bool = False) -> SimWorld:
 
 
 @contextmanager
-def checked(world: SimWorld, service: Service) -> Iterator[Cluster]:
+def checked(world: SimWorld, service: Service, *, accepts_limits: bool = False) -> Iterator[Cluster]:
     """A running cluster with all checkers, which is left alone afterwards. A violation gets the story."""
     cluster = Cluster(world, service)
-    availability, harm = Availability(cluster), Harm(cluster)
+    limits = Limits(cluster, are_accepted=accepts_limits)
+    availability, harm = Availability(cluster, limits), Harm(cluster, limits)
     Bystanders(cluster)
 
     def is_at_rest() -> bool:
-        return not availability.down_ms and cluster.now - harm.fenced_ms > ALONE_MS
+        return availability.is_served and cluster.now - harm.fenced_ms > ALONE_MS
 
     try:
         yield cluster
@@ -84,7 +86,7 @@ def checked(world: SimWorld, service: Service) -> Iterator[Cluster]:
 def play(world: SimWorld) -> None:
     """One run. Its choices have a generator of their own, so that they mostly outlast a change of the core."""
     random = Random(world.timeline.random.random())
-    with checked(world, draw_service(random)) as cluster:
+    with checked(world, draw_service(random), accepts_limits=True) as cluster:
         Story(cluster, random).play()
 
 
