@@ -276,7 +276,7 @@ class Started:
             self.amend(record.resource, has_failed_stop=True, is_stopping=False)
         elif action.operation == "monitor" and not result.is_failed:
             self.amend(record.resource, has_worked=True, unproven_start_ms=None)
-        if action.operation == "monitor":
+        if action.operation == "monitor" or (action.operation == "promote" and not result.is_failed):
             self.active.setdefault(record.resource, action)
 
     def remove(self, resource: ResourceId) -> None:

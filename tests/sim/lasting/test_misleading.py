@@ -12,6 +12,7 @@ from tests.sim.lasting.faults import Fault, Symptom
 from tests.sim.lasting.play import checked, make_world
 from tests.sim.lasting.services import Kind, Link, Part
 from tests.sim.lasting.steps import WEB, rebooted, roles
+from tests.sim.machines.agents import Process
 
 
 pytestmark = pytest.mark.gate
@@ -66,6 +67,22 @@ def test_a_server_that_hangs_is_restarted_without_a_fencing(kind):
         active, _ = roles(cluster)
         cluster.hang(active, "web")
     assert (len(cluster.serving(web)), rebooted(cluster)) == (1, [])
+
+
+def test_a_primary_that_was_only_demoted_for_its_failure_is_recovered_if_it_dies_again_before_a_monitor_can_run():
+    web = Part("web", Kind.PROMOTABLE, on_fail="demote")
+    with checked(make_world(1, 2), (web,)) as cluster:
+        active, idle = roles(cluster)
+
+        def on_begun(node: NodeId, process: Process) -> None:
+            if process.operation == "promote" and node == active:
+                cluster.world.timeline.after(0, lambda: cluster.give(Fault(Symptom.NO_FORK, "web"), [node]))
+
+        cluster.world.on_begun.append(on_begun)
+        cluster.kill(active, "web")
+        cluster.world.run(1_200)
+        cluster.kill(active, "web")
+    assert cluster.serving(web) == [idle]
 
 
 def test_a_copy_that_was_moved_by_hand_is_recovered_although_its_old_node_refuses():
