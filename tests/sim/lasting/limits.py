@@ -25,7 +25,6 @@ class Limit(Enum):
     """Each with its name in the summary of a search."""
 
     UNSEEN_DEATH = "a silent agent, and a death at a cleanup or at the start of a maintenance"
-    SECOND_DEATH = "a silent agent, and a second death of a primary that was only demoted"
     LOST_SUCCESSOR = "a switchover by hand, a silent old primary, and another fault before the probes"
     FENCED_OLD_PRIMARY = "a switchover by hand, and a silent old primary that is fenced"
     FENCED_BEFORE = "a failed stop and its fencing, and then a fault on all other nodes"
@@ -87,8 +86,6 @@ class Limits:
                 return Limit.UNSEEN_DEATH
             if any(0 <= at - deaths[-1] <= AT_ONCE_MS for at in self._times(What.MAINTENANCE_ON, node, part.name)):
                 return Limit.UNSEEN_DEATH
-            if part.on_fail == "demote" and len(deaths) > 1 and deaths[-1] - deaths[-2] <= AT_ONCE_MS:
-                return Limit.SECOND_DEATH
         switches = self._times(What.DEMOTED_BY_HAND, node, part.name, since_ms=booted_ms)
         return Limit.LOST_SUCCESSOR if switches and self._is_disturbed_before_probes(node, part, switches[-1]) else None
 

@@ -12,14 +12,17 @@ from typing import Final
 import pytest
 
 from hashelld.model.ids import NodeId
+from hashelld.policy.history.recent import JUST_FAILED_MS
 from tests.sim.checks.violation import Violation
+from tests.sim.lasting.availability import RECOVERED_MS
 from tests.sim.lasting.cluster import Cluster
+from tests.sim.lasting.events import Event, What
 from tests.sim.lasting.faults import Fault, Symptom
-from tests.sim.lasting.limits import Limit
+from tests.sim.lasting.limits import AT_ONCE_MS, Limit, Limits
 from tests.sim.lasting.play import checked, make_world
 from tests.sim.lasting.services import Kind, Link, Part, Service
 from tests.sim.lasting.steps import roles
-from tests.sim.machines.agents import Process
+from tests.sim.machines.agents import Process, Running
 from tests.sim.scenarios.steps import say
 
 
@@ -92,50 +95,45 @@ PRIMARY: Final = (Part("web", Kind.PROMOTABLE, on_fail="demote"),)
 AFTER_CLONE: Final = (Part("base", Kind.CLONE), Part("web", link=Link.ORDER))
 REFUSAL: Final = Fault(Symptom.REFUSES, "web", code=5)
 NO_FORK: Final = Fault(Symptom.NO_FORK, "web")
+N1, N2 = NodeId("n1"), NodeId("n2")
 Tale = Callable[[Cluster, NodeId, NodeId], None]
 """Gets the node that serves web, and another one."""
 
 
-def limits_met(service: Service, tale: Tale, nodes: int = 2) -> set[Limit]:
-    with checked(make_world(1, nodes), service, accepts_limits=True) as cluster:
+def limits_met(service: Service, tale: Tale) -> set[Limit]:
+    with checked(make_world(1, 2), service, accepts_limits=True) as cluster:
         (active,) = cluster.serving(cluster.parts["web"])
         tale(cluster, active, next(node for node in cluster.world.names if node != active))
     return set(map(Limit, cluster.world.checkers.limits))
 
 
 def death_at_cleanup(cluster: Cluster, active: NodeId, _other: NodeId) -> None:
-    cluster.give(REFUSAL, [active])
-    cluster.world.run(10_000)
+    cluster.give(Fault(Symptom.REFUSES, "web", code=6), [active])
+    cluster.world.run(13_500)
     cluster.clean_up("web")
     cluster.world.run(20)
     cluster.kill(active, "web")
 
 
 def death_at_maintenance(cluster: Cluster, active: NodeId, _other: NodeId) -> None:
-    cluster.give(REFUSAL, [active])
+    def on_ended(node: NodeId, process: Process, _rc: int | None) -> None:
+        if process.instance == "web" and not cluster.faults:
+            cluster.give(REFUSAL, [node])
+
+    cluster.world.hosts[active].agents.slow_ms["web", "stop"] = 800
+    cluster.world.on_ended.append(on_ended)
     cluster.kill(active, "web")
-    cluster.world.run(300)
+    cluster.world.run(400)
     cluster.set_maintenance(is_on=True)
     cluster.world.run(2_000)
     cluster.set_maintenance(is_on=False)
 
 
-def second_death(cluster: Cluster, active: NodeId, _other: NodeId) -> None:
-    def on_begun(node: NodeId, process: Process) -> None:
-        if process.operation == "promote" and not cluster.faults:
-            cluster.world.timeline.after(0, lambda: cluster.give(NO_FORK, [node]))
-
-    cluster.world.on_begun.append(on_begun)
-    cluster.kill(active, "web")
-    cluster.world.run(1_200)
-    cluster.kill(active, "web")
-
-
-def switch_over(cluster: Cluster, old: NodeId, new: NodeId, fault: Fault = NO_FORK) -> None:
+def switch_over(cluster: Cluster, old: NodeId, new: NodeId) -> None:
     cluster.set_maintenance(is_on=True)
     cluster.world.run(1_000)
     cluster.move_by_hand(cluster.service, old, new)
-    cluster.give(fault, [old])
+    cluster.give(NO_FORK, [old])
     cluster.set_maintenance(is_on=False)
 
 
@@ -158,9 +156,8 @@ def stuck_beside_its_need(cluster: Cluster, active: NodeId, other: NodeId) -> No
 @pytest.mark.parametrize(
     ("limit", "service", "tale"),
     [
-        (Limit.UNSEEN_DEATH, SINGLE, death_at_cleanup),
+        (Limit.UNSEEN_DEATH, PRIMARY, death_at_cleanup),
         (Limit.UNSEEN_DEATH, SINGLE, death_at_maintenance),
-        (Limit.SECOND_DEATH, PRIMARY, second_death),
         (Limit.LOST_SUCCESSOR, PRIMARY, lost_successor),
         (Limit.FENCED_OLD_PRIMARY, PRIMARY, switch_over),
         (Limit.NEEDS_STUCK_NODE, AFTER_CLONE, stuck_beside_its_need),
@@ -171,16 +168,87 @@ def test_a_run_that_meets_a_limit_is_counted_under_its_name(limit, service, tale
 
 
 def test_a_scripted_story_accepts_no_limit():
-    with pytest.raises(Violation, match="web could run"), checked(make_world(1, 2), SINGLE) as cluster:
-        death_at_cleanup(cluster, *roles(cluster))
+    with pytest.raises(Violation, match="web could run"), checked(make_world(1, 2), AFTER_CLONE) as cluster:
+        stuck_beside_its_need(cluster, *roles(cluster))
 
 
-def test_no_limit_excuses_a_second_copy():
-    def tale(cluster: Cluster, active: NodeId, other: NodeId) -> None:
+def test_a_limit_that_was_met_excuses_no_second_copy():
+    with (
+        pytest.raises(Violation, match="invariant 4"),
+        checked(make_world(1, 2), AFTER_CLONE, accepts_limits=True) as cluster,
+    ):
+        active, other = roles(cluster)
+        stuck_beside_its_need(cluster, active, other)
+        cluster.world.until(lambda: bool(cluster.world.checkers.limits), 2 * RECOVERED_MS, "the limit is met")
+        cluster.world.hosts[active].agents.running["web"] = Running.YES
         cluster.configure(f"{WEB} op stop on-fail=ignore")
-        cluster.give(Fault(Symptom.FAILS, "web", ("start", "stop")), [active])
-        cluster.world.checkers.limits.update(one.value for one in Limit)
-        cluster.ban("web", [active])
+        cluster.clean_up("web")
 
-    with pytest.raises(Violation, match="invariant 4"):
-        limits_met(SINGLE, tale)
+
+def without_web(service: Service) -> Cluster:
+    """A pair in which all instances of web have just ended. No checker watches it."""
+    cluster = Cluster(make_world(1, 2), service)
+    for host in cluster.world.hosts.values():
+        host.agents.let_die("web")
+    return cluster
+
+
+def is_excused(cluster: Cluster, *events: Event, fault: Fault | None = REFUSAL) -> bool:
+    """Would a limit explain that web is down after these events, and with this fault on n1?"""
+    cluster.faults, cluster.events = {N1: fault} if fault else {}, list(events)
+    return Limits(cluster, are_accepted=True).excuse_outage("web")
+
+
+CLEANED: Final = (Event(0, What.CLEANUP), Event(100, What.DEATH, N1, "web"))
+PAUSED: Final = (Event(0, What.DEATH, N1, "web"), Event(100, What.MAINTENANCE_ON))
+SWITCHED: Final = (
+    Event(0, What.DEMOTED_BY_HAND, N1, "web"),
+    Event(0, What.PROMOTED_BY_HAND, N2, "web"),
+    Event(0, What.MAINTENANCE_OFF),
+    Event(100, What.DEATH, N2, "web"),
+)
+
+
+@pytest.mark.parametrize("events", [CLEANED, PAUSED, SWITCHED], ids=["cleaned", "paused", "switched"])
+def test_a_hold_is_a_limit_only_with_all_of_its_cause(events):
+    cluster = without_web(PRIMARY)
+    *before, last = events
+    assert is_excused(cluster, *events)
+    assert not is_excused(cluster, *events, fault=FAILING_STOP)
+    assert not is_excused(cluster, *before)
+    assert not is_excused(cluster, *events[1:])
+    assert not is_excused(cluster, *before, last._replace(at_ms=AT_ONCE_MS + 1))
+    assert not is_excused(cluster, *events, Event(200, What.CRASH, N1))
+
+
+def test_an_earlier_fencing_is_a_limit_only_for_ten_minutes_and_while_the_other_nodes_are_sick():
+    cluster, fenced = without_web(SINGLE), Event(0, What.FENCING, N2, "web")
+    assert is_excused(cluster, fenced)
+    assert not is_excused(cluster, fenced, fault=None)
+    assert not is_excused(cluster, fenced._replace(resource=""))
+    assert not is_excused(cluster, fenced._replace(at_ms=-JUST_FAILED_MS))
+
+
+def test_a_failed_stop_is_no_limit_if_another_node_may_run_what_the_resource_needs():
+    cluster = Cluster(make_world(1, 2), AFTER_CLONE)
+    active, _ = roles(cluster)
+    cluster.give(FAILING_STOP, [active])
+    cluster.kill(active, "web")
+    cluster.world.until(lambda: cluster.world.hosts[active].agents.has_failed_stop)
+    assert not Limits(cluster, are_accepted=True).excuse_outage("web")
+
+
+@pytest.mark.parametrize(
+    ("operations", "times", "failed_stops", "expected"),
+    [
+        (("start", "stop"), 3, 3, True),
+        (("start", "stop"), 4, 3, True),
+        (("start", "stop"), 4, 4, False),
+        (("start", "stop"), 3, 1, False),
+        (("monitor", "stop"), 3, 3, False),
+    ],
+)
+def test_three_fencings_are_a_limit_only_for_a_start_and_a_stop_that_fail(operations, times, failed_stops, expected):
+    cluster = Cluster(make_world(1, 2), SINGLE)
+    cluster.give(Fault(Symptom.FAILS, "web", operations), [N1])
+    assert Limits(cluster, are_accepted=True).excuse_fencings(N1, times, failed_stops) is expected
