@@ -1,6 +1,6 @@
 """The limits that the manual states, each known by its cause (hashelld-safety(7), Limits of the rules for failures).
 
-A checker asks here before it reports a service that is down, or a node that is fenced too often. If the cause of a limit
+A checker asks here before it reports a service that is down, or a node that is fenced too often. If a limit's cause
 has occurred, the run is counted under its name, and goes on with all other checks. No limit excuses a second copy.
 """
 
@@ -112,7 +112,7 @@ class Limits:
         return any(cluster.fit_for(parts) == cluster.serving(parts[-1]) == [node] for parts in others)
 
     def _is_given_up(self, node: NodeId, part: Part) -> bool:
-        """Has its stop failed there once more after the last fencing that a node gets for it? What it needs stays, too."""
+        """Has its stop failed there again after the last fencing that it is worth? What it needs stays, too."""
         if not (self._fails_for_good(node) and self._cluster.world.hosts[node].agents.has_failed_stop):
             return False
         return len(self._times(What.FENCING, node, part.name)) >= FENCINGS_TOLERATED

@@ -173,7 +173,7 @@ def test_a_scripted_story_accepts_no_limit():
 
 
 def test_a_limit_that_was_met_excuses_no_second_copy():
-    with (
+    with (  # noqa: PT012
         pytest.raises(Violation, match="invariant 4"),
         checked(make_world(1, 2), AFTER_CLONE, accepts_limits=True) as cluster,
     ):
