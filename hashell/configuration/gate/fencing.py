@@ -51,7 +51,7 @@ def lost_files_warning(session: Session, intent: Intent) -> str:
         return ""
     return "\n".join(
         f"{one.text}. So {one.node} cannot tell what runs there, and may be fenced before a start elsewhere. "
-        f"To mend that: {one.remedy}"
+        f"To fix that: {one.remedy}"
         for one in found
     )
 

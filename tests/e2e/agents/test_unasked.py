@@ -47,6 +47,10 @@ def test_only_the_restart_that_was_asked_for_happens(tmp_path: Path):
         def await_status(text: str) -> None:
             wait_until(lambda: text in " ".join(shell("status").out.split()), LIMIT_S, text, 1)
 
+        def is_warned() -> bool:
+            preview = shell("maintenance", "off", "--dry-run")
+            return "node2 cannot tell what runs there" in " ".join((preview.out + preview.err).split())
+
         for node, daemon in cluster.daemons.items():
             daemon.config.write_text(f'{daemon.config.read_text()}secrets = "{daemon.folder}"\n')
             give(node, "old")
@@ -57,7 +61,10 @@ def test_only_the_restart_that_was_asked_for_happens(tmp_path: Path):
         (cluster["node2"].folder / "old").chmod(0o640)
         cluster["node2"].end(signal.SIGTERM)
         cluster.start_again("node2", "node1")
-        shell("maintenance", "off").ok()
+        await_status("db is left as it is, unmonitored: node2 cannot call its agent (secret")
+        wait_until(is_warned, LIMIT_S, "node2 has told what it lacks", 1)
+        assert "node2 cannot use the secret old, which db needs" in " ".join(shell("maintenance", "off").err.split())
+        shell("--force", "maintenance", "off").ok()
         await_status("db is left as it is, unmonitored: node2 cannot call its agent (secret")
         (cluster["node2"].folder / "old").chmod(0o600)
         cluster.await_place("db", "node2")
