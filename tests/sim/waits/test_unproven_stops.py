@@ -14,7 +14,7 @@ from tests.sim.scenarios.steps import say, settled
 def test_it_fails_if_a_node_cannot_probe_the_resource(line):
     trial = Trial(web(f"params passwd=secret:pw {WATCHED}") + "primitive other Dummy")
     trial.agents("n3").equipment.take(SECRET, "pw")
-    for step in ("resource stop web", "maintenance on", "maintenance off"):
+    for step in ("resource stop web", "maintenance on", "maintenance off --force"):
         say(trial.world, step)
         trial.world.run(3_000)
     with pytest.raises(Failed, match="not known whether web runs on n3"):
