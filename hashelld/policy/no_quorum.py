@@ -8,13 +8,14 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
-from hashelld.cib.maintenance import is_left_alone
 from hashelld.cib.properties import NoQuorum
+from hashelld.cib.resources import parents_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.resource import AttributeSet, NvPair
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import AttributeSet, Clone, Group, NvPair, Primitive, value_of
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
 from hashelld.policy.plan import plan
@@ -25,6 +26,7 @@ from hashelld.policy.state.ticket_needs import all_granted, needs_of
 _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true"))
 _STOP_ALL: Final = ("stop-all-resources", "true")
 _DOWN: Final = frozenset({"stop", "demote"})
+_LEFT_ALONE: Final = (("is-managed", False), ("maintenance", True))
 
 
 def all_probes(cib: Cib, node: NodeId, now_ms: int) -> tuple[Action, ...]:
@@ -94,7 +96,14 @@ def independent_of(transition: Transition, resources: frozenset[ResourceId]) -> 
 
 def left_alone(cib: Cib, status: NodeStatus) -> frozenset[ResourceId]:
     """The active resources that are not managed, by their own options or those around them. This needs no plan."""
-    return frozenset(name for name in active(status) if is_left_alone(cib, without_number(name)))
+
+    def is_left_alone(name: str) -> bool:
+        metas = [
+            one.meta for one in (cib.find(name), *parents_of(cib, name)) if isinstance(one, Primitive | Group | Clone)
+        ]
+        return any(parse_boolean(value_of(meta, key) or "") is value for meta in metas for key, value in _LEFT_ALONE)
+
+    return frozenset(name for name in active(status) if is_left_alone(without_number(name)))
 
 
 def as_without_dc(view: ClusterView) -> ClusterView:

@@ -8,7 +8,6 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.maintenance import may_be_unmanaged
 from hashelld.core.lrm.results import RELOADS
 from hashelld.core.lrm.started import Started
 from hashelld.core.statuses.table import StatusTable, operation_of
@@ -20,7 +19,7 @@ from hashelld.model.history import (
     NodeStatus,
     OpStatus,
 )
-from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, add
 from hashelld.model.unasked import NOTIFY_TIMED_OUT
 from hashelld.wire.differences import Operation
@@ -35,7 +34,7 @@ _SINCE: Final = "; now "
 class OperationHistory:
     """The status of this node. Every change raises the serial."""
 
-    __slots__ = ("_failures", "_last_failed", "_results", "answered", "started", "table")
+    __slots__ = ("_failures", "_last_failed", "_results", "started", "table")
 
     def __init__(self, node: NodeId, inherited: Sequence[StartRecord] = ()) -> None:
         self.table = StatusTable(NodeStatus(node=node))
@@ -43,8 +42,6 @@ class OperationHistory:
         self._results, self._failures = self.table.results, self.table.failures
         self._last_failed: dict[ResourceId, ActionResult] = {}
         self.started = Started(self.table, inherited)
-        self.answered: dict[ResourceId, Action] = {}
-        """The last call that was answered. Where that has worked, somebody may have started the resource by hand."""
 
     def newest(self, operation: Operation) -> ActionResult | None:
         """The newest result of an operation."""
@@ -189,13 +186,8 @@ class OperationHistory:
         return self._last_failed.pop(resource, None) is not None or bool(counted or results)
 
     def forget(self, resources: AbstractSet[ResourceId]) -> None:
-        """Forget the results and failures of these resources, and that their agents could be called.
-
-        The last stays while people may move a resource by hand. A probe that lacks a file would count as "stopped".
-        """
+        """Forget the results and failures of these resources."""
         for resource in sorted(resources):
-            if not may_be_unmanaged(self.started.cib, without_number(resource)):
-                self.answered.pop(resource, None)
             is_nameless = not self.started.has(resource) and self.table.agents.drop(resource)
             if self._clear(resource, self._results.keys_of(resource)) or is_nameless:
                 self._changed(resource)

@@ -109,6 +109,7 @@ class Lrm(Schedule):
         self.advice = Advice(settings, next_run, read, self._history, self._wakes)
         self._exists = Scripts(read, self.started).exists
         self._unasked = Unasked(self._history, expects_migration)
+        self.forget_calls = self._unasked.forget_calls
         parts = self.started, self._unasked, self.watches
         self.disks = DeadDisks(next_run, *parts, self.unit_stops, is_unmanaged, self._exists)
         self._judge = Judge(*parts, self.disks, self._exists)
@@ -250,6 +251,7 @@ class Lrm(Schedule):
         else:
             meant = set(self._history.resources() if is_refresh else self._history.failed())
         self._history.forget(meant)
+        self.forget_calls({one for one in meant if not self._is_unmanaged(one)})
         return self._flush()
 
     def confirm_stopped(self, now: Millis, wall_ms: int, name: ResourceId | None) -> None:

@@ -7,7 +7,7 @@ call that changes nothing. When that works, the mark goes, and the next plan ord
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from typing import Final
 
@@ -33,7 +33,7 @@ from hashelld.model.history import (
     ActionResult,
     OpStatus,
 )
-from hashelld.model.ids import Millis, ResourceId
+from hashelld.model.ids import Millis, ResourceId, without_number
 from hashelld.model.unasked import BARRED, MARKS, NO_PROCESS, TRIAL, UNANSWERED, UNPROBED
 
 
@@ -65,6 +65,8 @@ class Unasked:
     def __init__(self, history: OperationHistory, expects_migration: Callable[[], bool]) -> None:
         self._history, self._expects_migration = history, expects_migration
         self._cases: dict[ResourceId, _Case] = {}
+        self._worked: dict[ResourceId, Action] = {}
+        """The last call that was answered. Where that has worked, somebody may have started the resource by hand."""
         self.is_dc_older = False
         """The orders come from a DC that knows no marks."""
 
@@ -75,7 +77,7 @@ class Unasked:
         An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway.
         """
         self._case(resource_of(action))  # This notices a cleanup.
-        worked = self._history.answered.get(resource_of(action))
+        worked = self._worked.get(resource_of(action))
         if self.is_dc_older or action.is_precaution or worked is None:
             return True
         may_have_arrived = worked.operation == TRIAL and self._expects_migration()
@@ -92,7 +94,15 @@ class Unasked:
 
     def forget(self, resource: ResourceId) -> None:
         """From now on, it is as if this node had never called the agent."""
-        self._history.answered.pop(resource, None)
+        self._worked.pop(resource, None)
+
+    def forget_calls(self, names: Collection[str]) -> None:
+        """The same for these resources, with all their instances.
+
+        Not for one that people may have moved here by hand: a probe that lacks a file would count as "stopped".
+        """
+        for resource in [one for one in self._worked if one in names or without_number(one) in names]:
+            self.forget(resource)
 
     def take_back(self, run: Run) -> None:
         """Undo what the beginning of a run has recorded."""
@@ -173,7 +183,7 @@ class Unasked:
         """A single operation has a result, or a trial has ended. Has that removed a mark?"""
         case = self._case(resource_of(action))
         if why is None:  # While a case lasts, the trials are this node's own, and announce no migration.
-            self._history.answered[resource_of(action)] = action if case is None else as_probe(action)
+            self._worked[resource_of(action)] = action if case is None else as_probe(action)
         if case is None or not _is_alike(action, case.trial):
             return False
         if is_probe(case.trial) and action.operation in MERELY_TOLD:

@@ -41,6 +41,30 @@ def test_a_stop_a_cleanup_and_a_start_cost_no_fencing():
     assert (trial.places("web"), trial.fenced()) == ("n2", [])
 
 
+def test_nor_do_they_while_another_node_is_in_maintenance():
+    trial = lacking_in("node maintenance n1")
+    for line in ("resource stop web", "resource cleanup web", "resource start web"):
+        trial.do(line)
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+@pytest.mark.parametrize(
+    ("begin", "end"),
+    [
+        ("maintenance on", "maintenance off"),
+        ("resource unmanage web", "resource manage web"),
+        ("node maintenance n2", "node ready n2"),
+    ],
+)
+def test_a_cleanup_of_what_is_unmanaged_does_not_hide_a_move_by_hand(begin, end):
+    trial = lacking_in(begin)
+    trial.crash("web", "n2")
+    trial.start_by_hand("web", "n3")
+    trial.do("resource cleanup web")
+    trial.do(f"{end} --force")
+    assert (trial.places("web"), trial.fenced()) == ("n2", ["reboot n3"])
+
+
 def test_a_standby_that_cannot_probe_what_was_stopped_in_maintenance_is_fenced_only_for_its_start():
     trial = lacking_in("maintenance on")
     trial.crash("web", "n2")
