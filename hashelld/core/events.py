@@ -182,6 +182,8 @@ class MachineChecked(msgspec.Struct, frozen=True):
     """The hardware addresses of the other machines that have an address of this node."""
     hardware: tuple[str, ...] = ()
     """This machine's own."""
+    unmounted: tuple[Need, ...] = ()
+    """The files that are away only because the mount or link of another resource is."""
 
 
 class NetworksSeen(msgspec.Struct, frozen=True, kw_only=True):

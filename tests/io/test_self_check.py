@@ -53,6 +53,19 @@ def test_a_link_into_a_file_system_of_the_cluster_is_not_missed(tmp_path: Path) 
     assert flaw(tmp_path, replace(need, provided=(f"{tmp_path}/share",))) == ""
 
 
+def test_a_file_is_unmounted_only_while_the_mount_or_link_that_brings_it_is_away(tmp_path: Path) -> None:
+    (tmp_path / "agent").symlink_to("shared/agent")
+    need = Need(kind=AGENT, name="a", programs=(f"{tmp_path}/agent",), provided=(f"{tmp_path}/shared",))
+    others = [replace(need, provided=provided) for provided in ((), (f"{tmp_path}/other",))]
+    others.append(replace(need, programs=("/proc/agent",), provided=("/proc",)))
+    assert Files("").unmounted([need, *others]) == (need,)
+    (tmp_path / "shared").mkdir()
+    assert Files("").unmounted([need]) == (need,)
+    (tmp_path / "shared").rename(tmp_path / "disk")
+    (tmp_path / "shared").symlink_to("disk")
+    assert not Files("").unmounted([need])
+
+
 def test_units_are_found_as_systemd_finds_them(tmp_path: Path) -> None:
     for folder in ("etc", "lib"):
         (tmp_path / folder).mkdir()

@@ -132,6 +132,8 @@ class OwnCheck:
             self._lacks, self._unlisted = lacks_of(self._needs.users, found.flaws, found.flaws.keys() - self._had)
             self._enabled = enabled_of(self._needs.services, found.enabled)
             self._take_duplicates(found)
+            # Such a file is not lost: whoever moves the resource here by hand has to mount it first.
+            self._lrm.forget_calls({name for need in found.unmounted for name in self._needs.users.get(need, ())})
 
     def _take_duplicates(self, found: MachineChecked) -> None:
         names, before = self._needs.unique, self._duplicates

@@ -129,4 +129,5 @@ class Checker:
             enabled=self._boot.starters(asked.services),
             running=self._files.running(asked.needs),
             hardware=self._interfaces.hardware,
+            unmounted=self._files.unmounted(asked.needs),
         )

@@ -44,6 +44,11 @@ class Files:
         found = ((need, self._flaw(need, folders)) for need in needs)
         return {need: flaw.why for need, flaw in found if flaw and not _is_provided(flaw.paths, need.provided)}
 
+    def unmounted(self, needs: Sequence[Need]) -> tuple[Need, ...]:
+        """The agents and secrets that are away because another resource has not mounted or linked their place."""
+        found = ((need, self._flaw(need, {})) for need in needs if need.provided and need.kind in (AGENT, SECRET))
+        return tuple(one for one, flaw in found if flaw and _is_provided(flaw.paths, _vacant(one.provided)))
+
     def running(self, needs: Sequence[Need], run_folder: str = RUN_FOLDER) -> tuple[Need, ...]:
         """Those of the needed units that run."""
         units = [need for need in needs if need.kind == UNIT]
@@ -114,6 +119,20 @@ def _status(path: str) -> os.stat_result | None:
         return os.stat(path)  # noqa: PTH116 - a Path costs more than the call
     except OSError:
         return None
+
+
+def _vacant(paths: Iterable[str]) -> list[str]:
+    """Those at which nothing is mounted or linked. One that gives an error may be a mount whose disk has failed."""
+    found = []
+    for path in paths:
+        try:
+            if not (stat.S_ISLNK(os.lstat(path).st_mode) or os.path.ismount(path)):
+                found.append(path)
+        except FileNotFoundError:
+            found.append(path)
+        except (OSError, ValueError):
+            continue
+    return found
 
 
 def _is_provided(paths: Iterable[str], provided: Sequence[str]) -> bool:

@@ -10,6 +10,7 @@ from hashell.errors import Refused
 from hashell.outcomes import Planned
 from hashelld.wire.self_check import AGENT, SECRET
 from tests.sim.failures.lacking import WEB, Lacking
+from tests.sim.machines.equipment import UNMOUNTED
 from tests.sim.options.trial import WATCHED
 from tests.sim.scenarios.steps import leave, say
 
@@ -122,6 +123,27 @@ def test_a_file_that_is_back_within_seconds_costs_no_fencing():
     trial.agents("n3").equipment.give_all()
     trial.do()
     assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+def test_a_file_that_has_left_with_its_disk_is_not_lost():
+    trial = Lacking(WEB)
+    trial.agents("n3").equipment.take(*DUMMY, UNMOUNTED)
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.do("maintenance off")
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+def test_a_copy_that_was_moved_by_hand_with_that_disk_is_found():
+    trial = Lacking(WEB + "rsc_defaults resource-stickiness=1000")
+    trial.agents("n3").equipment.take(*DUMMY, UNMOUNTED)
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.agents("n3").equipment.give_all()
+    trial.start_by_hand("web", "n3")
+    trial.do("maintenance off")
+    assert trial.places("web") == "n3"
+    assert trial.is_untouched
 
 
 # -- the end of a maintenance

@@ -24,6 +24,8 @@ UNIQUE = "unique"
 """What an address is until a test takes that away: then another machine answers for it."""
 DISABLED, STOPPED = "disabled", "stopped"
 """What a unit is until a test takes that away: then systemd reports it as enabled, or as running."""
+UNMOUNTED: Final = "unmounted"
+"""As the `why` of a file: it is on a disk that another resource mounts, which is no flaw."""
 
 
 class Equipment:
@@ -72,6 +74,8 @@ class Equipment:
         if self._asked is not None:
             asked, report = self._asked
             flaws = {one: self.taken[one.kind, one.name] for one in asked.needs if (one.kind, one.name) in self.taken}
+            unmounted = tuple(one for one, why in flaws.items() if why == UNMOUNTED)
+            flaws = {one: why for one, why in flaws.items() if why != UNMOUNTED}
             units = {one: unit_name(one.agent.type) for one in asked.services}
             enabled = {
                 one: (Starter(name, f"/etc/systemd/{name}", f"run systemctl disable {name}"),)
@@ -81,7 +85,9 @@ class Equipment:
             running = tuple(one for one in asked.needs if (STOPPED, one.name) in self.taken)
             taken = {one: ("02:00:00:00:00:99",) for one in asked.addresses if (UNIQUE, str(one.ip)) in self.taken}
             disks = tuple(map(self._disk, asked.disks))
-            found = MachineChecked(asked.number, flaws, disks, enabled=enabled, running=running, duplicates=taken)
+            found = MachineChecked(
+                asked.number, flaws, disks, enabled=enabled, running=running, duplicates=taken, unmounted=unmounted
+            )
             self._timeline.after(self.look_ms, lambda: report(found))
 
     def _disk(self, path: str) -> SbdDisk:
