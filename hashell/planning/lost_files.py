@@ -51,14 +51,21 @@ def _had_it_for(status: NodeStatus, lack: Lack) -> set[str]:
 
 
 def _where_managed(view: ClusterView, *, is_managed: bool) -> set[tuple[str, NodeId]]:
-    """Each primitive with the nodes on which it is managed, or is not. Nobody starts a fencing device by hand."""
+    """Each primitive with the nodes that probe it, and on which it is managed, or is not.
+
+    Nobody starts a fencing device by hand.
+    """
     from hashelld.policy.active import observed
+    from hashelld.policy.placing.location_scores import apply_locations
+    from hashelld.policy.state.items import is_discovered
 
     situation = observed(view)
+    apply_locations(situation)
     items = (item for item in situation.primitives() if not (item.is_device or item.is_removed))
     return {
         (item.base_id, node.id)
         for item in items
         for node in situation.nodes
         if (item.is_managed and not node.is_maintenance) == is_managed
+        if node.index in item.active or (node.discovers and is_discovered(item.top, item, node.index))
     }

@@ -60,12 +60,13 @@ def to_confirm(session: Session, intent: Intent, harm: str = "") -> str:
     """The warning, with any other `harm`, if the user has yet to agree to it. Raises `Refused` if nobody can be asked.
 
     --yes does not count where another cluster's program has set it, or where it has agreed to a whole procedure.
-    Nor does it count for a lost file.
+    Nor does it count for a lost file. That does not hold up a procedure, though, which would leave the whole cluster in
+    maintenance, and in which nobody moves a resource by hand.
     """
     options = session.options
     if options.is_forced_by_user:
         return ""
-    if lost := lost_files_warning(session, intent):
+    if not session.is_in_procedure and (lost := lost_files_warning(session, intent)):
         _refuse(session, lost)
     if options.yes and options.is_force_given is None and not session.is_in_procedure:
         return ""

@@ -8,11 +8,16 @@ import pytest
 
 from hashell.errors import Refused
 from hashell.outcomes import Planned
+from hashell.run import run_line
+from hashell.session.session import Session
+from hashelld.cib.properties import properties
+from hashelld.model.ids import NodeId
 from hashelld.wire.self_check import AGENT, SECRET
+from tests.sim.checks.witness import SimClient
 from tests.sim.failures.lacking import WEB, Lacking
 from tests.sim.machines.equipment import UNMOUNTED
 from tests.sim.options.trial import WATCHED
-from tests.sim.scenarios.steps import leave, say
+from tests.sim.scenarios.steps import leave, say, shown_by
 
 
 pytestmark = pytest.mark.gate
@@ -193,6 +198,16 @@ def test_other_work_in_the_maintenance_does_not_hide_the_loss(line):
         say(trial.world, "maintenance off")
 
 
+def test_a_procedure_is_not_kept_from_ending_its_maintenance():
+    trial = lacking_in("maintenance on", node="n2")
+    session = Session(SimClient(trial.world, NodeId("n1")))
+    with session.in_procedure():
+        run_line(session, "maintenance off")
+    trial.do()
+    assert not properties(shown_by(trial.world, "n1").cib).is_in_maintenance
+    assert trial.is_untouched
+
+
 def test_a_dry_run_warns():
     planned = say(lacking_in("maintenance on").world, "maintenance off --dry-run")
     assert isinstance(planned, Planned)
@@ -215,6 +230,23 @@ def test_a_node_that_has_not_got_a_new_secret_yet_needs_no_force(node):
     trial.configure(WEB.replace(":pw", ":new"))
     trial.do("maintenance off")
     assert not trial.fenced()
+
+
+@pytest.mark.parametrize(
+    "location", ["no web resource-discovery=never -inf: n3", "only web resource-discovery=exclusive 100: n2"]
+)
+def test_a_node_that_is_not_probed_needs_no_force(location):
+    trial = lacking_in(f"configure location {location}")
+    trial.do("maintenance on")
+    trial.crash("web", "n2")
+    trial.do("maintenance off")
+    assert (trial.places("web"), trial.fenced()) == ("n2", [])
+
+
+def test_a_ban_alone_does_not_spare_the_probe():
+    trial = lacking_in("maintenance on", WEB + "location no web -inf: n3")
+    with pytest.raises(Refused, match="n3 lacks the secret pw"):
+        say(trial.world, "maintenance off")
 
 
 def test_a_loss_that_was_cleaned_up_before_the_maintenance_needs_no_force():
