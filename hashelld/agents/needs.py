@@ -155,9 +155,9 @@ def floating_address(agent: Agent, parameters: Mapping[str, str]) -> Identity | 
 
 
 def overlooked_address(agent: Agent, parameters: Mapping[str, str]) -> str:
-    """The address that a stop may leave on an interface that is down; empty if there is none.
+    """The address that a probe or stop may overlook on an interface that is down; empty if there is none.
 
-    Unless IPaddr2 has both the interface and the prefix, it looks for a route. Without one, its stop succeeds at once.
+    Unless IPaddr2 has both the interface and the prefix, it looks for a route. Without one, it says "stopped".
     """
     identity = None if agent == ADDRESS else floating_address(agent, parameters)
     return "" if identity is None or (identity.nic and identity.prefix) else str(identity.ip)

@@ -225,7 +225,7 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     proof: Proof | None = None
     mount: MountProof | None = None
     address: str = ""
-    """If the agent succeeds, this address is removed from the interfaces that are down."""
+    """An interface that is down may still have it. A stop that succeeds removes it; else see `AgentEnded.holder`."""
 
     @classmethod
     def of(

@@ -109,7 +109,7 @@ class AgentEnded(msgspec.Struct, frozen=True, kw_only=True):
     mount: SeenMount | None = None
     """The disk of `RunAgent.mount`."""
     holder: str = ""
-    """What keeps that disk in use although it is unmounted, in words."""
+    """What keeps that disk in use although it is unmounted, or what still has `RunAgent.address`, in words."""
     freed: tuple[str, ...] = ()
     """What was done to free it, in words."""
 

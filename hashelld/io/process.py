@@ -20,6 +20,7 @@ from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX
 from hashelld.config.programs import base_variables
 from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
+from hashelld.io.addresses import overlooked
 from hashelld.io.agents.hanging import Hanging, changed_by
 from hashelld.io.agents.launching import Launch, Launcher
 from hashelld.io.agents.oom_score import OomScore
@@ -143,7 +144,7 @@ class Processes:
         )
         self._launches: dict[int, Launch] = {}
         self._hanging = Hanging(journal)
-        self._survivors = Survivors(calls, journal.state)
+        self._survivors = Survivors(calls, journal.state, overlooked.holder_of)
         self._looked_ms: Millis = 0
         self._held: set[int] = set()
         """The runs that wait for the end of a hanging agent."""

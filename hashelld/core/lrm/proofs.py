@@ -49,7 +49,7 @@ class Proofs:
         resource, marked = resource_of(action), marked_sign(action, self._exists)
         mount = self._mount_proof(run, may_signal=may_signal)
         effect = replace(effect, resource=resource, operation=action.operation, mount=mount)
-        if action.operation == "stop" and action.agent is not None:
+        if action.agent is not None and (action.operation == "stop" or is_probe(action)):
             effect = replace(effect, address=overlooked_address(action.agent, action.parameters))
         if action.operation in STARTS and marked is not None:
             self._started.amend(resource, unproven_start_ms=now)
@@ -122,7 +122,8 @@ class Proofs:
             return ""
         if event.mount is not None and event.holder:
             return f"{event.mount.source} is still in use after the unmount: {event.holder}"
-        return f"the agent calls it stopped, but process {survivors[0]} still runs"
+        evidence = event.holder or f"process {survivors[0]} still runs"
+        return f"the agent calls it stopped, but {evidence}"
 
     def is_proven(self, resource: ResourceId, stop: AgentEnded) -> bool:
         """Has the node seen a process of it, and is none left? If it never saw one, a container may still run."""

@@ -8,9 +8,9 @@ still in use.
 from __future__ import annotations
 
 import select
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from ipaddress import ip_address
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
@@ -19,7 +19,6 @@ from hashelld.config.limits import KILL_AFTER_MS
 from hashelld.config.marks import mark_of, read_mark, read_start_mark, start_mark_of
 from hashelld.core.effects import Proof, RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.io.addresses import netlink
 from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
 from hashelld.io.agents.mounts.release import ClusterMounts, Release
 from hashelld.io.agents.mounts.superblocks import is_mounted, mounted_at
@@ -44,8 +43,8 @@ class _Look(NamedTuple):
 class Survivors:
     """Holds back the results of agents until their proofs are done."""
 
-    def __init__(self, calls: Calls, state: str) -> None:
-        self._calls, self._state = calls, state
+    def __init__(self, calls: Calls, state: str, holder_of_address: Callable[..., str]) -> None:
+        self._calls, self._state, self._holder_of_address = calls, state, holder_of_address
         self._looks: list[_Look] = []
         self._asked: dict[ResourceId, set[Key]] = {}
         """Pid and start time of what has got SIGTERM. Some servers take a second one as the order not to save."""
@@ -72,8 +71,8 @@ class Survivors:
         if effect.proof is not None:
             search = _Search(mark, effect.proof, asked, is_done=is_done)
             ended = search.added_to(ended, wait_ms(is_patient=effect.proof.is_patient))
-        if effect.address and is_done:
-            _remove_where_down(effect.address)
+        if effect.address:
+            ended = replace(ended, holder=self._holder_of_address(effect.address, may_remove=is_done))
         if (mount := effect.mount) is None:
             return ended
         if effect.operation == "start":
@@ -160,15 +159,6 @@ class _Search:
         left = [one for one in younger if one.pid in found]
         self._of_start = set(map(key_of, left))
         return [one for one in left if not is_needed(one, found, younger)]
-
-
-def _remove_where_down(address: str) -> None:
-    """Otherwise two nodes would have it when the interface is switched on again."""
-    ip = ip_address(address)
-    for one in netlink.addresses(ip.version, only=ip):
-        link = netlink.link(one.index)
-        if link is not None and not link.is_up:
-            netlink.delete(one)
 
 
 def _is_of_start(pid: int, start_mark: str) -> bool:
