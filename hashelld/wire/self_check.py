@@ -90,8 +90,8 @@ class Network(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """False: nothing would tell for certain that this node is cut off."""
     has_carrier: bool = False
     """The interface is up, and has a carrier. Always false from 0.5.0."""
-    moves_in_a_row: int = 0
-    """It has given up an address lately, and works again. That was the last of so many moves for one fault."""
+    moves: tuple[str, ...] = ()
+    """It has given up an address lately, and works again: the kind of the fault, once for each move that it caused."""
     symptom: str = ""
     """For people: what is wrong with the interface, although the node does not count as cut off."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from hashelld.model.cut_off import CutOffFrom
 from hashelld.model.ids import Millis
 from hashelld.wire.self_check import Network
 
@@ -14,8 +15,8 @@ class Carrier:
     The ports of a switch that restarts return one after the other, so the time in which no node had one does not count.
     """
 
-    def __init__(self, patience_ms: Millis) -> None:
-        self._patience_ms = patience_ms
+    def __init__(self, patience_ms: Millis, inherited: CutOffFrom | None) -> None:
+        self._patience_ms, self._inherited = patience_ms, inherited
         self.flaw = ""
         """Why the interface carries no traffic now; empty if it does."""
         self.fault = ""
@@ -32,6 +33,9 @@ class Carrier:
 
     def on_time(self, now: Millis, wall_ms: int, peers: Sequence[Network], *, is_expected: bool) -> None:
         """`is_expected`: the interface should have a carrier now."""
+        inherited, self._inherited = self._inherited, None
+        if inherited is not None and self.flaw:
+            self.fault, self.since_ms = self.flaw, inherited.since_ms
         if not self.flaw:
             self._alone_ms = None
             if not self.fault or now >= self._flawed_ms + self._patience_ms:

@@ -37,6 +37,7 @@ class Drops:
         """The rounds in a row in which the first ping nodes or gateways did not answer as usual."""
         self._empty_rounds = 0
         """Those in which the interface has received nothing."""
+        self._dark_until_ms: Millis = 0
         self._is_in_drop = False
 
     @property
@@ -63,6 +64,10 @@ class Drops:
         self.on_faltered(now)
         self._drops.add(now, ())
 
+    def on_port_lost(self, now: Millis) -> None:
+        """A port of this bridge has lost its carrier. If that is its uplink, the packets of guests hide the drop."""
+        self._dark_until_ms = now + _ONE_DROP_MS
+
     def on_round(self, now: Millis, first: Sequence[Witness], missed: Sequence[Witness], *, is_empty: bool) -> None:
         """`first` are the ping nodes, or else the gateways. `is_empty`: it has a carrier, but has received nothing."""
         is_silent = any(one.expected for one in first) and not any(one.is_as_usual for one in first)
@@ -70,7 +75,8 @@ class Drops:
         if self._first_silence == MISSES:
             self.on_faltered(now)
             self._losses.add(now, first)
-        self._empty_rounds = self._empty_rounds + 1 if is_empty else 0
+        is_dark = is_silent and now < self._dark_until_ms
+        self._empty_rounds = self._empty_rounds + 1 if is_empty or is_dark else 0
         is_drop = self._empty_rounds >= _DROP_ROUNDS and (is_silent or bool(missed))
         if is_drop and not self._is_in_drop:
             self.on_faltered(now)

@@ -105,7 +105,7 @@ class Judge:
         """Those of them that exchange heartbeats with this node through the interface."""
         self.is_told_by_all = True
         """False: a newer report of a peer is on its way."""
-        self.carrier = Carrier((self._patience + 1) * ROUND_MS)
+        self.carrier = Carrier((self._patience + 1) * ROUND_MS, inherited)
         self._neighbours: tuple[Way, ...] = ()
         self._clients: tuple[Way, ...] = ()
         self._adopted: tuple[Way, ...] = ()
@@ -160,6 +160,10 @@ class Judge:
         """It may be back by now."""
         self._drops.on_carrier_lost(now)
 
+    def on_port_lost(self, now: Millis) -> None:
+        """The interface is a bridge, and one of its ports has lost its carrier."""
+        self._drops.on_port_lost(now)
+
     def hurry(self, now: Millis) -> None:
         """Ask at once, unless an answer is awaited."""
         if self._asked == Requests():
@@ -168,15 +172,13 @@ class Judge:
     def on_round(self, now: Millis, answers: Mapping[str, Reached], received: Received) -> None:
         """Take what has come since the last round."""
         asked, self._asked = self._asked, Requests()
-        self.carrier.on_time(now, now + self._wall_offset_ms, self.peers, is_expected=self.segment.expects_carrier)
         if self.carrier.flaw:
             self._drops.on_faltered(now)
         for way, witness in self._witnesses.items():
             if way.address in asked.pings or way.address in asked.arps:
                 witness.on_round(now, answers.get(way.address, Reached.NOT), was_arped=way.address in asked.arps)
-            witness.compare(
-                now, max((one.reached.get(way.address, Reached.NOT) for one in self.peers), default=Reached.NOT)
-            )
+            by_peer = max((one.reached.get(way.address, Reached.NOT) for one in self.peers), default=Reached.NOT)
+            witness.compare(now, by_peer, self._patience * ROUND_MS)
             if not self._fault and witness not in self._missed:
                 witness.forget_if_due(now)
         is_fine = self._choose_ranks()
@@ -194,6 +196,7 @@ class Judge:
         hurries for a witness that it reports as reached: an outdated report would make a peer count as cut off.
         """
         self._wall_offset_ms, asked = wall_ms - now, [*self._witnesses.values()]
+        self.carrier.on_time(now, wall_ms, self.peers, is_expected=self.segment.expects_carrier)
         is_undecided = bool(self._missed) and not self._fault and self._counted <= self._patience + _BUSY_ROUNDS
         is_open = is_undecided or 0 < self._silence <= self._patience or self._drops.is_open
         is_open = is_open or any(one.is_in_doubt for one in asked)
@@ -232,7 +235,7 @@ class Judge:
             is_steady=self._drops.is_steady,
             is_watched=is_seen or bool(self._fault) or needs_no_witness or len(segment.peers) > 1,
             has_carrier=not self.carrier.flaw,
-            moves_in_a_row=0 if self._silence or self._drops.has_failed else self._moves.in_a_row,
+            moves=() if self._silence or self._drops.has_failed else self._moves.in_a_row,
             symptom="" if self.verdict else self._symptom,
         )
 
@@ -251,8 +254,9 @@ class Judge:
         for ways in (*usual, others) if usual or self._fault else ():
             rank = [before.get(way) or Witness(way) for way in ways]
             self._witnesses |= {one.way: one for one in rank}
-            missed = [one for one in rank if one.is_missed(self._reached_by_peers(one))]
             fine = [one for one in rank if one.is_fine]
+            is_arp_lost = not fine and any(way.has_arp for way in ways)
+            missed = [one for one in rank if one.is_missed(self._reached_by_peers(one), is_arp_lost=is_arp_lost)]
             if ways is others:
                 missed = [one for one in missed if one.way in self._neighbours]
             elif missed and ways is not segment.peers:  # The wrong VLAN may have a router of its own.

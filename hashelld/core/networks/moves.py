@@ -7,7 +7,7 @@ while its own network works again: otherwise the fault was its own.
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from enum import Enum
+from enum import StrEnum
 from typing import Final
 
 from hashelld.model.ids import Millis
@@ -22,24 +22,27 @@ KEPT_MS: Final[Millis] = 600_000
 """After this time the address may move again, because two faults may have met by chance. It only sets a pace."""
 
 
-class Kind(Enum):
+class Kind(StrEnum):
     """What a fault looks like."""
 
-    LOAD = "the port is busy, or keeps dropping"
-    FILTER = "the port is idle, and some witnesses answer"
-    DEAD = "the port is idle, and nothing answers"
+    LOAD = "load"
+    """The port is busy, or keeps dropping."""
+    FILTER = "filter"
+    """It is idle, and some witnesses answer."""
+    DEAD = "dead"
+    """It is idle, and nothing answers."""
 
 
 class Moves:
     """What one interface knows of the moves of its addresses."""
 
     def __init__(self, held: Collection[str]) -> None:
-        self.in_a_row = 0
-        """Not 0: the node has given up an address lately. That was the last of so many moves for one fault."""
+        self.in_a_row: tuple[str, ...] = ()
+        """See `Network.moves`."""
         self._given_up_ms: Millis = 0
         self._held = frozenset(held)
         self._arrived_ms: Millis | None = None
-        self._earlier = 0
+        self._earlier: tuple[str, ...] = ()
         """The moves in a row that have brought the address here."""
         self._is_kept = False
 
@@ -49,23 +52,23 @@ class Moves:
             self._arrived_ms = now
         self._held = frozenset(held)
         if not held or self._arrived_ms is None or now >= self._arrived_ms + KEPT_MS:
-            self._arrived_ms, self._earlier, self._is_kept = None, 0, False
+            self._arrived_ms, self._earlier, self._is_kept = None, (), False
         else:
-            self._earlier = max([self._earlier, *(one.moves_in_a_row for one in peers)])
+            self._earlier = max([*(one.moves for one in peers), self._earlier], key=len)
         if now >= self._given_up_ms + KEPT_MS:
-            self.in_a_row = 0
+            self.in_a_row = ()
 
     def gives_up(self, now: Millis, began_ms: Millis, kind: Kind) -> bool:
-        """Shall the addresses leave for a fault that began then? Not if it has followed them here.
+        """Shall the addresses leave for a fault that began then? Not if one of its kind has followed them here.
 
         Behind a dead port they serve nobody, so they get one more try.
         """
-        earlier = self._earlier if self._has_followed(began_ms, kind) else 0
+        earlier = self._earlier.count(kind) if self._has_followed(began_ms, kind) else 0
         if earlier >= (2 if kind is Kind.DEAD else 1):
             self._is_kept = True
             return False
         if self._held:
-            self.in_a_row, self._given_up_ms = earlier + 1, now
+            self.in_a_row, self._given_up_ms = (kind,) * (earlier + 1), now
         return True
 
     def _has_followed(self, began_ms: Millis, kind: Kind) -> bool:

@@ -61,14 +61,17 @@ class Witness:
         if self._expected_ms is not None and now >= self._expected_ms + EXPECTED_MS:
             self.expected = self.reached
 
-    def compare(self, now: Millis, by_peer: Reached) -> None:
-        """Get used to a filter for pings. For a named host, it has to stop those of all nodes."""
-        is_filtered = by_peer is Reached.BY_ARP if self.way.is_named else bool(by_peer)
-        if self.reached is not Reached.BY_ARP or not is_filtered:
+    def compare(self, now: Millis, by_peer: Reached, deadtime_ms: Millis) -> None:
+        """Get used to a filter for pings. For a named host, it has to stop those of all nodes.
+
+        One that hits only this node may stop the heartbeats too. The node must still count as isolated when they end.
+        """
+        is_shared = by_peer is Reached.BY_ARP
+        if self.reached is not Reached.BY_ARP or not (is_shared or (by_peer and not self.way.is_named)):
             self._shared_ms = None
         elif self._shared_ms is None:
             self._shared_ms = now
-        elif now >= self._shared_ms + _SHARED_MS:
+        elif now >= self._shared_ms + _SHARED_MS + (0 if is_shared else deadtime_ms):
             self.expected = Reached.BY_ARP
 
     @property
@@ -102,8 +105,11 @@ class Witness:
         """An answer to a ping says more, so ARP is only used without one."""
         return self.way.has_arp and (self._pings > 0 or not self.way.has_ping)
 
-    def is_missed(self, by_peer: Reached) -> bool:
-        """Does it answer a peer in a way in which it should answer this node, too?"""
+    def is_missed(self, by_peer: Reached, *, is_arp_lost: bool) -> bool:
+        """Does it answer a peer in a way in which it should answer this node, too?
+
+        `is_arp_lost`: the other hosts of its rank do not even answer ARP, so lost pings do not stand alone.
+        """
         is_silent = self.way.has_arp and not self.reached and not self.is_in_doubt
-        has_lost_pings = self.way.is_named and self.reached < self.expected
+        has_lost_pings = (self.way.is_named or is_arp_lost) and self.reached < self.expected
         return by_peer > self.reached and (is_silent or has_lost_pings)

@@ -35,7 +35,8 @@ _NEW_LABEL, _DELETE_LABEL, _GET_LABEL = 72, 73, 74
 _REQUEST, _ACKNOWLEDGE, _INTERRUPTED, _DUMP, _CREATE_NEW = 0x01, 0x04, 0x10, 0x300, 0x600
 _IFA_ADDRESS, _IFA_LOCAL, _IFA_LABEL, _IFA_BROADCAST, _IFA_CACHEINFO, _IFA_FLAGS = 1, 2, 3, 4, 6, 8
 _IFAL_ADDRESS, _IFAL_LABEL = 1, 2
-_IFLA_ADDRESS, _IFLA_NAME, _IFLA_MTU, _IFLA_INFO, _IFLA_COUNTERS, _IFLA_FAMILIES = 1, 3, 4, 18, 23, 26
+_IFLA_ADDRESS, _IFLA_NAME, _IFLA_MTU, _IFLA_MASTER = 1, 3, 4, 10
+_IFLA_INFO, _IFLA_COUNTERS, _IFLA_FAMILIES = 18, 23, 26
 _INFO_KIND, _INFO_MASTER_KIND = 1, 4
 _INET6_SETTINGS, _DISABLE_IPV6, _IPV6_SMALLEST_MTU = 2, 26, 1280
 _SOL_NETLINK, _SHORT_ACKNOWLEDGEMENT, _EXTENDED_ACKNOWLEDGEMENT = 270, 10, 11
@@ -76,6 +77,8 @@ class Link(msgspec.Struct, frozen=True):
     """Of a virtual interface: `veth`, `bridge`, `vrf` and so on."""
     master_driver: str = ""
     """That of the interface that this one is a port of."""
+    master: int = 0
+    """Its index."""
 
     @property
     def is_up(self) -> bool:
@@ -454,7 +457,8 @@ def _link(body: bytes) -> Link:
     parts = _attributes(body, _LINK.size)
     info = _attributes(parts.get(_IFLA_INFO, b""), 0)
     drivers = _text(info.get(_INFO_KIND, b"")), _text(info.get(_INFO_MASTER_KIND, b""))
-    return Link(index, _text(parts.get(_IFLA_NAME, b"")), kind, flags, parts.get(_IFLA_ADDRESS, b""), *drivers)
+    name, master = _text(parts.get(_IFLA_NAME, b"")), _number(parts.get(_IFLA_MASTER, bytes(4)))
+    return Link(index, name, kind, flags, parts.get(_IFLA_ADDRESS, b""), *drivers, master)
 
 
 def _text(value: bytes) -> str:

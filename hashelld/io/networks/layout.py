@@ -46,12 +46,12 @@ class Layout:
         return found
 
     def segment(self, link: Link, resources: tuple[str, ...], before: Segment | None) -> Segment:
-        """An interface that has always been down may wait for its address: the agents switch it on."""
+        """An interface that is down and has no address may be meant so: its resource switches it on."""
         config, asked = self._config, self._asked
         here = {one.ip for one in self._assigned if one.index == link.index}
         own = {one.ip for one in self._own if one.index == link.index}
         held = tuple(name for name in resources if asked.addresses[name].ip in here)
-        is_in_use = link.is_up or bool(own) or (before is not None and before.expects_carrier)
+        is_in_use = link.is_up or bool(own)
         can_ask = link.is_ethernet and link.has_arp and not link.is_in_vrf
         segment = Segment(
             link.name,

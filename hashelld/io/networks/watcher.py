@@ -160,6 +160,8 @@ class _Networks:
             for judge, asker in self._watched.values():
                 if not judge.carrier.flaw and asker.link.index in changes.broken:
                     judge.on_carrier_lost(now)
+                if asker.link.driver == "bridge" and _has_port_among(asker.link, changes.broken):
+                    judge.on_port_lost(now)
                 if judge.carrier.flaw or asker.link.index in changes.broken:
                     link = netlink.link(asker.link.index)
                     judge.carrier.flaw = f"{asker.link.name} is gone" if link is None else link.flaw
@@ -210,6 +212,10 @@ class _Networks:
             of_peers=ways(_parsed(peer.neighbours for peer in judge.peers)),
             clients_of_peers=ways(_parsed(peer.clients for peer in judge.peers)),
         )
+
+
+def _has_port_among(bridge: Link, indexes: Iterable[int]) -> bool:
+    return any(one is not None and one.master == bridge.index for one in map(netlink.link, indexes))
 
 
 def _basis_of_layout(asked: WatchNetworks) -> tuple[object, ...]:

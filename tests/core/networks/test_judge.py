@@ -436,7 +436,49 @@ def test_a_gateway_that_comes_and_goes_is_no_loose_cable_although_the_peer_does_
     assert wire.run(6_000).verdicts == {}
 
 
-def test_a_node_whose_firewall_lets_only_arp_through_is_isolated():
-    wire = Wire().run(3_000)
+@pytest.mark.parametrize("timers", OFFERED_TIMERS)
+def test_a_node_whose_firewall_lets_only_arp_through_is_isolated_until_it_loses_its_peer(timers):
+    deadtime_ms = OFFERED_TIMERS[timers].deadtime_ms
+    wire = Wire(deadtime_ms=deadtime_ms).run(3_000)
     wire.filtered.add("n1")
-    assert [judge.is_isolated for judge in wire.run(2_500).judges.values()] == [True, False]
+    assert [judge.is_isolated for judge in wire.run(deadtime_ms + 1_500).judges.values()] == [True, False]
+
+
+@pytest.mark.parametrize(("fault", "expected"), [("silent", ["n1"]), ("filtered", [])])
+def test_a_peer_that_asks_only_the_far_ping_node_of_the_quorum_is_enough(fault, expected):
+    """As that of 0.5.0 does."""
+    wire, far = Wire(has_links=False), Way(SERVER, has_arp=False)
+    for name, gateways in (("n1", (Way(GATEWAY), far)), ("n2", (far,))):
+        wire.judges[name].segment = wire.judges[name].segment._replace(gateways=gateways)
+    wire.neighbours = {}
+    getattr(wire.run(3_000), fault).add("n1")
+    assert [*wire.run(10_000).verdicts] == expected
+
+
+def test_a_busy_port_that_dies_is_not_taken_for_the_fault_of_the_last_node():
+    wire = Wire()
+    wire.holder = "n1"
+    wire.run(3_000).silent.add("n1")
+    wire.follow_verdicts(5_000).silent.clear()
+    wire.run(20_000)
+    wire.silent, wire.traffic = {"n2"}, {"n2": FULL_PORT}
+    assert wire.follow_verdicts(12_000).moves == ["n2", "n1"]
+
+
+def test_a_new_daemon_keeps_the_verdict_about_its_carrier_also_without_witnesses():
+    wire = Wire(has_gateway=False, has_links=False)
+    wire.run(3_000).pull_cable("n1")
+    verdict = wire.run(5_000).judges["n1"].verdict
+    wire.restart("n1", verdict)
+    judge = wire.judges["n1"]
+    judge.segment = judge.segment._replace(unwitnessed=frozenset({"vip"}))
+    wire.pull_cable("n1")
+    assert wire.run(500).judges["n1"].verdict == verdict
+    wire.plug_cable("n1")
+    assert wire.run(5_000).cut_off() == []
+
+
+def test_a_carrier_that_is_away_when_the_daemon_starts_is_missed_from_then_on():
+    wire = Wire(has_gateway=False, has_links=False)
+    wire.pull_cable("n1")
+    assert wire.run(5_000).judges["n1"].verdict.since_ms == WALL_MS

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -18,6 +19,10 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "nft", "ping", "
 BARE = Wiring(networks=2, has_gateway=False, has_service_link=False)
 FAR = "198.51.100.1"
 """A host beyond the gateway."""
+INNER = """\
+primitive inner ocf:hashell:Address params ip=10.99.0.1 cidr_netmask=24 nic={nic}
+location at inner 1: node1
+"""
 
 
 @pytest.mark.gate
@@ -136,6 +141,52 @@ def test_any_address_leaves_a_dead_interface_without_a_witness(tmp_path: Path, f
 
 
 @pytest.mark.needs("heartbeat:IPaddr2")
+def test_a_probe_does_not_overlook_an_address_on_an_interface_that_is_down(tmp_path: Path) -> None:
+    with running(tmp_path, BARE, agent="ocf:heartbeat:IPaddr2") as lab:
+        second = lab.network["node2"]
+        second.shell("maintenance", "on").ok()
+        ip(lab.network["node1"].namespace, "link set eth1 down")
+        lab.nothing_happens()
+        second.shell("--force", "maintenance", "off").ok()
+        lab.await_served_by("node2")
+
+
+def test_an_interface_that_is_switched_off_after_its_address_has_left_is_no_fault(tmp_path: Path) -> None:
+    """A resource before the address may switch it on and off."""
+    with running(tmp_path, BARE) as lab:
+        first = lab.network["node1"]
+        for host in lab.network.hosts.values():
+            ip_lines(host.namespace, "link add wan up type veth peer far", "link set far up")
+        first.shell("--force", "--wait", "configure", "load", "update", "-", text=INNER.format(nic="wan")).ok()
+        first.shell("--wait", "resource", "move", "inner", "node2").ok()
+        ip(first.namespace, "link set wan down")
+        lab.nothing_happens()
+        assert "event=network.cut-off" not in lab.log("node1")
+        ip(first.namespace, "link set wan up")
+        first.shell("--wait", "resource", "move", "inner", "node1").ok()
+
+
+def test_a_loose_cable_counts_under_a_bridge_that_a_guest_keeps_alive(tmp_path: Path) -> None:
+    with running(tmp_path, Wiring(networks=2, has_service_link=False)) as lab:
+        first, world = lab.network["node1"], lab.network.world
+        first.shell("--wait", "resource", "stop", "vip").ok()
+        ip_lines(first.namespace, "address flush dev eth1", "link add vmbr0 up type bridge forward_delay 0")
+        ip_lines(first.namespace, "link set eth1 master vmbr0", "link add tap up master vmbr0 type veth peer guest")
+        ip_lines(first.namespace, "link set guest up", world.adding(first.service_address, "vmbr0"))
+        ip_lines(first.namespace, f"route add default via {GATEWAY}", "address add 10.99.0.2/24 dev guest")
+        first.shell("--wait", "resource", "start", "vip").ok()
+        lab.await_served_by("node1")
+        broadcasts = ("ping", "-bqi0.3", f"-w{LIMIT_S:.0f}", "10.99.0.255")
+        with subprocess.Popen(("ip", "netns", "exec", first.namespace, *broadcasts)) as guest:
+            lab.await_witnesses()
+            lab.network.loosen_cable("node1", loose_s=1.9)
+            try:
+                wait_until(lambda: "keeps dropping" in lab.log("node1"), LIMIT_S, "the link has failed", 0.2)
+            finally:
+                guest.kill()
+
+
+@pytest.mark.needs("heartbeat:IPaddr2")
 def test_a_switch_that_restarts_moves_no_address_without_a_witness(tmp_path: Path) -> None:
     with running(tmp_path, BARE, agent="ocf:heartbeat:IPaddr2") as lab:
         lab.network.restart_switch(dark_s=5.0, silent_s=0.1)
@@ -144,7 +195,7 @@ def test_a_switch_that_restarts_moves_no_address_without_a_witness(tmp_path: Pat
 
 @pytest.mark.parametrize("kind", ["bridge", "veth"])
 def test_a_standby_whose_interface_waits_for_its_address_is_not_cut_off(tmp_path: Path, kind: str) -> None:
-    """A bridge has no carrier until a guest starts, and the agent switches an interface on."""
+    """A bridge has no carrier until a guest starts, and IPaddr2 switches an interface on."""
     with running(tmp_path, BARE) as lab:
         for host in lab.network.hosts.values():
             if kind == "bridge":
@@ -153,7 +204,7 @@ def test_a_standby_whose_interface_waits_for_its_address_is_not_cut_off(tmp_path
             else:
                 ip_lines(host.namespace, "link add spare type veth peer far")
         ip_lines(lab.network["node1"].namespace, "link set far up", "link set spare up")
-        text = "primitive inner ocf:hashell:Address ip=10.99.0.1 cidr_netmask=24 nic=spare\nlocation at inner 1: node1"
+        text = INNER.format(nic="spare")
         lab.network["node1"].shell("--force", "--wait", "configure", "load", "update", "-", text=text).ok()
         lab.nothing_happens()
         assert "event=network.cut-off" not in lab.log("node2")
