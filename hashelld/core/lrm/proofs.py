@@ -94,8 +94,11 @@ class Proofs:
         )
 
     def note_mount(self, resource: ResourceId, event: AgentEnded) -> None:
-        """Hold on to the disk that it has mounted. Call it after the result is recorded, which may make the record."""
-        if event.mount is not None:
+        """Hold on to the disk that it has mounted. Call it after the result is recorded, which may make the record.
+
+        If the agent has failed, the disk at its directory may be another one.
+        """
+        if event.mount is not None and event.rc == OCF_OK:
             self._started.amend(resource, mount=event.mount)
 
     def note_server(self, now: Millis, action: Action, event: AgentEnded) -> None:

@@ -81,6 +81,8 @@ class Survivors:
             return ended
         if not (is_done or (effect.operation == "monitor" and not is_mounted(mount.point))):
             return ended
+        if ended.mount != mount.known and ended.mount == mounted_at(mount.point, None):
+            return ended  # Since resource-agents 4.15, `Filesystem` leaves another disk at its directory alone.
 
         release = Release(ended.mount, mount, self._mounts, asked)
         return release.added_to(ended, wait_ms(is_patient=mount.is_patient))

@@ -282,3 +282,26 @@ def test_a_node_whose_start_has_failed_has_nothing_to_prove(host: Host):
     text = f"property stonith-enabled=false\n{host.filesystem(more='options=nonsense')}\n"
     host.daemon.shell("--force", "configure", "load", "update", "-", text=text)
     assert (host.result_of("data_stop_0"), holder.poll()) == ("done", None)
+
+
+def with_agent_that_compares_devices(host: Host, start: str) -> None:
+    """Since resource-agents 4.15, `Filesystem` calls itself stopped unless exactly its device is at the directory."""
+    cases = f"meta-data) exec {host.folder}/real meta-data ;; start) {start} ;; monitor) exit 7 ;;"
+    (host.folder / "agent").write_text(f"#!/bin/sh\ncase $1 in {cases} esac\n")
+    agent = "/usr/lib/ocf/resource.d/heartbeat/Filesystem"
+    host.run(f"cp {agent} real; chmod +x agent; mount --bind agent {agent}")
+
+
+def test_another_disk_that_the_agent_leaves_at_the_directory_stays(host: Host):
+    with_agent_that_compares_devices(host, start="exit 1")
+    host.run("mount $DISK data")
+    user = host.hold(f"cd data; {WAIT}")
+    text = f"property stonith-enabled=false\n{host.filesystem(device='/dev/missing')}\n"
+    host.daemon.shell("--force", "configure", "load", "update", "-", text=text)
+    assert (host.result_of("data_stop_0"), user.poll(), is_in_use(host.device)) == ("done", None, True)
+
+
+def test_the_disk_that_the_start_has_mounted_is_freed_although_the_agent_leaves_it(host: Host):
+    with_agent_that_compares_devices(host, start=f"mount {host.device} {host.folder}/data")
+    host.start()
+    assert_freed(host)
