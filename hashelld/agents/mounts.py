@@ -8,13 +8,12 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.resources import provided_path
+from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
 from hashelld.model.units import may_be_unit, path_of_unit
 
 
 BIND_OPTIONS: Final = frozenset({"bind", "rbind"})
-_FORCING: Final = frozenset({"", "safe", "yes", "true", "1", "YES", "TRUE", "True", "ja", "on", "ON"})
-"""With these values of `force_unmount`, the agent `Filesystem` ends processes."""
 
 
 class MountPoint(msgspec.Struct, frozen=True):
@@ -41,5 +40,5 @@ def mount_point(agent: Agent | None, parameters: Mapping[str, str]) -> MountPoin
 
 
 def is_forced(parameters: Mapping[str, str]) -> bool:
-    """May the stop of a mount with these parameters end processes?"""
-    return parameters.get("force_unmount", "") in _FORCING
+    """May the stop of a mount with these parameters end processes? Newer agents take a list, as `move,safe`."""
+    return False not in map(parse_boolean, parameters.get("force_unmount", "").split(","))

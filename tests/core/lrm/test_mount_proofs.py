@@ -69,7 +69,13 @@ def test_a_start_that_fails_does_not_forget_the_disk_of_the_one_before():
 
 @pytest.mark.parametrize(
     ("force", "is_managed", "allowed"),
-    [("safe", True, (True, True)), ("false", True, (True, False)), ("true", False, (False, False))],
+    [
+        ("safe", True, (True, True)),
+        ("move", True, (True, True)),
+        ("move,false", True, (True, False)),
+        ("false", True, (True, False)),
+        ("true", False, (False, False)),
+    ],
 )
 def test_what_a_stop_may_do_to_holders(force: str, is_managed: bool, allowed: tuple[bool, bool]):
     node, given = Rig(), {"agent": FILESYSTEM, "parameters": {"directory": "/data", "force_unmount": force}}
