@@ -1,14 +1,16 @@
 """Keeps a stream of cleanups from starving the DC.
 
 A plan waits for the answers to a cleanup, and then has to probe before it starts anything. So cleanups that keep coming
-would put off every recovery and every fencing for ever. A few go to the nodes at once. If the DC has not come to rest
-after these, further ones wait, and then go together.
+would put off every recovery and every fencing for ever. Only repeats can keep coming. A few go to the nodes at once. If
+the DC has not come to rest after these, further ones wait, and then go together.
+
+Any other cleanup never waits: the shell has been told that it is done, and it would be lost with this DC.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Final, TypeAlias
 
 from hashelld.core.dc.controller import Controller
 from hashelld.core.dc.pace import CLEANUP_WAIT_MS
@@ -17,8 +19,11 @@ from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId, ResourceId
 
 
+_Cleanup: TypeAlias = tuple[ResourceId | None, tuple[NodeId, ...], str]
+"""Resource, nodes and kind."""
+
 FEW: Final = 5
-"""So many requests never wait. Nor do further ones while plans would still wait for the first."""
+"""So many repeats never wait. Nor do further ones while plans would still wait for the first."""
 PAUSE_MS: Final[Millis] = 5_000
 """The DC gets this time between two rounds of cleanups, and more until it has planned and probed. It sets a pace."""
 HELD_MAX_MS: Final[Millis] = 60_000
@@ -30,9 +35,11 @@ class Cleanups:
 
     def __init__(self, state: NodeState, controller: Controller) -> None:
         self._state, self._controller = state, controller
-        self._held: dict[tuple[ResourceId | None, tuple[NodeId, ...], str], None] = {}
+        self._held: dict[_Cleanup, None] = {}
+        self._asked_ms: dict[_Cleanup, Millis] = {}
+        """When each was last asked for, within `HELD_MAX_MS`."""
         self._rounds = 0
-        """How often cleanups were ordered since the DC was last at rest."""
+        """How often repeats were ordered since the DC was last at rest."""
         self._first_ms: Millis = 0
         self._last_ms: Millis = 0
 
@@ -40,7 +47,13 @@ class Cleanups:
         self, now: Millis, resources: Iterable[ResourceId | None], nodes: tuple[NodeId, ...], kind: str
     ) -> None:
         """Order these cleanups, now or as soon as they may go; see `Controller.clean_up`."""
-        self._held.update(dict.fromkeys((resource, nodes, kind) for resource in resources))
+        self._asked_ms = {one: at_ms for one, at_ms in self._asked_ms.items() if now < at_ms + HELD_MAX_MS}
+        for resource in resources:
+            if (resource, nodes, kind) in self._asked_ms:
+                self._held[resource, nodes, kind] = None
+            else:
+                self._controller.clean_up(now, resource, nodes, kind)
+            self._asked_ms[resource, nodes, kind] = now
         self.on_time(now)
 
     def on_time(self, now: Millis) -> None:

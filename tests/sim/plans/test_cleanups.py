@@ -85,18 +85,35 @@ def test_a_stream_of_cleanups_does_not_hide_a_failed_stop() -> None:
     assert trial.fenced() == ["reboot n2"]
 
 
-@pytest.mark.parametrize(("operation", "within_ms"), [("start", 7_000), ("monitor", HELD_MAX_MS + 2_000)])
-def test_the_last_of_many_cleanups_takes_effect_while_another_resource_is_slow(operation: str, within_ms: int) -> None:
+def beside_a_slow(operation: str, *cleaned: str) -> Trial:
+    """`top` has failed everywhere. These are cleaned up while the DC is busy; `top` is repaired before the last."""
     trial = Trial(TWO)
     for node in trial.world.names:
         trial.agents(node).broken.add(("top", "start"))
     trial.slow("slow", operation, 200_000)
-    trial.configure("primitive top Dummy")
+    trial.configure("primitive top Dummy meta keep-trying=false", rest_ms=10_000)
     trial.configure(f"primitive slow Dummy op {operation} interval=0 timeout=300s")
+    for name in cleaned[:-1]:
+        trial.world.ask("n1", Cleanup(resource=ResourceId(name)))
+        trial.world.run(500)
     for node in trial.world.names:
         trial.agents(node).broken.clear()
-    for name in (*["other"] * 10, "top"):
-        trial.world.ask("n1", Cleanup(resource=ResourceId(name)))
-        trial.world.run(300)
+    trial.world.ask("n1", Cleanup(resource=ResourceId(cleaned[-1])))
+    return trial
+
+
+@pytest.mark.parametrize(("operation", "within_ms"), [("start", 7_000), ("monitor", HELD_MAX_MS + 2_000)])
+def test_the_last_of_many_cleanups_takes_effect_while_another_resource_is_slow(operation: str, within_ms: int) -> None:
+    trial = beside_a_slow(operation, "top", *["other"] * 12, "top")
+    trial.world.run(500)
+    assert not trial.places("top")
     trial.world.until(lambda: bool(trial.places("top")), within_ms, "top runs")
     assert trial.changes("other") == "start n1"
+
+
+@pytest.mark.parametrize("operation", ["start", "monitor"])
+def test_a_first_cleanup_never_waits_so_it_is_not_lost_with_the_dc(operation: str) -> None:
+    trial = beside_a_slow(operation, *["other"] * 12, "top")
+    trial.world.run(100)
+    trial.world.host(trial.world.dc()).power_cut()
+    trial.world.until(lambda: bool(trial.places("top")), 20_000, "top runs")
