@@ -1,7 +1,8 @@
 """F1: each fencing and each reset by a watchdog has a cause. What the machines did decides, not what a daemon says.
 
 The causes are those of hashell-fencing(7), WHY A NODE IS FENCED. A stop whose agent never ran is none,
-unless a ticket or a recovery depends on it, or it was meant for a primary that has been replaced by hand.
+unless a ticket, a recovery or the rest of a move depends on it, or it was meant for a primary that has been replaced
+by hand.
 """
 
 from __future__ import annotations
@@ -9,8 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
-from hashelld.model.constraint import TicketConstraint
+from hashelld.model.constraint import Colocation, TicketConstraint
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.score import INFINITY, parse_score
 from tests.sim.checks.violation import Violation
 
 
@@ -53,6 +55,8 @@ class Causes:
             return True  # A recovery may wait for that stop.
         if host.agents.has_missed_stop and host.name in self.demoted_by_hand:
             return True  # For all that the cluster can know, it is a second primary.
+        if host.agents.has_missed_stop and any(self._is_left_behind(host, one) for one in constraints):
+            return True  # Half a move: it cannot serve without what has left.
         has_run = {name for _, _, name, _ in self._world.checkers.starts}
         if host.agents.has_missed_stop and not all(map(self._world.active_on, has_run)):
             return True  # What the cluster has stopped may wait for it, too.
@@ -72,6 +76,15 @@ class Causes:
             return
         if all(self._was_connected(world.hosts[name], members, span_ms) for name in {host.name, *members}):
             raise Violation("F1", f"the watchdog resets {host.name}, although all nodes are healthy and connected")
+
+    def _is_left_behind(self, host: Host, constraint: object) -> bool:
+        """Does the constraint bind a resource on this host to one that runs only elsewhere?"""
+        if not isinstance(constraint, Colocation) or parse_score(constraint.score or "0") != INFINITY:
+            return False
+        dependent, needed = (
+            self._world.active_on(one or "") for one in (constraint.resource, constraint.with_resource)
+        )
+        return host.name in dependent and bool(needed) and host.name not in needed
 
     def _was_connected(self, host: Host, peers: Iterable[NodeId], span_ms: Millis) -> bool:
         return all(self._world.ground.throughout(self._world.timeline.now, host.name, one, span_ms) for one in peers)

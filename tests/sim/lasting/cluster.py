@@ -171,6 +171,7 @@ class Cluster:
         agents = self.world.hosts[node].agents
         if agents.is_running(resource):
             self._touch(resource, f"{resource} hangs on {node}")
+            self._note(What.HANG, node, resource)
             agents.servers.hung.add(resource)
 
     def kill(self, node: NodeId, resource: str) -> None:

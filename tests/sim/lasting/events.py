@@ -12,6 +12,7 @@ class What(Enum):
     """The kinds of events."""
 
     DEATH = auto()
+    HANG = auto()
     CRASH = auto()
     FENCING = auto()
     DAEMON_RESTART = auto()

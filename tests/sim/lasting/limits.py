@@ -19,12 +19,13 @@ from tests.sim.lasting.services import Part, colocated, needed_by
 
 AT_ONCE_MS: Final[Millis] = 1_500
 """A node takes a second to believe that a process has ended, and less to probe after a cleanup or a maintenance."""
+_PROBED_AFTER: Final = (What.CLEANUP, What.MAINTENANCE_OFF)
 
 
 class Limit(Enum):
     """Each with its name in the summary of a search."""
 
-    UNSEEN_DEATH = "a silent agent, and a death at a cleanup or at the start of a maintenance"
+    UNSEEN_DEATH = "a silent agent, and a death at a cleanup, or at the start or end of a maintenance"
     LOST_SUCCESSOR = "a switchover by hand, a silent old primary, and another fault before the probes"
     FENCED_OLD_PRIMARY = "a switchover by hand, and a silent old primary that is fenced"
     FENCED_BEFORE = "a failed stop and its fencing, and then a fault on all other nodes"
@@ -82,7 +83,8 @@ class Limits:
         booted_ms = self._booted_ms(node)
         deaths = self._times(What.DEATH, node, part.name, since_ms=booted_ms)
         if deaths and not self._cluster.world.hosts[node].agents.is_running(part.name):
-            if any(0 <= deaths[-1] - at <= AT_ONCE_MS for at in self._times(What.CLEANUP, node, part.name)):
+            before_probes = [at for what in _PROBED_AFTER for at in self._times(what, node, part.name)]
+            if any(0 <= deaths[-1] - at <= AT_ONCE_MS for at in before_probes):
                 return Limit.UNSEEN_DEATH
             if any(0 <= at - deaths[-1] <= AT_ONCE_MS for at in self._times(What.MAINTENANCE_ON, node, part.name)):
                 return Limit.UNSEEN_DEATH
@@ -90,13 +92,13 @@ class Limits:
         return Limit.LOST_SUCCESSOR if switches and self._is_disturbed_before_probes(node, part, switches[-1]) else None
 
     def _is_disturbed_before_probes(self, old: NodeId, part: Part, switched_ms: Millis) -> bool:
-        """Has the successor died or crashed, or the old primary's daemon restarted, by the end of the maintenance?"""
+        """Has the successor died, hung or crashed, or the old one's daemon restarted, by the maintenance's end?"""
         events = self._cluster.events
         new = next(one.node for one in events if one.what is What.PROMOTED_BY_HAND and one.at_ms == switched_ms)
         assert new is not None
         faults = [
             at
-            for what, node in ((What.DEATH, new), (What.CRASH, new), (What.DAEMON_RESTART, old))
+            for what, node in ((What.DEATH, new), (What.HANG, new), (What.CRASH, new), (What.DAEMON_RESTART, old))
             for at in self._times(what, node, part.name, since_ms=switched_ms)
         ]
         ends = self._times(What.MAINTENANCE_OFF, old, part.name, since_ms=switched_ms)

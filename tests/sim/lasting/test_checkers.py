@@ -13,6 +13,7 @@ import pytest
 
 from hashelld.model.ids import NodeId
 from hashelld.policy.history.recent import JUST_FAILED_MS
+from tests.sim.checks.causes import HEALTHY_FOR_MS
 from tests.sim.checks.violation import Violation
 from tests.sim.lasting.availability import RECOVERED_MS
 from tests.sim.lasting.cluster import Cluster
@@ -167,6 +168,18 @@ def test_a_run_that_meets_a_limit_is_counted_under_its_name(limit, service, tale
     assert limits_met(service, tale) == {limit}
 
 
+def test_half_a_move_is_a_cause_for_a_fencing_and_a_missed_stop_alone_is_none():
+    with checked(make_world(1, 2), (Part("base"), Part("web", link=Link.COLOCATION))) as cluster:
+        active, _ = roles(cluster)
+        host, causes = cluster.world.hosts[active], cluster.world.checkers.causes
+        cluster.world.run(HEALTHY_FOR_MS)
+        cluster.give(Fault(Symptom.UNCALLABLE, "web"), [active])
+        host.agents.has_missed_stop = True
+        assert not causes.has_own(host)
+        cluster.stand_by(active)
+        cluster.world.until(lambda: not host.is_powered, RECOVERED_MS, "the node is fenced")
+
+
 def test_a_scripted_story_accepts_no_limit():
     with pytest.raises(Violation, match="web could run"), checked(make_world(1, 2), AFTER_CLONE) as cluster:
         stuck_beside_its_need(cluster, *roles(cluster))
@@ -207,9 +220,13 @@ SWITCHED: Final = (
     Event(0, What.MAINTENANCE_OFF),
     Event(100, What.DEATH, N2, "web"),
 )
+RESUMED: Final = (Event(0, What.MAINTENANCE_OFF), Event(100, What.DEATH, N1, "web"))
+HUNG: Final = (*SWITCHED[:-1], Event(100, What.HANG, N2, "web"))
 
 
-@pytest.mark.parametrize("events", [CLEANED, PAUSED, SWITCHED], ids=["cleaned", "paused", "switched"])
+@pytest.mark.parametrize(
+    "events", [CLEANED, PAUSED, RESUMED, SWITCHED, HUNG], ids=["cleaned", "paused", "resumed", "switched", "hung"]
+)
 def test_a_hold_is_a_limit_only_with_all_of_its_cause(events):
     cluster = without_web(PRIMARY)
     *before, last = events
