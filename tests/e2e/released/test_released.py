@@ -88,6 +88,8 @@ TO_NEWER_ONLY = frozenset(
 """Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
 OF_ALL_NODES = frozenset(f"Envelope.8<append>.2[].change<{kind.__struct_config__.tag}>" for kind in NEWER_CHANGES)
 """Entries that are refused until all nodes can read them. Released daemons refuse a store with one."""
+NEVER_SENT = {"hashelld.cib.view.ClusterView": "lost"}
+"""Fields that only the DC's own plans had. A message leaves out an empty field, and so does a digest."""
 COMMANDS = """
 import json
 from hashell.grammar.registry import all_commands
@@ -114,6 +116,8 @@ def name_in(released: Path, name: str) -> str:
 
 def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> None:
     before = told_by(released, str(HERE / "shapes.py"), *(name_in(released, name) for name in VALUES))
+    for struct in NEVER_SENT.keys() & before["structs"].keys():
+        before["structs"][struct]["fields"].pop(NEVER_SENT[struct], None)
     now = Shapes()
     shapes = [now.of(inspect.type_info(kind)) for kind in VALUES.values()]
     comparison = Comparison(before["structs"], now.structs)

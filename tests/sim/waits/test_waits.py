@@ -15,7 +15,7 @@ from hashelld.core.events import Terminate
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.plan import Made
-from hashelld.wire.client import AgentAsk
+from hashelld.wire.client import AgentAsk, Cleanup
 from hashelld.wire.features import TICKETS
 from tests.sim.configuration import mark, with_target_role
 from tests.sim.features.tickets.steps import owner
@@ -292,6 +292,19 @@ def crash_loop() -> None:
     assert "the next attempt is delayed by 30s" in shown(world, "LOOPING")
     assert not world.active_on("app")
     world.until(lambda: world.active_on("app") == ["n2"], PAUSE_MAX_MS, "the next attempt")
+
+
+@waits_for("the answers to a cleanup")
+def cleanups() -> None:
+    world = settled(3)
+    dc, slow = pair(world)
+    lost = other(world, dc, slow)
+    world.network.delay_ms[dc, slow] = 300
+    world.host(lost).power_cut()
+    for _ in range(100):
+        world.ask(dc, Cleanup(resource=None))
+        world.run(200)
+    assert shots(world) == [(dc, lost)]
 
 
 @waits_for("a plan")
