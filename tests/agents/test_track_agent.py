@@ -21,6 +21,7 @@ def process(tmp_path: Path) -> Iterator[subprocess.Popen[bytes]]:
     """A process of a name that no other one has, with the arguments 600 and 700."""
     (tmp_path / NAME).symlink_to("/bin/sleep")
     with subprocess.Popen([tmp_path / NAME, "600", "700"]) as started:
+        wait_until(Path(f"/proc/{started.pid}/cmdline").read_bytes, 30, "the kernel has set up its command line")
         yield started
         started.kill()
 
