@@ -47,12 +47,12 @@ def lost_files_warning(session: Session, intent: Intent) -> str:
         from hashell.planning.lost_files import lost_for_managed
 
         found = lost_for_managed(session.applied_view(), status, intent)
+        has_fencing = properties(edited(session.applied().cib, intent.edits)).has_fencing
     except (HashellError, Unplannable):
         return ""
+    harm = "may be fenced before a start elsewhere" if has_fencing else "may keep it from starting elsewhere"
     return "\n".join(
-        f"{one.text}. So {one.node} cannot tell what runs there, and may be fenced before a start elsewhere. "
-        f"To fix that: {one.remedy}"
-        for one in found
+        f"{one.text}. So {one.node} cannot tell what runs there, and {harm}. To fix that: {one.remedy}" for one in found
     )
 
 

@@ -49,7 +49,8 @@ def test_only_the_restart_that_was_asked_for_happens(tmp_path: Path):
 
         def is_warned() -> bool:
             preview = shell("maintenance", "off", "--dry-run")
-            return "node2 cannot tell what runs there" in " ".join((preview.out + preview.err).split())
+            told = "node2 cannot tell what runs there, and may keep it from starting elsewhere"
+            return told in " ".join((preview.out + preview.err).split())
 
         for node, daemon in cluster.daemons.items():
             daemon.config.write_text(f'{daemon.config.read_text()}secrets = "{daemon.folder}"\n')
