@@ -73,12 +73,15 @@ def _run(options: argparse.Namespace) -> int:
 def _serve(config: DaemonConfig, options: argparse.Namespace, instance: str = "") -> int:
     gc.disable()  # The daemon searches for garbage once, when it has loaded its code.
     from hashelld.io.daemon import CANNOT_START, run_node  # The other commands need little of the daemon.
+    from hashelld.io.upgrade import UpgradeRefused
 
     gc.enable()
     try:
         return run_node(config, form=options.log, level=options.level, instance=instance)
     except CANNOT_START as failure:
         return _report(failure)
+    except UpgradeRefused as failure:
+        return config_exit_code(_report(failure))
 
 
 def _arbiter(options: argparse.Namespace) -> int:

@@ -189,7 +189,7 @@ def _write_control(tree: Path, control: str, version: str, architecture: str, mi
     (folder / "control").write_text(filled, encoding="utf-8")
     settings = sorted(f"/{path}\n" for path in PLACES.values() if path.startswith("etc/"))
     (folder / "conffiles").write_text("".join(settings), encoding="utf-8")
-    for name in ("postinst", "prerm", "postrm"):
+    for name in ("preinst", "postinst", "prerm", "postrm"):
         script = folder / name
         script.write_bytes((FILES / name).read_bytes())
         script.chmod(0o755)

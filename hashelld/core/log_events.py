@@ -35,6 +35,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "peer.foreign": (Level.ERROR, "a peer has the store of another cluster: it cannot join"),
     "peer.foreign-key": (Level.ERROR, "a peer uses another cluster key: it cannot join"),
     "peer.differs": (Level.ERROR, "a peer's hashelld.toml has other timings: it cannot join"),
+    "peer.too-old": (Level.ERROR, "a peer's hashelld is too old to work with this one: upgrade it through 0.5.0"),
     "network.cut-off": (
         Level.ERROR,
         "a network works for a peer, but not for this node: its addresses move if they can",

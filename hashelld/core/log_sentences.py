@@ -27,6 +27,7 @@ SENTENCES: Final = {
     "peer.foreign": "{peer} has the store of another cluster, and cannot join.",
     "peer.foreign-key": "{peer} ({address}) uses another cluster key, and cannot join.",
     "peer.differs": "{peer} has other timings in its hashelld.toml, so the two cannot work together.",
+    "peer.too-old": "The hashelld on {peer} is too old to work with this one: all nodes must run 0.5.0 first.",
     "network.cut-off": "This node is cut off from a network: {reason}.",
     "network.back": "The network on {interface} works again.",
     "claim.isolated": "{peer} is lost, and so is the gateway: this node gives {peer} the time to fence first.",

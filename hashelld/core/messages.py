@@ -74,6 +74,8 @@ class Messages:
             self._machines.state.note("peer.refused", peer=envelope.sender, reason=reason)
             return
         peer, body = envelope.sender, envelope.body
+        if self._machines.state.needs_upgrade(peer) and not isinstance(body, Pulse):
+            return
         self._notice_link(now, peer, event.beat_sent_ms or now)
         match body:
             case PreVote():

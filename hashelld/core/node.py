@@ -317,6 +317,8 @@ class Node:
                 state.on_new_incarnation(change.peer)
                 if state.has_other_timings(change.peer):
                     state.note("peer.differs", peer=change.peer)
+                if state.needs_upgrade(change.peer):
+                    state.note("peer.too-old", peer=change.peer)
                 if change.before is not Presence.NEVER:
                     state.note("peer.restarted", peer=change.peer)
             if self.role.dc is not None:
@@ -489,7 +491,8 @@ class Node:
             self._announce()
         if role.heard is not None:
             self.no_quorum.end()
-        expected = frozenset({role.heard}) if role.heard is not None else frozenset()
+        too_old = state.membership.too_old
+        expected = frozenset({role.heard}) - too_old if role.heard is not None else frozenset()
         if role.dc is not None:
             expected = role.dc.nodes.answering
         state.membership.expect_messages(now, expected, is_dc=role.dc is not None)
@@ -498,7 +501,7 @@ class Node:
             # Every node that hears a DC expects its messages, even before it has joined.
             expecting = expected if role.dc is None else state.membership.heard
             waiting = expecting if state.is_writing or state.is_store_broken else frozenset()
-            for peer in sorted(waiting | state.membership.still):
+            for peer in sorted(waiting | state.membership.still | (too_old & state.membership.heard)):
                 self.machines.message_checks.ask(now, peer)
         election = self.machines.election
         election.seen_all = election.seen_all or not state.unseen

@@ -308,20 +308,24 @@ class NodeState:
     def is_forgetful(self, peer: NodeId) -> bool:
         """Has the peer lost stored data: is its store empty, set aside, or older than remembered?
 
-        A daemon that lacks a feature which the log uses is no better: it would lose that part of each entry. Nothing
-        depends on the store of a remote node, and no entry would give it a vote back.
+        A daemon that is too old is no better: it gets no entries. Nothing depends on the store of a remote node, and no
+        entry would give it a vote back.
         """
+        if self.needs_upgrade(peer):
+            return True
         if peer in self.remotes:
-            return bool(self.needs_upgrade(peer))
-        if peer in self._forgetful or self.needs_upgrade(peer):
+            return False
+        if peer in self._forgetful:
             return True
         content = self.membership.content(peer)
         return content is not None and not content.is_voter and not self.log.is_empty
 
-    def needs_upgrade(self, peer: NodeId) -> frozenset[str]:
-        """The features that the log uses, and that the peer's daemon lacks."""
-        lacked = self.membership.older.get(peer)
-        return lacked & in_use(self.log.applied) if lacked else frozenset()
+    def needs_upgrade(self, peer: NodeId) -> bool:
+        """Is the peer's daemon too old to work with this one (hashelld-safety(7), An older daemon takes no part)?
+
+        The two then only show each other that they are alive, so that neither has the other fenced.
+        """
+        return peer in self.membership.too_old
 
     def has_other_timings(self, peer: NodeId) -> bool:
         """Has its daemon read other timers, or other times of the watchdog, than this one? Then it cannot join."""

@@ -25,6 +25,7 @@ from hashelld.io.loop import run
 from hashelld.io.plans.child import BoundedPlanning, patience_for
 from hashelld.io.store import StoreUnusable
 from hashelld.io.supervisor import supervised
+from hashelld.io.upgrade import check_upgrade
 from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog, has_nowayout
 from hashelld.io.world import StartFailed
 
@@ -38,6 +39,7 @@ def run_node(
 ) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
     clock, found = Clock(), config.watchdog
+    check_upgrade(config, clock)
     planning = planning or BoundedPlanning(patience_ms=patience_for(config.deadtime_ms), deadtime_ms=config.deadtime_ms)
     if found is not None and found.mode == DEVICE and has_nowayout(found.device):
         found = replace(found, has_nowayout=True)

@@ -92,6 +92,7 @@ from hashelld.io.self_check.files import Files
 from hashelld.io.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.store import Store
 from hashelld.io.stored.disk_errors import failure_text, is_disk_error
+from hashelld.io.upgrade import note_version
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis, ResourceId
@@ -165,6 +166,7 @@ class World:
         )
         counters = stored.previous_counter, stored.incarnation.counter
         is_first = is_first_since_boot(Path(self.config.state), *counters, self._life)
+        note_version(Path(self.config.state))
         stored, devices = msgspec.structs.replace(stored, is_first_since_boot=is_first), started_devices(folder)
         return msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases, started=started)
 

@@ -8,10 +8,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from hashelld import __version__
 from hashelld.model.cut_off import PING_NODES
 from hashelld.model.resource import RETRIES_META
 from hashelld.model.wording import listed
 
+
+OLDEST_VERSION: Final = "0.5.0"
+"""The previous release: the oldest one with which this one works. Its heartbeats name all of `FEATURES`."""
 
 ATTRIBUTES: Final = "attributes"
 """It knows the messages of `wire.attributes`."""
@@ -109,3 +113,11 @@ def missing_text(feature: str, older: Sequence[str], unheard: Sequence[str] = ()
     if unheard:
         steps.append(f"start hashelld on {listed(unheard)}, whose version is not known")
     return f"{OF_ALL_NODES[feature]} needs hashelld 0.2.0 or later on all nodes: {'; '.join(steps)}" if steps else ""
+
+
+def refusal_text(node: str, too_old: Sequence[str]) -> str:
+    """Why a node does not join a cluster with daemons that are too old, and what to do."""
+    return (
+        f"{node} cannot join: hashelld {__version__} does not work with that on {listed(too_old)}, which is older than"
+        f" {OLDEST_VERSION}; go through {OLDEST_VERSION}: install it on {node} and on all other nodes, arbiters too"
+    )

@@ -12,7 +12,7 @@ from hashelld.model.incident import Incident
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.client import Answer, Request
 from hashelld.wire.differences import StatusChange
-from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING
+from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING, FEATURES
 from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled, StopFencings
 from hashelld.wire.log import Author, Checkpoint, Entry
 from hashelld.wire.self_check import SelfCheck
@@ -66,6 +66,11 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
         if not cluster or self.cluster in ("", cluster):
             return False
         return self.stored.serial > 1 if self.is_founded is None else self.is_founded
+
+    @property
+    def is_too_old(self) -> bool:
+        """Is the daemon older than `OLDEST_VERSION`?"""
+        return not all(map(self.has, FEATURES))
 
     def has(self, feature: str) -> bool:
         """Does the daemon have this feature?"""

@@ -85,6 +85,8 @@ class Latecomers:
         state, limit_ms = self._state, properties(self._state.log.cib).pending_timeout_ms
         if not limit_ms or now - self._awaited[node][1] < limit_ms or not self.is_present(node):
             return False
+        if state.needs_upgrade(node):
+            return False  # This DC has not asked it to join.
         joined = frozenset({state.node, *filter(self._is_joined, state.membership.heard)})
         can_go_on = state.electorate.two_node or state.has_quorum(joined | self._disk.held)
         return can_go_on and not state.off_nodes.is_in_maintenance(node)

@@ -13,7 +13,7 @@ from hashelld.core.membership.large_packets import narrow_peers
 from hashelld.core.membership.silences import Silences
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
-from hashelld.wire.features import LARGE_PACKETS, OF_ALL_NODES
+from hashelld.wire.features import LARGE_PACKETS
 from hashelld.wire.peer import BeatContent
 from hashelld.wire.setup import Link
 
@@ -138,8 +138,8 @@ class Membership:
         """The peers that are connected in both directions."""
         self.foreign: frozenset[NodeId] = frozenset()
         """The peers whose daemons run with the store of another cluster. They are neither heard nor lost."""
-        self.older: dict[NodeId, frozenset[str]] = {}
-        """The peers whose newest daemons lack features of `OF_ALL_NODES`, with these features."""
+        self.too_old: frozenset[NodeId] = frozenset()
+        """The peers whose newest daemons are too old to work with this one."""
         self.key_addresses: dict[NodeId, str] = {}
         """The peers that reject this node's key, with their addresses."""
         self.links: tuple[Link, ...] = ()
@@ -346,9 +346,10 @@ class Membership:
         self.has_news = True
         had_heard = not is_new and peer.content is not None and self._settings.node in peer.content.hears
         peer.content = beat.content
-        self.older.pop(beat.sender, None)
-        if lacked := frozenset(name for name in OF_ALL_NODES if not beat.content.has(name)):
-            self.older[beat.sender] = lacked
+        if beat.content.is_too_old:
+            self.too_old |= {beat.sender}
+        else:
+            self.too_old -= {beat.sender}
         hears = self._settings.node in beat.content.hears
         if hears and peer.deaf_ms is not None and self._is_dc and peer.message_ms > peer.since_ms:
             peer.is_still = False

@@ -39,7 +39,15 @@ from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, FORECASTS, OF_ALL_NODES, RETRIES
+from hashelld.wire.features import (
+    ADDRESS_AND_PROCESS,
+    ARBITER_CHANGES,
+    FORECASTS,
+    OF_ALL_NODES,
+    OLDEST_VERSION,
+    RETRIES,
+    refusal_text,
+)
 from hashelld.wire.work import UnderWay
 
 
@@ -327,15 +335,21 @@ def _foreign(machines: Machines) -> Iterator[str]:
         )
     differing = filter(state.has_other_timings, sorted(state.membership.heard))
     yield from dict.fromkeys(_told_of_timings(machines, peer) for peer in differing)
-    for peer in sorted(state.membership.heard):
-        if lacked := state.needs_upgrade(peer):
-            uses = listed([OF_ALL_NODES[name] for name in sorted(lacked)])
-            yield f"{peer} cannot join: its hashelld is too old for a cluster with {uses}; upgrade it, or stop it"
+    if too_old := sorted(filter(state.needs_upgrade, state.membership.heard)):
+        yield _told_of_versions(machines, too_old)
     for peer, address in state.membership.foreign_keys().items():
         yield (
             f"{peer} ({address}) uses another cluster key than this node, so they cannot talk to each other: copy the"
             " key file of a node that is in the cluster to the other one, and restart hashelld there"
         )
+
+
+def _told_of_versions(machines: Machines, too_old: list[NodeId]) -> str:
+    """The side without the DC is the one that cannot join."""
+    dc, names = machines.role.heard, listed(too_old)
+    if dc is None or dc in too_old:
+        return refusal_text(machines.state.node, too_old)
+    return f"{names} cannot join: hashelld is older than {OLDEST_VERSION} there; upgrade it, and restart it"
 
 
 def _told_of_timings(machines: Machines, peer: NodeId) -> str:
