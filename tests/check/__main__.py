@@ -1,4 +1,4 @@
-"""Check format, lint, types and generated files, and run the default tier of tests, or with --all every test.
+"""Check format, lint, imports, types and generated files, and run the default tier of tests, or with --all every test.
 
 All steps run even if one fails; then the exit code is 1.
 """
@@ -32,6 +32,7 @@ class Step(msgspec.Struct, frozen=True):
 STEPS = (
     Step("types", ("mypy",)),
     Step("lint", ("ruff", "check", *FOLDERS), ("ruff", "check", "--fix", *FOLDERS)),
+    Step("imports", ("tests.check.imports",)),
     Step("format", ("ruff", "format", "--check", *FOLDERS), ("ruff", "format", *FOLDERS)),
     Step("generated files", ("hashell.generate", "--check"), ("hashell.generate",)),
     # This also compiles the tests once, which each worker would otherwise do.

@@ -1,90 +1,7 @@
-"""Which part of the product may import which. Data for test_layers and test_start."""
+"""Data for test_layers and test_start. Which part may import which stands in pyproject.toml, for import-linter."""
 
 from __future__ import annotations
 
-
-ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
-    "hashell": (
-        ("__main__", "familiar", "crm_commands"),
-        ("entry",),
-        ("main", "web", "generate"),
-        ("api",),
-        ("commands",),
-        ("terminal",),
-        ("compat",),
-        ("demo",),
-        ("run",),
-        ("migration",),
-        ("cluster",),
-        ("status",),
-        ("configuration",),
-        ("planning",),
-        ("session",),
-        ("client",),
-        ("grammar", "start"),
-        ("views",),
-        ("settings",),
-        ("files", "refusals"),
-        ("outcomes",),
-        ("errors", "caller", "interrupts", "packaging", "distributions"),
-        ("problems",),
-    ),
-    "hashelld": (
-        ("__main__",),
-        ("cli",),
-        ("io",),
-        ("config",),
-        ("core",),
-        ("forecast",),
-        ("takeover", "answers"),
-        ("agents", "policy"),
-        ("wire",),
-        ("cib",),
-        ("model", "linux_only", "utf8"),
-    ),
-    "hashelld.core": (
-        ("node",),
-        ("messages", "own_beat"),
-        ("requests", "shutdown"),
-        ("machines",),
-        ("networks",),
-        ("self_check",),
-        ("alerts", "attributes"),
-        ("dc",),
-        ("lrm", "slowness"),
-        ("consensus",),
-        ("clients", "fencing", "message_checks"),
-        ("statuses", "clean_stops"),
-        ("state",),
-        ("off_nodes", "absences", "tickets", "watchdog_promises"),
-        ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox", "repeats"),
-        ("events", "effects", "settings", "log", "transition", "planning"),
-        ("backoff", "earlier", "load", "numbering", "relations", "write_times"),
-    ),
-}
-"""The files and folders of a package from top to bottom: each uses only what stands in a lower group.
-
-`hashell` and `hashelld` themselves (version and docstring) import nothing; every part may import them.
-"""
-
-LIBRARY = (
-    "hashelld.model",
-    "hashelld.cib",
-    "hashelld.wire",
-    "hashelld.policy",
-    "hashelld.agents",
-    "hashelld.takeover",
-    "hashelld.answers",
-    "hashelld.forecast",
-    "hashelld.config",
-    "hashelld.io.addresses.duplicates",
-    "hashelld.io.boot.starters",
-    "hashelld.io.plans.effort",
-    "hashelld.io.stored.copies",
-    "hashelld.linux_only",
-    "hashelld.utf8",
-)
-"""The parts of the daemon that the shell may use."""
 
 ONLY_FOR_THE_SHELL = (
     "hashelld.cib.change",
@@ -121,32 +38,7 @@ ONLY_FOR_THE_SHELL = (
     "hashelld.policy.prospects",
     "hashelld.policy.whatif",
 )
-"""The parts of that library which the daemon does not load: nothing needs them while no shell runs."""
-
-THIRD_PARTIES: dict[str, tuple[str, ...]] = {
-    "msgspec": ("hashell", "hashelld"),
-    "zmq": ("hashelld.io", "hashell.client"),
-    "prompt_toolkit": ("hashell.terminal",),
-    "pygments": ("hashell.terminal", "hashell.views"),
-    "rich": ("hashell.terminal", "hashell.views"),
-    "tomlkit": ("hashell.cluster.config_files",),
-    "lxml": ("hashell.compat.pacemaker.xpath",),
-    "tornado": ("hashell.web.server",),
-}
-"""Each library, and the parts that may import it."""
-
-PURE = (
-    "hashelld.model",
-    "hashelld.cib",
-    "hashelld.wire",
-    "hashelld.policy",
-    "hashelld.agents",
-    "hashelld.takeover",
-    "hashelld.answers",
-    "hashelld.forecast",
-    "hashelld.core",
-)
-"""Packages without IO: time, randomness and messages are arguments."""
+"""The parts of the daemon's library which it does not load: nothing needs them while no shell runs."""
 
 TABLES = (
     "hashell.grammar.registry",

@@ -17,12 +17,10 @@ _BODIES = ("body", "handlers", "orelse", "finalbody", "cases")
 
 
 class Import(msgspec.Struct, frozen=True):
-    """One imported module. `name` is its full name for our modules, and only the first part for others."""
+    """One imported module, by its full name."""
 
     name: str
     line: int
-    is_deferred: bool
-    """Inside a function."""
     is_for_types: bool
     """Under `if TYPE_CHECKING`: never happens at run time."""
 
@@ -107,18 +105,17 @@ def statements_of(node: ast.AST) -> Iterator[ast.stmt]:
 def imports_of(module: Module) -> list[Import]:
     """Every import of the module, also those inside functions."""
     found: list[Import] = []
-    _collect(module, module.tree, found, is_deferred=False, is_for_types=False)
+    _collect(module, module.tree, found, is_for_types=False)
     return found
 
 
-def _collect(module: Module, node: ast.AST, found: list[Import], *, is_deferred: bool, is_for_types: bool) -> None:
+def _collect(module: Module, node: ast.AST, found: list[Import], *, is_for_types: bool) -> None:
     for child in (child for name in _BODIES for child in getattr(node, name, ())):
-        deferred = is_deferred or isinstance(child, ast.FunctionDef | ast.AsyncFunctionDef)
         for_types = is_for_types or (isinstance(child, ast.If) and "TYPE_CHECKING" in ast.dump(child.test))
         for name in _imported(module, child):
             assert isinstance(child, ast.Import | ast.ImportFrom)
-            found.append(Import(name, child.lineno, deferred, for_types))
-        _collect(module, child, found, is_deferred=deferred, is_for_types=for_types)
+            found.append(Import(name, child.lineno, for_types))
+        _collect(module, child, found, is_for_types=for_types)
 
 
 def _imported(module: Module, node: ast.AST) -> list[str]:

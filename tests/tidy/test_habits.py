@@ -1,4 +1,4 @@
-"""The limits and bans of the style guide; failures name the file and line."""
+"""The rules of style that ruff and import-linter cannot check; failures name the file and line."""
 
 from __future__ import annotations
 
@@ -11,24 +11,13 @@ from operator import attrgetter
 import pytest
 
 from tests.needs import is_known, package_of
-from tests.tidy.layers import PURE
-from tests.tidy.sources import ROOT, Module, imports_of, is_within, modules, nodes_of, statements_of
+from tests.tidy.sources import ROOT, Module, modules, nodes_of, statements_of
 
 
 pytestmark = pytest.mark.gate
 
 FUNCTION_LINES_MAX = 60
 VAGUE_NAMES = {"utils", "util", "helpers", "helper", "common", "misc"}
-IO_MODULES = frozenset(
-    {"asyncio", "http", "logging", "multiprocessing", "os", "pathlib", "random", "secrets", "select", "selectors"}
-    | {"shutil", "signal", "socket", "sqlite3", "subprocess", "tempfile", "threading", "time", "urllib", "uuid", "zmq"}
-)
-"""Modules for time, randomness, processes, the network and files."""
-CLOCKS = {"now", "utcnow", "today"}
-
-
-def is_pure(module: Module) -> bool:
-    return any(is_within(module.name, package) for package in PURE)
 
 
 def everything() -> tuple[Module, ...]:
@@ -65,51 +54,9 @@ def test_modules_are_named_after_their_subject():
     assert not named, "\n".join(named)
 
 
-def test_the_pure_packages_do_no_io():
+def test_no_test_takes_monkeypatch():
     wrong = [
-        module.at(found.line, f"uses {found.name}; take what you need as an argument")
-        for module in modules("hashelld")
-        if is_pure(module)
-        for found in imports_of(module)
-        if found.name.partition(".")[0].lstrip("_") in IO_MODULES
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
-def test_only_the_io_package_reads_clocks():
-    wrong = [
-        module.at(node.lineno, f"reads a clock ({node.attr}); take the time as an argument")
-        for module in modules()
-        if not is_within(module.name, "hashelld.io")
-        for node in nodes_of(module.name)
-        if isinstance(node, ast.Attribute)
-        and node.attr in CLOCKS
-        and isinstance(node.value, ast.Name)
-        and node.value.id in ("datetime", "date")
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
-def test_the_pure_packages_open_no_files():
-    wrong = [
-        module.at(node.lineno, f"calls {node.func.id}")
-        for module in modules("hashelld")
-        if is_pure(module)
-        for node in nodes_of(module.name)
-        if isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in ("open", "input", "print")
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
-def test_tests_use_no_mocks():
-    wrong = [
-        module.at(found.line, f"uses {found.name}; write a fake that implements the port")
-        for module in modules("tests")
-        for found in imports_of(module)
-        if is_within(found.name, "unittest.mock") or found.name == "mock"
-    ]
-    wrong += [
-        module.at(function.lineno, "takes monkeypatch")
+        module.at(function.lineno, "takes monkeypatch; write a fake that implements the port")
         for module in modules("tests")
         for function in functions_of(module)
         if any(argument.arg == "monkeypatch" for argument in function.args.args)

@@ -1,70 +1,49 @@
-"""Imports go one way, and are written so that mypy and these tests can follow them."""
+"""What the contracts of import-linter in pyproject.toml cannot see."""
 
 from __future__ import annotations
 
 import ast
 import sys
+import tomllib
 
 import pytest
 
-from tests.tidy.layers import LIBRARY, ORDER, TABLES, THIRD_PARTIES
-from tests.tidy.sources import OURS, imports_of, is_within, modules, nodes_of
+from tests.tidy.layers import TABLES
+from tests.tidy.sources import OURS, ROOT, imports_of, is_within, modules, nodes_of
 
 
 pytestmark = pytest.mark.gate
 
 
-def is_in_any(name: str, packages: tuple[str, ...]) -> bool:
-    return any(is_within(name, package) for package in packages)
+def contract(name: str) -> dict:
+    """The contract with this `id`."""
+    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
+    return next(one for one in contracts if one.get("id") == name)
 
 
-def test_libraries_are_imported_only_where_they_belong():
+def test_the_pure_packages_call_no_builtin_that_does_io():
+    pure = contract("pure")["source_modules"]
     wrong = [
-        module.at(imported.line, f"{module.name} may not import {library}")
-        for module in modules()
-        for imported in imports_of(module)
-        if (library := imported.name.partition(".")[0]) not in {*OURS, *sys.stdlib_module_names}
-        and not is_in_any(module.name, THIRD_PARTIES.get(library, ()))
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
-def test_every_dependency_is_imported():
-    used = {imported.name.partition(".")[0] for module in modules() for imported in imports_of(module)}
-    assert THIRD_PARTIES.keys() <= used
-
-
-def test_the_daemon_never_imports_the_shell():
-    wrong = [
-        module.at(imported.line, f"{module.name} imports {imported.name}")
+        module.at(node.lineno, f"calls {node.func.id}")
         for module in modules("hashelld")
-        for imported in imports_of(module)
-        if is_within(imported.name, "hashell")
+        if any(is_within(module.name, package) for package in pure)
+        for node in nodes_of(module.name)
+        if isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in ("open", "input", "print")
     ]
     assert not wrong, "\n".join(wrong)
 
 
-def test_the_shell_uses_only_the_library_of_the_daemon():
-    wrong = [
-        module.at(imported.line, f"{module.name} imports {imported.name}")
-        for module in modules("hashell")
-        for imported in imports_of(module)
-        if imported.name.startswith("hashelld.") and not is_in_any(imported.name, LIBRARY)
-    ]
-    assert not wrong, "\n".join(wrong)
+def test_the_contract_for_libraries_names_exactly_those_that_are_imported():
+    used = {imported.name.partition(".")[0] for module in modules() for imported in imports_of(module)}
+    assert used - {*OURS, *sys.stdlib_module_names} == {"msgspec", *contract("libraries")["forbidden_modules"]}
 
 
-def test_the_package_is_built_without_the_product_and_its_libraries():
-    wrong = [
-        module.at(imported.line, f"{module.name} imports {imported.name}")
-        for module in modules("hashell")
-        if is_within(module.name, "hashell.packaging")
-        for imported in imports_of(module)
-        if imported.name.partition(".")[0] not in sys.stdlib_module_names
-        and imported.name not in OURS
-        and not is_within(imported.name, "hashell.packaging")
-    ]
-    assert not wrong, "\n".join(wrong)
+def test_a_package_and_its_own_parts_do_not_import_each_other():
+    """The contract against cycles looks only at the parts of a package, and not at its `__init__.py`."""
+    imports = {(module.name, imported.name) for module in modules() for imported in imports_of(module)}
+    importing_parts = {importer for importer, imported in imports if imported.startswith(f"{importer}.")}
+    imported_by_parts = {imported for importer, imported in imports if importer.startswith(f"{imported}.")}
+    assert importing_parts & imported_by_parts <= {"hashell"}  # It loads its parts only when a name is used.
 
 
 def test_only_tables_of_commands_and_views_import_by_name():
@@ -77,38 +56,3 @@ def test_only_tables_of_commands_and_views_import_by_name():
         if isinstance(node, ast.Call) and ast.unparse(node.func).endswith(("import_module", "__import__"))
     }
     assert by_name == set(TABLES)
-
-
-@pytest.mark.parametrize("package", ORDER)
-def test_imports_in_a_package_go_downwards(package: str):
-    """Also imports inside functions and for types: a file can be read without knowing the files above it."""
-    rank = {part: at for at, group in enumerate(ORDER[package]) for part in group}
-    inside = [module for module in modules() if is_within(module.name, package) and module.name != package]
-    assert {part_of(module.name, package) for module in inside} == rank.keys()
-    wrong = [
-        module.at(imported.line, f"{module.name} may not import {imported.name}, which is not below it")
-        for module in inside
-        for imported in imports_of(module)
-        if imported.name.startswith(f"{package}.") and not is_below(imported.name, module.name, package, rank)
-    ]
-    assert not wrong, "\n".join(wrong)
-
-
-def part_of(name: str, package: str) -> str:
-    """The file or folder of the package that contains a module."""
-    return name.removeprefix(f"{package}.").partition(".")[0]
-
-
-def is_below(imported: str, importer: str, package: str, rank: dict[str, int]) -> bool:
-    """Is it in the importer's own folder, or in a lower group?"""
-    lower, upper = part_of(imported, package), part_of(importer, package)
-    return lower == upper or rank.get(lower, -1) > rank[upper]
-
-
-def test_an_import_of_the_same_group_or_a_higher_one_is_found():
-    rank = {"top": 0, "left": 1, "right": 1, "bottom": 2}
-    assert is_below("p.bottom", "p.top.file", "p", rank)
-    assert is_below("p.left.other", "p.left.file", "p", rank)
-    assert not is_below("p.right", "p.left.file", "p", rank)
-    assert not is_below("p.top.file", "p.bottom", "p", rank)
-    assert not is_below("p", "p.bottom", "p", rank)
