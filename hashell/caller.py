@@ -12,7 +12,7 @@ from typing import Final, Literal, Protocol
 
 
 Verb = Literal["read", "list", "is_stream", "replace", "write", "append", "install", "create", "publish", "republish"]
-"""What is done with a file: each stands for a function of `hashell.files`."""
+"""What is done with a file: a function of `hashell.files`, or a way of writing. Only 0.5.0 sends "create"."""
 
 
 class Caller(Protocol):

@@ -3,10 +3,10 @@
 A file is written beside its place and then renamed: readers see the old or the new content, and so does whoever comes
 after a crash or a full disk. There are two kinds of files:
 
-- A file that the user looks after (`replace_file`, `write_file`). A link stays a link, and its target is written. Mode
-  and owner stay. Standard output, a FIFO or a device is written to: renamed over, it would be gone for everybody.
-- A secret or a program (`install_file`, `create_file`, `publish_file`). It gets a fixed mode and belongs to this user.
-  A link in its place is never followed: its maker would choose where the secret goes, or which file becomes a program.
+- A file that the user looks after. A link stays a link, and its target is written. Mode and owner stay. Standard
+  output, a FIFO or a device is written to: renamed over, it would be gone for everybody.
+- A secret or a program. It gets a fixed mode and belongs to this user. A link in its place is never followed: its maker
+  would choose where the secret goes, or which file becomes a program.
 
 With --host, a path that the user has named is on the machine of the user (`hashell.caller`). The function of the same
 name then runs there.
@@ -23,6 +23,7 @@ import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
+from enum import Enum
 from io import BytesIO
 from typing import BinaryIO, Final, TextIO
 
@@ -47,6 +48,24 @@ FilePath = str | os.PathLike[str]
 _UNWRITTEN: Final[ContextVar[dict[str, bool] | None]] = ContextVar("unwritten", default=None)
 """In a dry run: the paths that would have been made, and whether each is a file."""
 _INPUT: Final[ContextVar[bytes | None]] = ContextVar("input", default=None)
+
+
+class Writing(Enum):
+    """How `write_file` treats what is already there. The values are verbs of --host, which other releases know."""
+
+    REDIRECT = "write"
+    """A user's file, if its own permissions allow it, as `>` in a shell. It is overwritten in place if it belongs to
+    another user, has several names, or cannot be renamed."""
+    APPEND = "append"
+    """A user's file, as `>>` in a shell."""
+    REPLACE = "replace"
+    """A user's file, only as a whole."""
+    INSTALL = "install"
+    """A secret or a program, in the place of whatever is there."""
+    INSTALL_OVER_FILE = "republish"
+    """The same, but only in the place of a plain file or a link: never of a device."""
+    CREATE = "publish"
+    """The same, but only if the name is free. A dangling link takes it, too."""
 
 
 class NotWritten(Refused):
@@ -153,119 +172,76 @@ def unwritten() -> Iterator[list[str]]:
         paths += (path for path, is_file in held.items() if is_file)
 
 
-def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644, is_versioned: bool = False) -> None:
-    """Replace a file of the user as a whole, or raise `NotWritten`. A new file gets `new_mode`, less the umask.
+def write_file(
+    path: FilePath,
+    content: str | bytes,
+    how: Writing = Writing.REDIRECT,
+    *,
+    mode: int | None = None,
+    is_cache: bool = False,
+    is_versioned: bool = False,
+) -> bool:
+    """Write a file, or raise `NotWritten`. False only if `Writing.CREATE` finds the name taken.
 
-    With `is_versioned`, its time of change serves as its version, and is always later than that of the old file.
+    A new file of the user gets `mode`, by default 0666, less the umask. A secret or a program gets exactly `mode`, by
+    default 0600. With `is_cache` it does not wait for the disk, and a dry run does not list it. With `is_versioned`,
+    the time of change of a user's file serves as its version, and is always later than that of the old file.
     """
-    content = _packed(path, content)
-    if _by_caller("replace", path, content, new_mode) is not None:
-        return
-    with _reported(path):
-        target, old = _followed(os.fspath(path))
-        if _is_held(path, target, needs_folder=not _is_stream(old)):
-            return
-        if _is_stream(old):
-            _write_stream(target, _encoded(content))
-        else:
-            _replace(target, _encoded(content), new_mode, old, is_versioned=is_versioned)
-
-
-def write_file(path: FilePath, content: str | bytes) -> None:
-    """Write a file of the user if its own permissions allow it, as `>` in a shell does; else raise `NotWritten`.
-
-    It is replaced as a whole where that is possible. It is overwritten in place if it belongs to another user, has
-    several names, or cannot be renamed.
-    """
-    content = _packed(path, content)
-    if _by_caller("write", path, content) is not None:
-        return
-    with _reported(path):
-        target, old = _followed(os.fspath(path))
-        data = _encoded(content)
-        if _is_held(path, target, needs_folder=old is None):
-            return
-        if _is_stream(old):
-            _write_stream(target, data)
-        elif old is not None and (old.st_nlink > 1 or old.st_uid != os.geteuid() or not os.access(target, os.W_OK)):
-            _overwrite(target, data)
-        else:
-            try:
-                _replace(target, data, 0o666, old)
-            except OSError as error:
-                if old is None or error.errno not in _CANNOT_RENAME:
-                    raise
-                _overwrite(target, data)
-
-
-def append_file(path: FilePath, content: str | bytes) -> None:
-    """Add to the end of a file of the user, as `>>` in a shell does; or raise `NotWritten`."""
-    if _by_caller("append", path, content) is not None:
-        return
-    with _reported(path):
-        target, old = _followed(os.fspath(path))
-        if _is_stream(old):
-            _write_stream(target, _encoded(content))
-            return
-        with _closed(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o666)) as descriptor:
-            _write_all(descriptor, _encoded(content))
-
-
-def install_file(path: FilePath, content: str | bytes, *, mode: int = PRIVATE, is_cache: bool = False) -> None:
-    """Put a secret or a program with exactly this mode in the place of whatever is there, or raise `NotWritten`.
-
-    A cache may be lost in a crash, so it does not wait for the disk.
-    """
-    if _by_caller("install", path, content, mode) is not None:
-        return
-    with _reported(path):
-        if (is_cache and _UNWRITTEN.get() is not None) or _is_held(path, path):
-            return
-        with _replacing(os.fspath(path), PRIVATE, syncs=not is_cache) as descriptor:
-            _write_all(descriptor, _encoded(content))
-            os.fchmod(descriptor, mode)
-
-
-def create_file(path: FilePath, content: str | bytes) -> bool:
-    """Write a secret to a new file, or raise `NotWritten`. False if the name is taken, also by a dangling link."""
-    if (answer := _by_caller("create", path, content)) is not None:
+    is_users = how in (Writing.REDIRECT, Writing.APPEND, Writing.REPLACE)
+    if mode is None:
+        mode = 0o666 if is_users else PRIVATE
+    if how in (Writing.REDIRECT, Writing.REPLACE):
+        content = _packed(path, content)
+    if (answer := _by_caller(how.value, path, content, mode)) is not None:
         return bool(answer)
     with _reported(path):
-        data = _encoded(content)
-        if os.path.lexists(path):
-            return False
-        if _is_held(path, path):
-            return True
-        try:
-            descriptor = os.open(path, _NEW, PRIVATE)
-        except FileExistsError:
-            return False
-        with _removed_on_failure(path), _closed(descriptor):
-            os.fchmod(descriptor, PRIVATE)
-            _write_all(descriptor, data)
+        if not is_users:
+            return _install(os.fspath(path), _encoded(content), how, mode, is_cache=is_cache)
+        _write_for_user(os.fspath(path), _encoded(content), how, mode, is_versioned=is_versioned)
     return True
 
 
-def publish_file(path: FilePath, content: str | bytes, *, replaces: bool) -> bool:
-    """Write a secret that has its name only when it is whole and on the disk, or raise `NotWritten`.
-
-    False if the name is taken. With `replaces`, a file or a link is replaced, but never a device.
-    """
-    if (answer := _by_caller("republish" if replaces else "publish", path, content)) is not None:
-        return bool(answer)
-    with _reported(path):
-        if os.path.lexists(path) and not replaces:
-            return False
-        if os.path.exists(path) and not os.path.isfile(path):
-            raise NotWritten(path, "it is not a plain file")
-        if _is_held(path, path):
-            return True
+def _write_for_user(path: str, data: bytes, how: Writing, mode: int, *, is_versioned: bool) -> None:
+    target, old = _followed(path)
+    may_overwrite = old is not None and how is not Writing.REPLACE
+    if _is_held(path, target, needs_folder=not (may_overwrite or _is_stream(old))):
+        return
+    if _is_stream(old):
+        _write_stream(target, data)
+    elif how is Writing.APPEND:
+        with _closed(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, mode)) as descriptor:
+            _write_all(descriptor, data)
+    elif may_overwrite and not _is_ours_alone(target):
+        _overwrite(target, data)
+    else:
         try:
-            with _replacing(os.fspath(path), PRIVATE, rename=os.replace if replaces else _rename_new) as descriptor:
-                _write_all(descriptor, _encoded(content))
-                os.fchmod(descriptor, PRIVATE)
-        except FileExistsError:
-            return False
+            _replace(target, data, mode, old, is_versioned=is_versioned)
+        except OSError as error:
+            if not may_overwrite or error.errno not in _CANNOT_RENAME:
+                raise
+            _overwrite(target, data)
+
+
+def _is_ours_alone(path: str) -> bool:
+    """Does the file have one name, belong to this user, and allow writing?"""
+    entry = os.lstat(path)
+    return entry.st_nlink == 1 and entry.st_uid == os.geteuid() and os.access(path, os.W_OK)
+
+
+def _install(path: str, data: bytes, how: Writing, mode: int, *, is_cache: bool) -> bool:
+    if how is Writing.CREATE and os.path.lexists(path):
+        return False
+    if how is Writing.INSTALL_OVER_FILE and os.path.exists(path) and not os.path.isfile(path):
+        raise NotWritten(path, "it is not a plain file")
+    if (is_cache and _UNWRITTEN.get() is not None) or _is_held(path, path):
+        return True
+    rename = _rename_new if how is Writing.CREATE else os.replace
+    try:
+        with _replacing(path, PRIVATE, syncs=not is_cache, rename=rename) as descriptor:
+            _write_all(descriptor, data)
+            os.fchmod(descriptor, mode)
+    except FileExistsError:
+        return False
     return True
 
 

@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.errors import Usage
-from hashell.files import make_folder, replace_file
+from hashell.files import Writing, make_folder, write_file
 from hashelld.config.reading import content_of
 from hashelld.model.text import LINES, TextRefused, text_of
 
@@ -169,7 +169,7 @@ def _settings(path: str | None) -> tuple[dict[str, str], list[str]]:
 def write_settings(path: str, values: Mapping[str, str]) -> None:
     """Replace the settings file; `Refused` if it cannot be written."""
     make_folder(os.path.dirname(path), 0o700)  # noqa: PTH120 - pathlib would cost every command 4 ms
-    replace_file(path, "".join(f"{name} = {value}\n" for name, value in values.items()))
+    write_file(path, "".join(f"{name} = {value}\n" for name, value in values.items()), Writing.REPLACE, mode=0o644)
 
 
 def prefer(environment: MutableMapping[str, str]) -> None:

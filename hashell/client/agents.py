@@ -19,7 +19,7 @@ from hashell.client.device_calls import SurroundingsByHand, hashelld_caller
 from hashell.client.output import output_of
 from hashell.client.port import AgentCall
 from hashell.errors import Refused
-from hashell.files import NotWritten, install_file, make_folder
+from hashell.files import NotWritten, Writing, make_folder, write_file
 from hashell.settings import DEMO_FOLDER
 from hashelld.agents.classes import invocation
 from hashelld.agents.fence import EXTERNAL, GLUE_PATH, timeout_of
@@ -458,4 +458,4 @@ def _keep(file: Path | None, metadata: Metadata) -> None:
         return
     with suppress(NotWritten):
         make_folder(file.parent, 0o700)
-        install_file(file, msgspec.json.encode(metadata), is_cache=True)
+        write_file(file, msgspec.json.encode(metadata), Writing.INSTALL, is_cache=True)

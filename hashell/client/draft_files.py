@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from hashell.client.port import SavedDraft
-from hashell.files import NotWritten, install_file, make_folder
+from hashell.files import NotWritten, Writing, make_folder, write_file
 from hashell.settings import own_folder
 from hashelld.cib.document import Cib
 from hashelld.config.reading import content_of
@@ -30,7 +30,7 @@ class FileDraftStore:
         saved = SavedDraft(base=base, original=original, cib=cib, at_ms=time.time_ns() // 1_000_000)
         with suppress(NotWritten):
             make_folder(self._path.parent, 0o700)
-            install_file(self._path, msgspec.msgpack.encode(saved))
+            write_file(self._path, msgspec.msgpack.encode(saved), Writing.INSTALL)
 
     def load(self) -> SavedDraft | None:
         """The saved draft; None if there is none, or if the file is damaged or belongs to another user."""

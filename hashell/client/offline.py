@@ -14,7 +14,7 @@ import msgspec
 
 from hashell.client.offline_commit import Known, locked
 from hashell.errors import Refused
-from hashell.files import PRIVATE, read_file, replace_file
+from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashell.problems import problems_of
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import all_rendered, errors, render
@@ -256,7 +256,7 @@ class OfflineClient:
         text = self._formatted(cib)
         if len(text.encode(errors="replace")) > BYTES_MAX:
             raise Refused(f"{self._path} was not changed: it would be longer than {BYTES_MAX} bytes, and unreadable.")
-        replace_file(self._path, text, new_mode=PRIVATE, is_versioned=True)
+        write_file(self._path, text, Writing.REPLACE, mode=PRIVATE, is_versioned=True)
         version = self._version()
         self._known.add(version, cib)
         return version

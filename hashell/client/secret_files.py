@@ -8,7 +8,7 @@ import stat
 from typing import Final
 
 from hashell.client.agent_folders import CONFIG, agent_folder
-from hashell.files import NotWritten, install_file, make_folder, usual_umask
+from hashell.files import NotWritten, Writing, make_folder, usual_umask, write_file
 from hashelld.model.secret import SECRET_BYTES_MAX, SECRETS_DIR, SecretRefused, flaw, path_of, secret_in, value_in
 
 
@@ -41,7 +41,7 @@ def keep_secret(name: str, value: str, directory: str | None = None) -> tuple[st
         value_in(value.encode())
         with usual_umask():
             make_folder(folder, 0o700)
-        install_file(path, f"{value}\n")
+        write_file(path, f"{value}\n", Writing.INSTALL)
     except (SecretRefused, NotWritten) as refusal:
         return "", str(refusal)
     return path, ""

@@ -19,7 +19,7 @@ from hashell.client.offline_commit import Known, locked
 from hashell.client.port import Client, SavedDraft
 from hashell.client.variables import SHADOW, shadow_folder
 from hashell.errors import Refused
-from hashell.files import install_file, make_folder
+from hashell.files import Writing, make_folder, write_file
 from hashell.settings import DEMO_FOLDER
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
@@ -76,7 +76,7 @@ class FileShadows:
         dated = msgspec.structs.replace(saved, at_ms=time.time_ns() // 1_000_000)
         replaced = self.file_of(name)
         make_folder(self.folder, 0o700)
-        install_file(self.folder / name, msgspec.msgpack.encode(dated))
+        write_file(self.folder / name, msgspec.msgpack.encode(dated), Writing.INSTALL)
         _remove(Path(replaced) if replaced else None)
 
     def put_file(self, name: str, text: str) -> None:
@@ -87,7 +87,7 @@ class FileShadows:
         if file is None:
             raise Refused(f"'{name}' is not a valid name for a shadow: it must not be empty, or contain a /")
         make_folder(self._files, 0o750)
-        install_file(file, text)
+        write_file(file, text, Writing.INSTALL)
         _remove(self._own(name))
 
     def remove(self, name: str) -> None:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from hashell.errors import Refused
-from hashell.files import install_file, make_folder, replace_file
+from hashell.files import Writing, make_folder, write_file
 from hashell.settings import SOCKET_DEFAULT
 from hashell.views.layout import one_line
 from hashelld.config.limits import SOCKET_PATH_LENGTH_MAX
@@ -439,9 +439,9 @@ def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> lis
     for path, (content, mode) in files.items():
         make_folder(path.parent)
         if mode == 0o644:
-            replace_file(path, content, new_mode=mode)
+            write_file(path, content, Writing.REPLACE, mode=mode)
         else:
-            install_file(path, content, mode=mode)
+            write_file(path, content, Writing.INSTALL, mode=mode)
     return there
 
 

@@ -22,7 +22,7 @@ from hashell.client.demo_folder import demo_of
 from hashell.cluster import config_files
 from hashell.cluster.config_files import DEFAULT_DIR
 from hashell.errors import Refused
-from hashell.files import make_folder, publish_file, read_bytes, replace_file, usual_umask
+from hashell.files import Writing, make_folder, read_bytes, usual_umask, write_file
 from hashell.session.session import Session
 from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.wording import listed
@@ -55,7 +55,7 @@ def edit_config(session: Session, path: Path, toml: str) -> None:
     """Give hashelld.toml the text that a command has made of it. It keeps its mode."""
     if not has_text(path, toml):
         _keep(session, path)
-        replace_file(path, toml)
+        write_file(path, toml, Writing.REPLACE, mode=0o644)
 
 
 def key_to_keep(config: Path, toml: str) -> str:
@@ -115,7 +115,7 @@ def _keep(session: Session, path: Path) -> tuple[str, ...]:
         earlier = (
             str(one) for one in place.parent.glob(f"{glob.escape(place.name)}.[0-9]*") if _content(one) == content
         )
-        copy = next(earlier, "") or next(name for name in names if publish_file(name, content, replaces=False))
+        copy = next(earlier, "") or next(name for name in names if write_file(name, content, Writing.CREATE))
     except Refused as refusal:
         raise Refused(
             f"{path} was not changed, because no copy of it could be kept: {refusal}. "

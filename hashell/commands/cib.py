@@ -14,7 +14,7 @@ from hashell.configuration.checks import check_change
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.masking import shown_pair
 from hashell.errors import NoSuch, Refused, Usage
-from hashell.files import PRIVATE, read_file, replace_file
+from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashell.grammar.kinds import Kind, OutputPath, Path, ShowSecrets, flag, word
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
@@ -230,7 +230,7 @@ def cib_export(session: Session, path: OutputPath, shadow: ShadowName = "") -> O
     text = format_cib(cib) if path.endswith(".crm") else as_xml(cib)
     if path == "-":
         return Listing(text=text, language="xml")
-    replace_file(path, text, new_mode=PRIVATE)
+    write_file(path, text, Writing.REPLACE, mode=PRIVATE)
     return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},

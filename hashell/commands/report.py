@@ -14,7 +14,7 @@ from hashell.client.demo_folder import demo_of
 from hashell.cluster.report.collect import collect, sources_of
 from hashell.cluster.report.contents import Answers, Contents, Gathered, contents, plain_name
 from hashell.errors import HashellError, Refused, Usage
-from hashell.files import create_file, install_file, is_pipe_or_terminal, write_file
+from hashell.files import Writing, is_pipe_or_terminal, write_file
 from hashell.grammar.kinds import Use, number, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -179,6 +179,6 @@ def write_private(path: FilePath, data: bytes, *, replaces: bool) -> None:
     elif path.is_block_device() and not path.is_symlink():
         raise Refused(f"{path} is a disk: name a file.")
     elif replaces:
-        install_file(path, data)
-    elif not create_file(path, data):
+        write_file(path, data, Writing.INSTALL)
+    elif not write_file(path, data, Writing.CREATE):
         raise Refused(f"{path} exists already: name another file, or replace it with --force.")

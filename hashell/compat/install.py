@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from hashell.errors import Refused
-from hashell.files import install_file, make_folder, usual_umask
+from hashell.files import Writing, make_folder, usual_umask, write_file
 from hashelld.agents.shims.scripts import MARK
 from hashelld.config.reading import content_of
 
@@ -47,7 +47,7 @@ def write(folder: Path, scripts: Mapping[str, str]) -> None:
     with usual_umask():
         make_folder(folder)
     for name, script in scripts.items():
-        install_file(folder / name, script, mode=_MODE)
+        write_file(folder / name, script, Writing.INSTALL, mode=_MODE)
 
 
 def remove(folder: Path, names: tuple[str, ...]) -> None:

@@ -18,7 +18,7 @@ from hashell.client.demo_folder import BOOT, demo_of, node_of, sockets_of
 from hashell.cluster.procedures.processes import pid_of
 from hashell.cluster.rolling.hosts import COMMAND, Job, Silence
 from hashell.errors import Refused
-from hashell.files import install_file, read_bytes
+from hashell.files import Writing, read_bytes, write_file
 from hashell.views.progress import Progress
 
 
@@ -83,7 +83,7 @@ class DemoHosts:
     def start(self, node: str, name: str, line: str, boot: str) -> str:
         """Note that a command has begun."""
         job = _Started(name, boot, time.monotonic() + COMMAND_S)
-        install_file(f"{self._demo}/{node}/{_JOB}", msgspec.json.encode(job), is_cache=True)
+        write_file(f"{self._demo}/{node}/{_JOB}", msgspec.json.encode(job), Writing.INSTALL, is_cache=True)
         return ""
 
     def reboot(self, node: str, name: str, boot: str) -> str:
@@ -112,7 +112,7 @@ class DemoHosts:
 
     def keep(self, summary: bytes) -> str:
         """Store the summary of a run."""
-        install_file(f"{self._demo}/{_SUMMARY}", summary, is_cache=True)
+        write_file(f"{self._demo}/{_SUMMARY}", summary, Writing.INSTALL, is_cache=True)
         return ""
 
     def kept(self, node: str) -> bytes:

@@ -16,7 +16,7 @@ from hashell.demo.examples import ADDRESSES, FIRST, SECOND, Example
 from hashell.demo.nodes import ADDRESS, DemoCluster, program
 from hashell.demo.polling import Poller
 from hashell.errors import Refused, TimedOut
-from hashell.files import install_file
+from hashell.files import Writing, write_file
 from hashell.migration.sources import Order, convert
 from hashell.migration.timers import timers_line
 from hashell.views.progress import Progress
@@ -104,7 +104,7 @@ def _imported(cluster: DemoCluster, example: Example, progress: Progress) -> Cib
     folder.mkdir()
     progress.heading(f"A cluster of {example.software}")
     for name, text in example.files.items():
-        install_file(folder / name, text)  # Heartbeat refuses a key that others can read.
+        write_file(folder / name, text, Writing.INSTALL)  # Heartbeat refuses a key that others can read.
         progress.text(f"{name}:")
         progress.text(text.removesuffix("\n"), indent="    ")
     given = " ".join(f"{node}={folder / file}" for node, file in example.others.items())

@@ -18,7 +18,7 @@ from hashell.cluster.config_files import CONFIG_NAME, KEY_NAME, STATE_NAME, Memb
 from hashell.demo.stand_in import write_stand_in
 from hashell.demo.sweep import kill_marked, marked, sweep
 from hashell.errors import Refused
-from hashell.files import install_file, write_file
+from hashell.files import Writing, write_file
 from hashelld.config.reading import end_of
 from hashelld.model.ids import NodeId
 
@@ -111,7 +111,7 @@ class DemoCluster:
 
     def start(self, takeover_delay: str = "0s") -> None:
         """Write the configuration files, and start the daemons."""
-        install_file(self.folder / KEY_NAME, new_key())
+        write_file(self.folder / KEY_NAME, new_key(), Writing.INSTALL)
         write_stand_in(self.folder, program("hashell.demo.switch", str(self.folder)))
         for node in self.nodes:
             node.folder.mkdir()

@@ -13,7 +13,7 @@ from typing import Final
 import hashelld
 from hashell.client.demo_agents import ALERTS, HARMLESS, SWITCH
 from hashell.client.demo_folder import FENCE_AGENTS, STAND_IN
-from hashell.files import install_file
+from hashell.files import Writing, write_file
 from hashelld.agents.fence import FENCE_DIR
 
 
@@ -67,10 +67,10 @@ def write_stand_in(demo: Path, switch: list[str]) -> None:
         own=shlex.quote(str(Path(hashelld.__file__).parent / "agents" / "ocf" / "hashell")),
         switch=shlex.join(switch),
     )
-    install_file(demo / STAND_IN, script)
+    write_file(demo / STAND_IN, script, Writing.INSTALL)
     folder = demo / FENCE_AGENTS
     folder.mkdir()
-    install_file(folder / SWITCH, f'#!/bin/sh\nexec {shlex.join(switch)} "$0" "$@"\n', mode=0o755)
+    write_file(folder / SWITCH, f'#!/bin/sh\nexec {shlex.join(switch)} "$0" "$@"\n', Writing.INSTALL, mode=0o755)
     for agent in Path(FENCE_DIR).glob("fence_*"):
         if agent.name != SWITCH:
             (folder / agent.name).symlink_to(agent)

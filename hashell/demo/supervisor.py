@@ -17,7 +17,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
-from hashell.files import install_file
+from hashell.files import Writing, write_file
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, Done, GetStatus, Isolate, StatusIs
 from hashelld.wire.undecodable import UNDECODABLE
@@ -133,7 +133,7 @@ class Supervisor:
     def _off(self, node: DemoNode, spared: int = 0) -> None:
         self._cluster.kill(node, spared)
         self._states[node.name] = "off"
-        install_file(node.folder / BOOT, str(time.monotonic()), is_cache=True)
+        write_file(node.folder / BOOT, str(time.monotonic()), Writing.INSTALL, is_cache=True)
 
     def _boot(self, node: DemoNode) -> None:
         if self._is_ending:

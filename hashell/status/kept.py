@@ -17,7 +17,7 @@ import msgspec
 from msgspec.structs import replace
 
 import hashelld
-from hashell.files import NotWritten, install_file, make_folder
+from hashell.files import NotWritten, Writing, make_folder, write_file
 from hashell.planning.failback.failovers import Past
 from hashell.settings import own_folder
 from hashell.status.derived import Derived
@@ -112,7 +112,7 @@ def _write(path: str, content: bytes) -> None:
             existing = os.path.dirname(existing)
         if os.lstat(existing).st_uid == os.geteuid():
             make_folder(folder, 0o700)
-            install_file(path, content, is_cache=True)
+            write_file(path, content, Writing.INSTALL, is_cache=True)
 
 
 def _stamps(folder: str) -> Iterator[tuple[int, int]]:

@@ -11,7 +11,7 @@ from typing import Final, TextIO
 
 from hashell.caller import owner_of
 from hashell.errors import Refused
-from hashell.files import append_file, write_file
+from hashell.files import Writing, write_file
 from hashell.interrupts import raise_if_ending
 from hashell.outcomes import Incidents, Message, Outcome, Table
 from hashell.views.render import screen_of, show, tell_warnings, theme_of, written
@@ -49,7 +49,7 @@ def show_in_file(outcome: Outcome | None, path: str, *, as_json: bool, appends: 
     if outcome is not None:
         show(outcome, text, as_json=as_json)
     meant = path if owner_of(path) else os.path.expanduser(path)
-    (append_file if appends else write_file)(meant, text.getvalue())
+    write_file(meant, text.getvalue(), Writing.APPEND if appends else Writing.REDIRECT)
 
 
 def run_program(line: str) -> bool:

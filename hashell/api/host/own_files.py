@@ -16,7 +16,7 @@ from hashell import files
 from hashell.api.host.frames import Answer, AskFile, as_bytes, as_text
 from hashell.api.host.needs import Needs
 from hashell.errors import Refused
-from hashell.files import read_bytes
+from hashell.files import Writing, read_bytes
 from hashell.grammar.kinds import Use
 
 
@@ -60,10 +60,10 @@ def _done(needs: Needs, ask: AskFile, path: str) -> bytes:
         needs.contents = {name: data for name, data in needs.contents.items() if PurePath(name) != PurePath(path)}
         return _written(ask, path)
     if use is Use.WRITE and needs.names_file and _is_chosen(path):
-        is_created = files.create_file(path, ask.content)
-        if not is_created and ask.verb != "create":
+        is_created = files.write_file(path, ask.content, Writing.CREATE)
+        if not is_created and ask.verb not in ("create", "publish"):
             raise files.NotWritten(path, "it exists already")
-        return _YES * is_created
+        return _YES if is_created else b""
     if use is Use.WRITE:
         raise files.NotWritten(path, "the command does not name it as a file to write on this machine")
     raise Refused(f"{path}: the command does not name it as a file to read on this machine")
@@ -82,19 +82,10 @@ def _listed(path: str) -> bytes:
 
 
 def _written(ask: AskFile, path: str) -> bytes:
-    mode = ask.mode & 0o666
-    if ask.verb in ("write", "append"):
+    how = Writing.CREATE if ask.verb == "create" else Writing(ask.verb)
+    if how in (Writing.REDIRECT, Writing.APPEND):
         path = os.path.expanduser(path)
-    if ask.verb == "create":
-        return _YES * files.create_file(path, ask.content)
-    if ask.verb in ("publish", "republish"):
-        return _YES * files.publish_file(path, ask.content, replaces=ask.verb == "republish")
-    if ask.verb == "replace":
-        files.replace_file(path, ask.content, new_mode=mode)
-    elif ask.verb != "install":
-        (files.write_file if ask.verb == "write" else files.append_file)(path, ask.content)
-    elif Path(path).is_block_device():
+    if how is Writing.INSTALL and Path(path).is_block_device():
         raise files.NotWritten(path, "it is a disk")
-    else:
-        files.install_file(path, ask.content, mode=mode)
-    return _YES
+    mode = ask.mode & 0o666 if how in (Writing.REPLACE, Writing.INSTALL) else None
+    return _YES if files.write_file(path, ask.content, how, mode=mode) else b""

@@ -16,7 +16,7 @@ from hashell.cluster.reconfigure.change import SCRIPT_S, STEPS, STEPS_BACK, Chan
 from hashell.cluster.reconfigure.nodes import LOCK, OLD, Nodes
 from hashell.cluster.reconfigure.plan import NothingToUndo, Planner, ReconfigurePlan, ReconfigureRequest
 from hashell.errors import Refused
-from hashell.files import create_file
+from hashell.files import Writing, write_file
 from hashell.outcomes import Message
 from hashell.session.session import Session
 from hashelld.cib.procedures import Procedure
@@ -121,7 +121,7 @@ def _data(plan: ReconfigurePlan, *, is_changed: bool) -> dict[str, object]:
 @contextmanager
 def alone(lock: str = LOCK, command: str = "cluster reconfigure") -> Iterator[None]:
     """Each command locks its own node before it looks at the others, so two of them cannot both go on."""
-    create_file(lock, "")
+    write_file(lock, "", Writing.CREATE)
     handle = os.open(lock, os.O_RDONLY | os.O_CLOEXEC)
     try:
         try:

@@ -13,7 +13,7 @@ from urllib.parse import quote
 
 import msgspec
 
-from hashell.files import NotWritten, install_file, make_folder
+from hashell.files import NotWritten, Writing, make_folder, write_file
 from hashelld.config.reading import content_of
 
 
@@ -54,7 +54,7 @@ def save_history(folder: str, machine: str, history: LoginHistory) -> None:
     if folder:
         with suppress(NotWritten):
             make_folder(folder, 0o700)
-            install_file(_path(folder, machine), msgspec.json.encode(history), is_cache=True)
+            write_file(_path(folder, machine), msgspec.json.encode(history), Writing.INSTALL, is_cache=True)
 
 
 def _path(folder: str, machine: str) -> Path:

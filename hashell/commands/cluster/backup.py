@@ -6,7 +6,7 @@ import sys
 from typing import TYPE_CHECKING, Annotated
 
 from hashell.errors import Refused, Usage
-from hashell.files import create_file, is_pipe_or_terminal, make_folder, name_of, publish_file, read_bytes
+from hashell.files import Writing, is_pipe_or_terminal, make_folder, name_of, read_bytes, write_file
 from hashell.grammar.kinds import Use, flag, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
@@ -59,7 +59,7 @@ def cluster_backup(session: Session, file: NewFile) -> Outcome:
         session.intend("write a backup to standard output")
         told = "\n".join(f"warning: {one}" for one in backup.missing)
         return Listing(text=text, language="text", told=told, data=contents_data(backup))
-    if not publish_file(file, text, replaces=session.options.force):
+    if not write_file(file, text, Writing.INSTALL_OVER_FILE if session.options.force else Writing.CREATE):
         raise Refused(f"{file} already exists. Nothing was written; --force replaces it.")
     data = {**contents_data(backup), "path": file}
     return Message(text=f"Wrote {file}:\n{contents_text(backup)}", data=data, warnings=backup.missing)
@@ -120,7 +120,7 @@ def _unpacked(backup: Backup, folder: str, *, is_dry: bool) -> Message:
         files |= {f"{folder}/nodes/{node}/{name}": one.content for name, one in saved.files.items()}
     for target, content in files.items():
         make_folder(target.rpartition("/")[0], 0o700)
-        if not create_file(target, content):
+        if not write_file(target, content, Writing.CREATE):
             raise Refused(f"{target} already exists. Name a new directory.")
     text = "\n".join(("It would write:" if is_dry else "Wrote:", *(f"  {target}" for target in files)))
     return Message(text=text, data={"files": list(files)}, warnings=backup.missing)

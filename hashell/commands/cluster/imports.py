@@ -15,7 +15,7 @@ from hashell.cluster.sbd.one_node import with_sbd_here
 from hashell.cluster.sbd.service import has_mode
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
-from hashell.files import PRIVATE, replace_file
+from hashell.files import PRIVATE, Writing, write_file
 from hashell.grammar.kinds import Kind, Use, flag, host_candidates, word
 from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
@@ -160,7 +160,7 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
         kept = write_node_files(session, out / config_files.CONFIG_NAME, config_files.moved_key(toml, out), key)
     config, crm = out / config_files.CONFIG_NAME, out / f"{kind}.crm"
     if configuration:
-        replace_file(crm, configuration, new_mode=PRIVATE)  # It may hold the passwords of fence devices.
+        write_file(crm, configuration, Writing.REPLACE, mode=PRIVATE)  # It may hold the passwords of fence devices.
     files = f"{config}, {out / config_files.KEY_NAME} and {crm}" if configuration else f"{config} and its key"
     steps = enumerate(_next_steps(kind, toml, out, crm if configuration else None), start=1)
     text = f"Wrote {'; '.join((files, *kept))}.\n" + "".join(

@@ -21,7 +21,7 @@ from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_tex
 from hashell.configuration.gate.sentences import would
 from hashell.configuration.masking import shown_pair
 from hashell.configuration.selection import Selector, is_selector, part, patterns_in, selected
-from hashell.files import PRIVATE, replace_file
+from hashell.files import PRIVATE, Writing, write_file
 from hashell.grammar.kinds import DryRun, OutputPath, Path, flag
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import obscured
@@ -176,7 +176,7 @@ def configure_save(session: Session, path: OutputPath, *selection: Selector) -> 
     if path == "-":
         told = "".join(f"warning: {one}" for one in lost)
         return Listing(text=text, language="xml" if is_xml else "crm", told=told)
-    replace_file(path, text, new_mode=PRIVATE)
+    write_file(path, text, Writing.REPLACE, mode=PRIVATE)
     return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},

@@ -12,7 +12,7 @@ from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
-from hashell.files import NotWritten, replace_file, write_file
+from hashell.files import NotWritten, Writing, write_file
 from hashelld.agents.shims.options import Options, read_options
 from hashelld.answers.crm_mon import MON, form_of, rendered, shows_fencing
 from hashelld.answers.fence_history import fence_history
@@ -44,7 +44,7 @@ def _path(options: Options) -> Path | None:
 def _write(path: Path, text: str) -> None:
     """Readers find a whole page at any time."""
     try:
-        replace_file(path, text, new_mode=0o666)
+        write_file(path, text, Writing.REPLACE, mode=0o666)
     except NotWritten as failure:
         raise ToolFailed(USAGE, f"{path}: {failure.reason}") from None
 

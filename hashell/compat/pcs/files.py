@@ -15,7 +15,7 @@ from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.new_file import began_empty
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.configuration.files import from_xml
-from hashell.files import PRIVATE, read_file, replace_file
+from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
@@ -71,7 +71,7 @@ def get(job: Job) -> Reply:
     text = text_of(found)
     if not path:
         return Shown(text, "xml")
-    replace_file(path, text, new_mode=PRIVATE)
+    write_file(path, text, Writing.REPLACE, mode=PRIVATE)
     return Changed(job.cib)
 
 

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from hashell.files import PRIVATE, read_file, replace_file
+from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashelld.cib.document import Cib
 from hashelld.cib.xml.tree import Element, read_tree, text_of
 from hashelld.cib.xml.write import write_xml
@@ -29,7 +29,7 @@ def existing(path: str) -> Iterator[None]:
     root = read_tree(write_xml(Cib()))
     root.attributes |= _MARK
     empty = "" if path.endswith(".crm") else text_of(root)
-    replace_file(path, empty, new_mode=PRIVATE)
+    write_file(path, empty, Writing.REPLACE, mode=PRIVATE)
     try:
         yield
     except BaseException:

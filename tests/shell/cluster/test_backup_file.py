@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hashell.cluster.backup.contents import backup_text, read_backup
 from hashell.cluster.backup.layout import layout_of
 from hashell.errors import Refused, Usage
-from hashell.files import publish_file
+from hashell.files import Writing, write_file
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
@@ -217,13 +217,13 @@ def test_unpacked_files_are_private_and_replace_nothing(tmp_path: Path) -> None:
 def test_a_published_file_replaces_another_only_if_it_is_to(tmp_path: Path) -> None:
     path, link = tmp_path / "file", tmp_path / "link"
     link.symlink_to(tmp_path / "elsewhere")
-    assert publish_file(path, "one", replaces=False)
-    assert not publish_file(path, "two", replaces=False)
-    assert not publish_file(link, "two", replaces=False)
+    assert write_file(path, "one", Writing.CREATE)
+    assert not write_file(path, "two", Writing.CREATE)
+    assert not write_file(link, "two", Writing.CREATE)
     assert path.read_text() == "one"
     path.chmod(0o644)
-    assert publish_file(path, "three", replaces=True)
+    assert write_file(path, "three", Writing.INSTALL_OVER_FILE)
     assert (path.read_text(), stat.S_IMODE(path.stat().st_mode)) == ("three", 0o600)
     assert sorted(tmp_path.iterdir()) == [path, link]
     with pytest.raises(Refused, match="not a plain file"):
-        publish_file(tmp_path, "four", replaces=True)
+        write_file(tmp_path, "four", Writing.INSTALL_OVER_FILE)

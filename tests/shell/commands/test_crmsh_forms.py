@@ -10,7 +10,7 @@ import pytest
 from hashell.client.shadow import FileShadows
 from hashell.configuration.lifetimes import lifetime_ms
 from hashell.errors import HashellError, Refused
-from hashell.files import read_file, replace_file
+from hashell.files import Writing, read_file, write_file
 from hashell.grammar.bind import call_at
 from hashell.grammar.registry import all_commands
 from hashell.grammar.spellings import SPELLINGS
@@ -147,7 +147,7 @@ def test_a_compressed_cib_is_read_and_stays_compressed(tmp_path: Path):
     path.write_bytes(bz2.compress(shell.run("configure show xml").text.encode()))
     assert not shell.run(f"simulate {path}").files[0].error
     assert shell.run(f"cib import {path}").data["shadow"] == "pe-input-7"
-    replace_file(path, "<cib/>")
+    write_file(path, "<cib/>", Writing.REPLACE)
     assert bz2.decompress(path.read_bytes()) == b"<cib/>"
     path.write_bytes(path.read_bytes()[:-8])
     with pytest.raises(HashellError, match="cannot be decompressed"):

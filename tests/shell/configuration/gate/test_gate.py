@@ -50,10 +50,10 @@ def after(*lines: str, answers: bool | None = None) -> Shell:
         (lambda session, _: session.programs.run(("ssh", "node2", "a b")), "run ssh node2 'a b'"),
         (lambda session, _: session.programs.kill(7, lambda: True), "kill the process 7"),
         (lambda session, _: session.programs.keep_secret("s", "hidden"), "write the file of the secret s"),
-        (lambda _, path: files.replace_file(path, "x"), "write "),
+        (lambda _, path: files.write_file(path, "x", files.Writing.REPLACE), "write "),
         (lambda _, path: files.write_file(path, "x"), "write "),
-        (lambda _, path: files.create_file(path, "x"), "write "),
-        (lambda _, path: (files.make_folder(path), files.install_file(path / "x", "x")), "write "),
+        (lambda _, path: files.write_file(path, "x", files.Writing.CREATE), "write "),
+        (lambda _, path: (files.make_folder(path), files.write_file(path / "x", "x", files.Writing.INSTALL)), "write "),
     ],
 )
 def test_a_command_that_knows_nothing_of_dry_runs_changes_nothing(
