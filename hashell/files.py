@@ -91,6 +91,16 @@ def text_from(data: bytes, path: str, form: Form | None = None) -> str:
         raise Refused(f"{name}{place}: {refused.reason}", code="bad-text", file=name, line=refused.line) from None
 
 
+def text_flaw(path: str, form: Form) -> str:
+    """Why a file of this machine is not text, with the place. Empty if it is, or if it cannot be opened."""
+    try:
+        with suppress(OSError):
+            text_from(content_of(path), path, form)
+    except Refused as refusal:
+        return str(refusal)
+    return ""
+
+
 def read_bytes(path: str) -> bytes:
     """The content of a file; `Refused` if it cannot be read or is too long."""
     if (content := _by_caller("read", path)) is not None:

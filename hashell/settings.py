@@ -8,8 +8,8 @@ from typing import Final
 
 import msgspec
 
-from hashell.errors import Usage
-from hashell.files import Writing, make_folder, write_file
+from hashell.errors import Refused, Usage
+from hashell.files import Writing, make_folder, text_flaw, write_file
 from hashelld.config.reading import content_of
 from hashelld.model.text import LINES, TextRefused, text_of
 
@@ -167,7 +167,9 @@ def _settings(path: str | None) -> tuple[dict[str, str], list[str]]:
 
 
 def write_settings(path: str, values: Mapping[str, str]) -> None:
-    """Replace the settings file; `Refused` if it cannot be written."""
+    """Replace the settings file; `Refused` if it cannot be written, or if it is not text: its content would be lost."""
+    if flaw := text_flaw(path, LINES):
+        raise Refused(f"Nothing was saved. {flaw}")
     make_folder(os.path.dirname(path), 0o700)  # noqa: PTH120 - pathlib would cost every command 4 ms
     write_file(path, "".join(f"{name} = {value}\n" for name, value in values.items()), Writing.REPLACE, mode=0o644)
 

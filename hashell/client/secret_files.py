@@ -8,8 +8,9 @@ import stat
 from typing import Final
 
 from hashell.client.agent_folders import CONFIG, agent_folder
-from hashell.files import NotWritten, Writing, make_folder, usual_umask, write_file
+from hashell.files import NotWritten, Writing, make_folder, text_flaw, usual_umask, write_file
 from hashelld.model.secret import SECRET_BYTES_MAX, SECRETS_DIR, SecretRefused, flaw, path_of, secret_in, value_in
+from hashelld.model.text import TOML
 
 
 KEPT_BY_PACEMAKER: Final = "lrm://"
@@ -35,8 +36,8 @@ def secret_flaw(name: str, directory: str | None = None) -> str:
 
 def keep_secret(name: str, value: str, directory: str | None = None) -> tuple[str, str]:
     """Write or replace a secret. Returns its path, and why that failed; one of them is empty."""
-    folder = secrets_dir() if directory is None else directory
     try:
+        folder = _folder(directory)
         path = path_of(folder, name)
         value_in(value.encode())
         with usual_umask():
@@ -49,7 +50,7 @@ def keep_secret(name: str, value: str, directory: str | None = None) -> tuple[st
 
 def read_secret(name: str, directory: str | None = None) -> str:
     """The value of a secret; `SecretRefused` or `PermissionError` if it cannot be used."""
-    path = path_of(secrets_dir() if directory is None else directory, name)
+    path = path_of(_folder(directory), name)
     try:
         handle = os.open(path, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW | os.O_NONBLOCK)
     except PermissionError:
@@ -62,3 +63,12 @@ def read_secret(name: str, directory: str | None = None) -> str:
     finally:
         os.close(handle)
     return secret_in(path, content, flaw(found.st_mode, found.st_uid, found.st_size, os.geteuid()))
+
+
+def _folder(directory: str | None) -> str:
+    """This directory, or else the daemon's. If its file is not text, the usual one might hold other passwords."""
+    if directory is not None:
+        return directory
+    if wrong := text_flaw(CONFIG, TOML):
+        raise SecretRefused(wrong)
+    return secrets_dir()

@@ -12,7 +12,6 @@ from typing import Final
 from hashell.outcomes import Candidate
 from hashelld.config.reading import content_of
 from hashelld.model.names import DESTINATION
-from hashelld.model.text import LINES, TextRefused, decoded
 
 
 _FOLDER: Final = "~/.ssh"
@@ -61,13 +60,9 @@ def _settings(path: str, seen: set[str]) -> Iterator[tuple[str, list[str]]]:
 
 def _text(path: str) -> str:
     try:
-        data = content_of(path, _FILE_BYTES)
+        return content_of(path, _FILE_BYTES).decode("utf-8-sig", "replace").replace("\0", "")
     except OSError:
         return ""
-    try:
-        return decoded(data, LINES).replace("\0", "")
-    except TextRefused:
-        return data.decode(errors="replace").replace("\0", "")
 
 
 def _words(text: str) -> list[str]:

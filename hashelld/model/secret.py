@@ -14,12 +14,12 @@ import msgspec
 from hashelld.model.pattern import pattern
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import REFERENCE, secrets_of_value
-from hashelld.model.text import TextRefused, decoded
 
 
 SECRETS_DIR: Final = "/etc/hashell/secrets"
 SECRET_BYTES_MAX: Final = 4_096
 _NAME: Final = pattern(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\Z")
+_NOT_UTF8: Final = "it is not UTF-8 text. If it is UTF-16, convert it: iconv -f UTF-16 -t UTF-8"
 
 
 class SecretRefused(Exception):
@@ -118,9 +118,11 @@ def flaw(mode: int, owner: int, size: int, user: int) -> str:
 def value_in(content: bytes) -> str:
     """The secret in a file's content, without the newline; raises `SecretRefused` unless it is exactly one line."""
     try:
-        text = decoded(content).removesuffix("\n").removesuffix("\r")
-    except TextRefused:
-        raise SecretRefused("it is not UTF-8 text") from None
-    if not text or any(one in text for one in "\n\r\0"):
+        text = content.decode("utf-8-sig").removesuffix("\n").removesuffix("\r")
+    except UnicodeDecodeError:
+        raise SecretRefused(_NOT_UTF8) from None
+    if "\0" in text:
+        raise SecretRefused(_NOT_UTF8)
+    if not text or any(one in text for one in "\n\r"):
         raise SecretRefused("it must contain exactly one line, which must not be empty")
     return text

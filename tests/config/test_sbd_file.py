@@ -31,7 +31,7 @@ def test_the_disks_are_those_that_sbd_would_watch(text: str, disks: str) -> None
     assert parse_sbd_file(text.encode()).disks == tuple(disks.split())
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "latin-1"])
 def test_a_file_of_another_editor_is_read(encoding: str) -> None:
     found = parse_sbd_file('# Geräte\r\nSBD_DEVICE="/dev/a"\r\nSBD_OPTS=-n web1\r\n'.encode(encoding))
     assert (found.disks, found.option("n")) == (("/dev/a",), ("web1",))

@@ -139,6 +139,8 @@ SPOILT: tuple[tuple[str, Callable[[Path], object], str], ...] = (
     ("secret:bmc", lambda folder: put(folder, "bmc", "one\ntwo\n"), "one line"),
     ("secret:bmc", lambda folder: put(folder, "bmc", "\n"), "one line"),
     ("secret:bmc", lambda folder: (folder / "bmc").write_bytes(b"\xff\xff"), "not UTF-8"),
+    ("secret:bmc", lambda folder: (folder / "bmc").write_bytes("word".encode("utf-16")), "iconv -f UTF-16"),
+    ("secret:bmc", lambda folder: (folder / "bmc").write_bytes("word".encode("utf-16-le")), "iconv -f UTF-16"),
 )
 
 

@@ -6,12 +6,19 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.model.text import COMMANDS, LINES, STATEMENTS, TOML, XML, TextRefused, cleaned, form_of, text_of
+from hashelld.model.text import LINES, STATEMENTS, TOML, XML, TextRefused, cleaned, form_of, text_of
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
-def test_encodings_that_a_file_shows(encoding):
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
+def test_utf8_with_or_without_a_mark(encoding):
     assert text_of("name=Müller\r\n".encode(encoding)) == "name=Müller\n"
+
+
+@pytest.mark.parametrize("form", [STATEMENTS, TOML, LINES, XML])
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "utf-32"])
+def test_utf16_is_refused_with_the_way_to_convert_it(encoding, form):
+    with pytest.raises(TextRefused, match=r"line 1, .*iconv -f UTF-16 -t UTF-8"):
+        text_of("# Müller\r\n".encode(encoding), form)
 
 
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r", "\r\r\n"])
@@ -55,13 +62,27 @@ def test_what_is_not_clear_is_refused_with_its_place(text, line, column, told):
     assert (refused.value.line, refused.value.column) == (line, column)
 
 
-def test_an_old_code_page_is_accepted_only_in_comments_that_nobody_stores():
-    old = "# Müller\nname=x\n".encode("cp1252")
-    assert text_of(old, COMMANDS).splitlines()[1] == text_of(old, LINES).splitlines()[1] == "name=x"
-    with pytest.raises(TextRefused, match="line 1, column 4: the byte 0xfc is not UTF-8"):
-        text_of(old, STATEMENTS)
-    with pytest.raises(TextRefused, match="line 1, column 6"):
-        text_of('a = "ü" # ü'.encode("cp1252"), TOML)
+@pytest.mark.parametrize(
+    ("form", "text"),
+    [(STATEMENTS, "# ü\nnode a"), (TOML, 'a = "b" # ü'), (LINES, "node a # ü"), (XML, "<a><!-- ü --></a>")],
+)
+def test_a_comment_may_be_in_an_old_code_page(form, text):
+    assert text_of(text.encode("cp1252"), form) == text.replace("ü", "\ufffd")
+
+
+@pytest.mark.parametrize(
+    ("form", "text", "place"),
+    [
+        (STATEMENTS, "# ü\rnode a description=#ü", "line 2, column 21"),
+        (TOML, 'a = "ü" # ü', "line 1, column 6"),
+        (TOML, 'a = "#ü"', "line 1, column 7"),
+        (LINES, "# ü\rnode ü", "line 2, column 6"),
+        (XML, '<a b="ü"/>', "line 1, column 7"),
+    ],
+)
+def test_a_foreign_byte_in_a_value_is_refused_with_its_place(form, text, place):
+    with pytest.raises(TextRefused, match=f"{place}: the byte 0xfc is not UTF-8"):
+        text_of(text.encode("cp1252"), form)
 
 
 def test_toml_strings_keep_their_signs():
@@ -74,11 +95,13 @@ def test_stored_xml_keeps_its_values_and_declares_its_encoding():
     assert cleaned(stored, XML) == stored.replace("“z”", '"z"')
     declared = '<?xml version="1.0" encoding="iso-8859-1"?><a b="ü"/>'
     assert text_of(declared.encode("iso-8859-1"), XML) == declared
-    with pytest.raises(TextRefused, match="encoding klingon is not known"):
+    converted = declared.replace("iso-8859-1", "UTF-16")
+    assert text_of(converted.encode(), XML) == converted
+    with pytest.raises(TextRefused, match="encoding klingon; save"):
         text_of(declared.replace("iso-8859-1", "klingon").encode("iso-8859-1"), XML)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_the_form_of_a_configuration(encoding):
     assert form_of("\n <cib/>".encode(encoding)) is XML
     assert form_of("node elm".encode(encoding)) is STATEMENTS

@@ -57,7 +57,7 @@ from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.metadata import Metadata, MetadataRefused, parse_metadata
 from hashelld.model.resource import Agent
 from hashelld.model.score import format_score, parse_score
-from hashelld.model.text import COMMANDS, TOML, TextRefused
+from hashelld.model.text import STATEMENTS, TOML, TextRefused
 from hashelld.policy.dates import parse_date
 from hashelld.wire import client as wire
 from tests.parsers import samples
@@ -165,7 +165,9 @@ def _script(data: bytes, _sample: Sample) -> bool:
     complete(line, len(line), session)
     _typed(Shell(options=Options(wait_ms=1)).session, join(words))
     try:
-        steps = [first_step(text, "", takes_programs=False) for _, text in script("", read_file(_file(data), COMMANDS))]
+        steps = [
+            first_step(text, "", takes_programs=False) for _, text in script("", read_file(_file(data), STATEMENTS))
+        ]
     except HashellError:
         return False
     return _typed(session, *(step.command for step in steps))

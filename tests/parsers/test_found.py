@@ -165,9 +165,9 @@ def test_only_the_last_lifetime_of_an_attribute_counts():
     assert understand(("crm_attribute", "-l", "typo", *words), "") == understand(("crm_attribute", *words), "")
 
 
-@pytest.mark.parametrize("encoding", ["undefined", "idna", "punycode", "unicode_escape", "hex"])
+@pytest.mark.parametrize("encoding", ["undefined", "idna", "punycode", "hex"])
 def test_a_codec_of_python_is_no_encoding_of_xml(encoding: str):
-    with pytest.raises(TextRefused, match=f"the encoding {encoding} is not known"):
+    with pytest.raises(TextRefused, match=f"cannot be read in the encoding {encoding}"):
         text_of(f'<?xml version="1.0" encoding="{encoding}"?><!-- é --><cib/>'.encode(), XML)
 
 

@@ -17,6 +17,7 @@ OURS = {
     "hashelld.model.regex": "parts without any choice",
     "hashelld.model.pattern": "its callers are checked",
     "hashelld.model.text": "the table of formats",
+    "hashelld.model.typography": "the table of formats",
     "hashelld.cib.rights.shortcuts": "the table of shortcuts",
     "hashelld.model.names": "the table of names",
     "hashell.planning.readiness.causes": "an escaped name",

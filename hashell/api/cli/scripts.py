@@ -14,7 +14,7 @@ from hashell.run import Ran, mask_error, run_line
 from hashell.session.session import Session
 from hashell.views.render import show, tell
 from hashelld.model.secrecy.texts import masked_command
-from hashelld.model.text import COMMANDS
+from hashelld.model.text import STATEMENTS
 
 
 def run_script(session: Session, path: str, *, commits: bool = False) -> int:
@@ -26,7 +26,7 @@ def run_script(session: Session, path: str, *, commits: bool = False) -> int:
 
     name = name_of(path)
     session.options.is_script = True
-    for number, statement in script(name, read_file(path, COMMANDS)):
+    for number, statement in script(name, read_file(path, STATEMENTS)):
         session.drafts.script_line = name, number
         try:
             _script_line(session, statement)

@@ -11,11 +11,13 @@ from hashell.api.cli.options import Arguments
 from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in_demo
 from hashell.client.variables import FILE as CIB_FILE
 from hashell.client.variables import SHADOW, file_named, refuse_others, shadow_named
-from hashell.files import typed_line
+from hashell.files import text_flaw, typed_line
 from hashell.session.options import Options
 from hashell.session.session import Session
+from hashell.settings import settings_path
 from hashell.views.redaction.streams import complain
 from hashell.views.render import warn
+from hashelld.model.text import LINES
 
 
 def follow_variables(arguments: Arguments) -> bool:
@@ -44,6 +46,8 @@ def back_end_of(arguments: Arguments) -> BackEnd:
 
 def open_session(arguments: Arguments, back_end: BackEnd) -> Session:
     """A session whose client the caller has to close."""
+    if (settings := settings_path(os.environ)) and (flaw := text_flaw(settings, LINES)):
+        warn((f"Your preferences are not used. {flaw}",))
     keep_files_in_demo(os.environ, back_end)
     is_terminal = sys.stdout.isatty()
     given = dict.fromkeys(arguments.flags & {"json", "yes", "force", "wait", "dry_run", "shows_secrets"}, True)

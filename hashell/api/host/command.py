@@ -24,7 +24,7 @@ from hashell.grammar.words import join
 from hashell.settings import HOST
 from hashell.views.progress import progress_here
 from hashell.views.render import tell, warn
-from hashelld.model.text import COMMANDS
+from hashelld.model.text import STATEMENTS
 
 
 BOOT_LIMIT_S: Final = 1800.0
@@ -110,7 +110,7 @@ def _needs(wanted: Call | Target | None, script: str | None, *, is_named: bool) 
         path = "-" if script is None else script
         needs.files.add((path, Use.READ))
         needs.contents[path] = read_bytes(path)
-        text = text_from(needs.contents[path], path, COMMANDS)
+        text = text_from(needs.contents[path], path, STATEMENTS)
         add_script(needs, name_of(path), text, wanted.level if wanted else "", is_named=is_named)
     return needs
 

@@ -8,11 +8,13 @@ from __future__ import annotations
 
 import json
 import re
+from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator
 from hashlib import sha256
 from typing import Annotated, Final
 
 import msgspec
+from msgspec.structs import replace
 
 from hashell.cluster.config_files import CONFIG_NAME
 from hashell.cluster.sbd.prepare import SavedSbd
@@ -20,7 +22,6 @@ from hashell.errors import Refused
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.model.names import NODE
-from hashelld.model.text import TextRefused, decoded
 from hashelld.wire.log import Electorate
 from hashelld.wire.undecodable import UNDECODABLE
 
@@ -113,15 +114,32 @@ def read_backup(data: bytes, name: str) -> Backup:
         ) from None
     for flaw in _flaws(backup):
         raise Refused(f"{name} cannot be used: {flaw}.")
-    return backup
+    return replace(backup, nodes={node: _converted(saved) for node, saved in backup.nodes.items()})
+
+
+def _converted(saved: SavedNode) -> SavedNode:
+    """The files of a node in UTF-8. Up to 0.5.0 a node could have them in UTF-16, with which it would not start now."""
+    files = {name: replace(file, content=_as_utf8(file.content)) for name, file in saved.files.items()}
+    return replace(saved, files=files)
+
+
+def _as_utf8(data: bytes) -> bytes:
+    """Convert text in UTF-16, which has a byte order mark or a zero in its first letter. Anything else stays."""
+    if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)):
+        encoding = "utf-16"
+    elif b"\0" in data[:2]:
+        encoding = "utf-16-be" if data[0] == 0 else "utf-16-le"
+    else:
+        return data
+    try:
+        return data.decode(encoding).encode()
+    except UnicodeDecodeError:
+        return data
 
 
 def _checked_body(data: bytes, name: str) -> str:
     """What is between the first line and the last. A file may have come through Windows, in another encoding."""
-    try:
-        text = decoded(data).replace("\r\n", "\n")
-    except TextRefused:
-        text = data.decode("ascii", "replace")
+    text = _as_utf8(data).decode("utf-8-sig", "replace").replace("\r\n", "\n")
     last = _LAST_LINE.search(text[-80:])
     if last is None and not (text.startswith(_MAGIC) or _MAGIC.startswith(text)):
         raise Refused(f"{name} is not a file of cluster backup. A saved configuration is read by configure load.")

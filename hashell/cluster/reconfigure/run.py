@@ -55,7 +55,9 @@ def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, r
     machines = machines_of(session)
     if not machines.toml():
         session.status()  # If no daemon answers either, that error tells how to create a cluster.
-        raise Refused(f"cluster reconfigure has to run on a node, as root: {DEFAULT_PATH} cannot be read here.")
+        raise Refused(
+            f"cluster reconfigure has to run on a node, as root: {DEFAULT_PATH} cannot be read here. See: hashelld check"
+        )
     nodes, is_dry = Nodes(machines.runner()), session.options.dry_run
     here = nodes.survey_here()
     if not here.is_root:

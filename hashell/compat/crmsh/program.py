@@ -22,7 +22,7 @@ from hashell.session.options import Options
 from hashell.session.session import Session
 from hashell.settings import AS_CRM, HOST
 from hashell.views.redaction.streams import complain, say
-from hashelld.model.text import COMMANDS
+from hashelld.model.text import STATEMENTS
 
 
 VERSION: Final = "crm 4.4.0 (hashell)"
@@ -94,7 +94,7 @@ def _ask(question: str) -> bool:
 def _script(session: Session, arguments: Arguments, path: str) -> bool:
     """Run all lines of a file. Returns whether all of them succeeded."""
     is_good = True
-    for number, statement in script(name_of(path), read_file(path, COMMANDS)):
+    for number, statement in script(name_of(path), read_file(path, STATEMENTS)):
         is_good = run(session, statement, f"{number}: ") and is_good
         _tell_commit(session, arguments)
         if session.is_finished:

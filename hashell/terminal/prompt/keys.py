@@ -22,7 +22,7 @@ from prompt_toolkit.keys import Keys
 
 from hashell.grammar.pasted import as_typed, is_unfinished
 from hashell.grammar.words import split
-from hashelld.model.text import COMMANDS, TextRefused, cleaned
+from hashelld.model.text import TextRefused, cleaned
 
 
 CONTINUED: Final = "   > "
@@ -96,7 +96,7 @@ def _search_back(event: KeyPressEvent) -> None:
 
 def _typed(pasted: str) -> str:
     try:
-        return as_typed(cleaned(pasted, COMMANDS))
+        return as_typed(cleaned(pasted))
     except TextRefused:
         return pasted.replace("\r\n", "\n").replace("\r", "\n")  # Running it tells what is wrong, and where.
 

@@ -50,7 +50,7 @@ from hashell.views.layout import paragraph
 from hashell.views.render import tell, theme_of
 from hashell.views.theme import Theme
 from hashelld.model.controls import clean
-from hashelld.model.text import COMMANDS, TextRefused, cleaned
+from hashelld.model.text import TextRefused, cleaned
 
 
 if TYPE_CHECKING:
@@ -128,7 +128,7 @@ class Prompt:
         except EOFError:
             text = "up" if self._session.level else "quit"
         try:
-            lines = [*unfolded(cleaned(text, COMMANDS).split("\n"), self._session.level)]
+            lines = [*unfolded(cleaned(text).split("\n"), self._session.level)]
             found = [*statements(lines)]
         except (TextRefused, HashellError) as error:
             self._left = text if "\n" in text else ""

@@ -58,9 +58,18 @@ def test_a_file_with_any_byte_changed_missing_or_added_is_refused() -> None:
                 read_backup(data[:at] + other + data[at + 1 :], "it")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be"])
 def test_a_file_that_came_through_windows_opens(encoding: str) -> None:
     assert read_backup(SAMPLE.read_text().replace("\n", "\r\n").encode(encoding), "it") == sample()
+
+
+def test_files_that_a_node_had_in_utf16_come_back_in_utf8() -> None:
+    backup = sample()
+    nodes = {}
+    for node, saved in backup.nodes.items():
+        files = {name: replace(one, content=one.content.decode().encode("utf-16")) for name, one in saved.files.items()}
+        nodes[node] = replace(saved, files=files)
+    assert read_backup(backup_text(replace(backup, nodes=nodes)).encode(), "it") == backup
 
 
 def test_a_newer_format_is_refused_as_such() -> None:

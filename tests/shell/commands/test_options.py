@@ -130,3 +130,14 @@ def test_a_file_that_cannot_be_written_is_an_error(tmp_path: Path) -> None:
 
 def test_every_default_is_a_valid_value() -> None:
     assert all(one.default in one.values for one in KNOWN.values() if one.values)
+
+
+def test_a_file_in_utf16_is_named_and_not_overwritten(tmp_path: Path):
+    assert (found := settings_path({"HOME": str(tmp_path)})) is not None
+    path = Path(found)
+    path.parent.mkdir(parents=True)
+    path.write_bytes(content := "editing = vi\r\n".encode("utf-16"))
+    shown = hashell(tmp_path, "configure", "show")
+    assert (shown.returncode, "iconv -f UTF-16" in shown.stderr) == (0, True)
+    refused = hashell(tmp_path, "options", "set", "editor", "nano")
+    assert (refused.returncode, "Nothing was saved" in refused.stderr, path.read_bytes()) == (1, True, content)

@@ -101,7 +101,7 @@ def test_files_are_the_same_here_and_by_ssh(is_here: bool, tmp_path: Path) -> No
     folder = tmp_path / "it's [a] folder"
     (folder / "c.conf").mkdir(parents=True)
     for name in ("a b.conf", "b.conf", "b.conf.bak"):
-        (folder / name).write_bytes("prïority 100\r\n".encode("utf-16"))
+        (folder / name).write_bytes("prïority 100\r\n".encode("utf-8-sig"))
     (folder / "b.conf").chmod(0o640)
     login = Login(tmp_path)
     login.become_ops(has_sudo=True)

@@ -174,7 +174,7 @@ def test_the_host_gets_only_what_the_user_has_named(line, verb, path, home: Path
     assert {str(one): one.read_text() for one in Path().rglob("*") if one.is_file()} == dict.fromkeys(names, "mine")
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "latin-1"])
 def test_tab_offers_the_hosts_of_ssh(encoding: str, capsys: pytest.CaptureFixture[str], home: Path):
     (home / ".ssh/more").mkdir(parents=True)
     config = 'Host db1 "db2" *.lan !db9 # grün\r\n  HostName 10.0.0.1\r\ninclude more/* missing\r\nHost "open\r\n'

@@ -25,7 +25,7 @@ def test_files_folders_and_input_are_one_commit(tmp_path: Path) -> None:
     written(folder, "group g a b c\nproperty batch-limit=1 migration-limit=1\n# for nothing", "10.crm")
     for name in (".#10.crm", "10.crm~", "README", "old.crm/x.crm"):
         written(folder, "no statement", name)
-    (tmp_path / "a.crm").write_bytes("primitive a ocf:test:Dummy\r\n".encode("utf-16"))
+    (tmp_path / "a.crm").write_bytes("primitive a ocf:test:Dummy\r\n".encode("utf-8-sig"))
     with given_input(b"primitive c ocf:test:Dummy"):
         data = applied(shell, f"{folder}/ {tmp_path}/a.crm - {folder}/20.crm")
     assert [name for name, fate in data["objects"].items() if fate == "created"] == ["g", "b", "a", "c"]
