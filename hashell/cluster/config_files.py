@@ -401,7 +401,8 @@ def tables_in(toml: str) -> dict[str, Any]:
     try:
         return read_toml(toml)
     except TextRefused as refused:
-        raise Refused(f"{CONFIG_NAME}:{refused.line}:{refused.column}: {refused.reason}") from None
+        place = f":{refused.line}:{refused.column}" if refused.line else ""
+        raise Refused(f"{CONFIG_NAME}{place}: {refused.reason}") from None
 
 
 def _nodes_in(toml: str) -> list[dict[str, Any]]:
@@ -541,7 +542,7 @@ def _parsed(toml: str) -> TOMLDocument:
     tables_in(toml)
     try:
         return tomlkit.parse(toml)
-    except TOMLKitError as error:
+    except (TOMLKitError, RecursionError) as error:
         raise Refused(f"{CONFIG_NAME} is not TOML: {error}") from None
 
 

@@ -62,19 +62,19 @@ def test_an_import_refuses_depth_with_its_place(tmp_path: Path, kind: str, text:
 @pytest.mark.parametrize(
     ("value", "said"),
     [
-        ("a = " + "[" * 5000, "this is nested more than 16 levels deep"),
-        ("a = " + "{a=" * 5000, "this is nested more than 16 levels deep"),
-        ("a." * 5000 + "a = 1", "this is nested more than 16 levels deep"),
-        (f"a = {HUGE}", "this number has more than 100 digits"),
-        (f"a = 0x{HUGE}", "this number has more than 100 digits"),
+        ("a = " + "[" * 5000, "its lists or tables are nested too deeply"),
+        ("a = " + "{a=" * 5000, "its lists or tables are nested too deeply"),
+        ("a." * 400_000 + "a = 1", "it has more than 4000 dots"),
+        (f"a = {HUGE}", "a number has too many digits"),
+        (f"a = 0x{HUGE}", "a number has too many digits"),
     ],
     ids=["lists", "tables", "keys", "number", "hexadecimal"],
 )
-def test_toml_is_refused_with_its_place_by_the_daemon_and_the_shell(value: str, said: str):
+def test_toml_is_refused_with_its_cause_by_the_daemon_and_the_shell(value: str, said: str):
     text = f'b = "{"[" * 99}" # {"[" * 99}\n{value}\n'
-    with pytest.raises(ConfigError, match=f"hashelld.toml:2: {said}"):
+    with pytest.raises(ConfigError, match=f"hashelld.toml: {said}"):
         parse(text, "hashelld.toml", "oak")
-    with pytest.raises(Refused, match=rf"hashelld.toml:2:\d+: {said}"):
+    with pytest.raises(Refused, match=f"hashelld.toml: {said}"):
         addresses_in(text)
 
 

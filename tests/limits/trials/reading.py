@@ -39,9 +39,9 @@ def output(amount: int, _folder: Path) -> str:
     return "" if len(ended.out) == amount else ended.err
 
 
-@trial("hashelld.config.limits.TOML_DEPTH_MAX", place="line 2")
-def toml_depth(amount: int, _folder: Path) -> str:
-    return said_by(TextRefused, read_toml, f"b = 1.5\na = {'[' * amount}{']' * amount}\n")
+@trial("hashelld.config.limits.TOML_DOTS_MAX", place="dots")
+def toml_dots(amount: int, _folder: Path) -> str:
+    return said_by(TextRefused, read_toml, f"a = '{'.' * amount}'\n")
 
 
 @trial("hashelld.model.metadata.METADATA_LENGTH_MAX", place="meta-data")
