@@ -74,6 +74,7 @@ def run_program(main: Callable[[], int]) -> NoReturn:
     `main` should import what it needs itself: then Ctrl-C shows no traceback during the imports, either.
     """
     use_utf8()
+    sys.argv[1:] = [os.fsencode(word).decode(errors="surrogateescape") for word in sys.argv[1:]]
     collect_less_often()
     report_errors_of_threads()
     try:

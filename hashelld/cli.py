@@ -35,6 +35,10 @@ _EPILOG: Final = "exit codes: 0 success, or the node left the cluster cleanly; 1
 _WRONG_PATH: Final = (errno.ENOENT, errno.EACCES, errno.EISDIR, errno.ENOTDIR, errno.ELOOP, errno.ENAMETOOLONG)
 _FORMS: Final = tuple(form.value for form in Form)
 _LEVELS: Final = tuple(level.value for level in Level)
+_NOT_UTF8: Final = (
+    "the locale is not UTF-8, so paths and passwords would be other bytes than on other nodes. "
+    "Start hashelld with PYTHONUTF8=1, as the service does that 'hashelld unit' prints"
+)
 
 
 def entry() -> None:
@@ -71,6 +75,9 @@ def _run(options: argparse.Namespace) -> int:
 
 
 def _serve(config: DaemonConfig, options: argparse.Namespace, instance: str = "") -> int:
+    if sys.getfilesystemencoding() != "utf-8":
+        sys.stderr.write(f"hashelld: {_NOT_UTF8}\n")
+        return config_exit_code(_FAILED)
     gc.disable()  # The daemon searches for garbage once, when it has loaded its code.
     from hashelld.io.daemon import CANNOT_START, run_node  # The other commands need little of the daemon.
     from hashelld.io.upgrade import UpgradeRefused

@@ -1,17 +1,15 @@
-"""Our programs use UTF-8 for text and for the names of files, whatever the locale says.
+"""Our programs read and print UTF-8, whatever the locale says.
 
-Otherwise a parameter or a path would be other bytes on each node, and a character that the locale lacks an error.
+Names of files and the variables of other programs follow only if Python itself is told so. The services therefore set
+PYTHONUTF8=1, and whatever else starts one of our programs gives Python `-X utf8`, which its children do not inherit.
 """
 
 import io
-import os
 import sys
 
 
 def use_utf8() -> None:
-    """Call this first: it may start the program again. Other bytes pass through the standard streams as they are."""
-    if sys.getfilesystemencoding() != "utf-8":
-        os.execv(sys.executable, [sys.executable, "-X", "utf8", *sys.orig_argv[1:]])  # noqa: S606 - this very program
-    for stream in (sys.stdin, sys.stdout):
+    """Set the standard streams to UTF-8. Other bytes pass through input and output as they are."""
+    for stream in (sys.stdin, sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
-            stream.reconfigure(errors="surrogateescape")
+            stream.reconfigure(encoding="utf-8", errors=stream.errors if stream is sys.stderr else "surrogateescape")

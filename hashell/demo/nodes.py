@@ -46,7 +46,7 @@ _READY: Final = (
 
 def program(module: str, *arguments: str) -> list[str]:
     """The command line of a program of this installation. It imports nothing from the current folder (-P)."""
-    return [sys.executable, "-P", "-c", _START, str(Path(__file__).parents[2]), module, *arguments]
+    return [sys.executable, "-P", "-X", "utf8", "-c", _START, str(Path(__file__).parents[2]), module, *arguments]
 
 
 class DemoNode:

@@ -53,7 +53,7 @@ PROGRAMS: Final = {
     "hashell-sign-in": "hashell.web.access.passwords",
 }
 """Each program, and the module whose `entry` it calls."""
-_SCRIPT: Final = "#!/{home}/bin/python3 -P\nimport sys\n\nfrom {module} import entry\n\nsys.exit(entry())\n"
+_SCRIPT: Final = "#!/{home}/bin/python3 -PXutf8\nimport sys\n\nfrom {module} import entry\n\nsys.exit(entry())\n"
 _VENV: Final = "home = /usr/bin\ninclude-system-site-packages = true\n"
 
 

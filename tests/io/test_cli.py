@@ -68,7 +68,7 @@ def test_the_systemd_unit(tmp_path: Path, capsys: pytest.CaptureFixture[str]) ->
     (line,) = (line for line in lines if line.startswith("ExecStart="))
     assert line.endswith(f'hashelld run --config "{tmp_path}/it is $$5.toml"')
     assert line.startswith(f"ExecStart={Path(sys.executable).parent}/")
-    assert {"Type=notify", "NotifyAccess=all", "KillMode=process"} <= set(lines)
+    assert {"Type=notify", "NotifyAccess=all", "KillMode=process", "Environment=PYTHONUTF8=1"} <= set(lines)
 
 
 def test_the_template_for_several_arbiters(capsys: pytest.CaptureFixture[str]) -> None:
@@ -161,3 +161,11 @@ def test_check_and_the_log_warn_of_a_watchdog_that_cannot_be_stopped(tmp_path: P
     done = subprocess.run(command, capture_output=True, text=True, timeout=120)
     assert "WARNING: the watchdog cannot be stopped (nowayout)" in done.stdout, done.stderr
     assert "level=warning event=io.nowayout" in done.stderr
+
+
+def test_the_daemon_does_not_start_if_python_does_not_use_utf8(tmp_path: Path) -> None:
+    config = write_config(tmp_path)
+    variables = os.environ | {"LC_ALL": "C", "PYTHONUTF8": "0", "HASHELL_CONFIG_EXIT_CODE": "78"}
+    argv = (sys.executable, "-m", "hashelld", "run", "--config", str(config))
+    done = subprocess.run(argv, env=variables, capture_output=True, text=True, check=False, timeout=30)
+    assert (done.returncode, "PYTHONUTF8=1" in done.stderr, (tmp_path / "state").exists()) == (78, True, False)

@@ -71,11 +71,11 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
         return configuration.replace(usual, f"ip={self.floating} cidr_netmask={self.prefix}")
 
     def variables(self) -> dict[str, str]:
-        """What gives a program the language and the time zone."""
+        """What gives a program the language and the time zone. The services and the package choose UTF-8 in any."""
         if self.locale == BUILT_IN_LOCALE:
             return {"TZ": self.zone, "LANG": self.locale}
         _compile(self.locale)
-        return {"TZ": self.zone, "LANG": self.locale, "LOCPATH": str(LOCALES)}
+        return {"TZ": self.zone, "LANG": self.locale, "LOCPATH": str(LOCALES), "PYTHONUTF8": "1"}
 
 
 def _compile(locale: str) -> None:

@@ -109,6 +109,6 @@ def _start_prompt(arguments: Arguments) -> NoReturn:
     options = [f"--{name}" for name in ("force", "wait") if name in arguments.flags]
     if shadow := arguments.values.get("shadow"):
         options += ["--shadow", "" if shadow == LIVE else shadow]
-    command = [sys.executable, "-P", "-m", "hashell", AS_CRM, *options, *arguments.words]
+    command = [sys.executable, "-P", "-X", "utf8", "-m", "hashell", AS_CRM, *options, *arguments.words]
     packages = str(Path(hashell.__file__).parents[1])
     os.execve(command[0], command, {**os.environ, "PYTHONPATH": packages, HOST: ""})  # noqa: S606 - our own program

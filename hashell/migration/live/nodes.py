@@ -129,7 +129,7 @@ class Nodes:
 
     def hashell(self, stack: Stack, *words: str, text: str = "", only_reads: bool = False) -> str:
         """Run a command of the shell on one of the two clusters. Returns its output."""
-        command = (sys.executable, "-m", "hashell", "--cluster", stack.name, *words)
+        command = (sys.executable, "-X", "utf8", "-m", "hashell", "--cluster", stack.name, *words)
         programs = self._session.probes if only_reads else self._session.programs
         ended = programs.run(command, text=text, timeout_s=COMMAND_S)
         if ended.code != 0:

@@ -56,4 +56,4 @@ def first_lines(name: str, node: str) -> str:
 def module_call(module: str, words: str, installed: Installed) -> str:
     """The line that runs a module with these words for the shell, and with the script's own arguments."""
     packages, python = shlex.quote(installed.packages), shlex.quote(installed.python)
-    return f'PYTHONPATH={packages} exec {python} -P -m {module} {words} "$@"\n'
+    return f'PYTHONPATH={packages} exec {python} -P -X utf8 -m {module} {words} "$@"\n'
