@@ -13,9 +13,9 @@ prompt, in `configure show` and `configure edit`, and in files for `apply` and `
 - Spaces separate words. Text in single quotes is literal. In double quotes, escape a double quote or a backslash with
   a backslash.
 - A line that begins with `#` is a comment.
-- Files are UTF-8, with or without a byte order mark or CR LF. In a comment, any other byte becomes U+FFFD. Outside quoted
-  text, typographic quotes and dashes copied from a web page are read as plain ones. Ambiguous input is refused with
-  its line and column.
+- Files are UTF-8, with or without a byte order mark or CR LF. In a comment, any other byte becomes U+FFFD.
+- Outside quoted text, typographic quotes and dashes copied from a web page are read as plain ones. Ambiguous input is
+  refused with its line and column.
 - A value may contain tabs and newlines, written as `$'a\tb\n'`. All other control characters are refused.
 """
 RULES: Final = r"""

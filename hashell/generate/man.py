@@ -220,7 +220,11 @@ _ENVIRONMENT: Final = (
     ("HASHELL_DEBUG", "If set, an internal error is shown with its traceback."),
     ("VISUAL", "Editor for `configure edit`; `EDITOR` if it is not set."),
     ("NO_COLOR", "If set, output has no colours."),
-    ("LANG", "Text is UTF-8 in every locale. In a locale with another character set, a terminal gets ASCII symbols."),
+    (
+        "LANG",
+        "Text is UTF-8 in every locale. In a locale with another character set, a terminal gets ASCII symbols, and a "
+        "shell that pip has installed needs PYTHONUTF8=1 for names of files in UTF-8.",
+    ),
 )
 _FILES: Final = (
     ("/run/hashell/hashelld.sock", "Socket of the daemon."),

@@ -56,7 +56,8 @@ def _carry_out(session: Session, request: ReconfigureRequest, within_s: float, r
     if not machines.toml():
         session.status()  # If no daemon answers either, that error tells how to create a cluster.
         raise Refused(
-            f"cluster reconfigure has to run on a node, as root: {DEFAULT_PATH} cannot be read here. See: hashelld check"
+            f"cluster reconfigure has to run on a node, as root: {DEFAULT_PATH} cannot be read here. "
+            "See: hashelld check"
         )
     nodes, is_dry = Nodes(machines.runner()), session.options.dry_run
     here = nodes.survey_here()

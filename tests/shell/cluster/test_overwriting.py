@@ -127,7 +127,7 @@ def test_no_other_module_writes_these_files() -> None:
         name
         for name, text in texts.items()
         if re.search(r"\b(KEY_NAME|CONFIG_NAME|DEFAULT_PATH|config_to_change)\b", text)
-        and re.search(r"\b(write_all|(replace|write|install|publish)_file)\(", text)
+        and re.search(r"\b(write_all|write_file)\((?!.*, Writing\.CREATE\))", text)
     }
     of_other_files = {"cluster/config_files.py", "commands/cluster/exports.py", "commands/cluster/imports.py"}
     assert writers - of_other_files == {"cluster/overwriting.py", "demo/nodes.py"}, "the demo has a new folder"

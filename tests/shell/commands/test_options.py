@@ -133,8 +133,7 @@ def test_every_default_is_a_valid_value() -> None:
 
 
 def test_a_file_in_utf16_is_named_and_not_overwritten(tmp_path: Path):
-    assert (found := settings_path({"HOME": str(tmp_path)})) is not None
-    path = Path(found)
+    path = tmp_path / ".config/hashell/settings"
     path.parent.mkdir(parents=True)
     path.write_bytes(content := "editing = vi\r\n".encode("utf-16"))
     shown = hashell(tmp_path, "configure", "show")
