@@ -32,12 +32,6 @@ def refuse(*reasons: str) -> None:
         raise Refused("\n  ".join(("Nothing was changed:", *dict.fromkeys(reasons))))
 
 
-def refuse_missing(missing: str) -> None:
-    """Raise `Refused` as a daemon would for a sentence of `missing_text`, unless that is empty."""
-    if missing:
-        raise Refused(f"{missing}; nothing was changed", code="older-nodes")
-
-
 def _about(answer: wire.Refused, request: wire.Request) -> str:
     """The object that is refused, if only one can be meant."""
     if isinstance(request, wire.MakeCommit):

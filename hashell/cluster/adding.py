@@ -34,7 +34,7 @@ from hashell.errors import Refused, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
 from hashell.planning.heard import heard_nodes
-from hashell.refusals import refuse, refuse_missing
+from hashell.refusals import refuse
 from hashell.session.retry import Clock
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
@@ -51,7 +51,6 @@ from hashelld.model.text import TOML
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.takeover.coverage import Coverage, Means
 from hashelld.wire.client import StatusIs
-from hashelld.wire.features import REMOTE_NODES
 
 
 FORM_S: Final = 60.0
@@ -143,8 +142,6 @@ def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: 
             f"configure primitive {members[0].name} ocf:pacemaker:remote params server={members[0].addresses[0]}"
         )
     status, cib = session.status(), session.applied().cib
-    if members[0].is_remote:
-        refuse_missing(status.missing(REMOTE_NODES))
     known = config_files.addresses_in(machines_of(session).toml())
     for member in members:
         name, node = member.name, cib.node(NodeId(member.name))

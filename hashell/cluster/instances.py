@@ -28,9 +28,9 @@ from hashelld.model.text import TOML, TextRefused, text_of
 
 
 HOST_SURVEY: Final = Script.beside(__file__, "instances.sh").given(
-    folder=DEFAULT_DIR, states=STATES, bytes_max=CONFIG_BYTES_MAX, asks_program=False
+    folder=DEFAULT_DIR, states=STATES, bytes_max=CONFIG_BYTES_MAX
 )
-"""The script whose answer `host_of` reads. With `asks_program`, it takes longer."""
+"""The script whose answer `host_of` reads."""
 _OWN: Final[tuple[Key, ...]] = (
     ("node", "name"),
     ("node", "state"),
@@ -53,8 +53,6 @@ class Host(msgspec.Struct, frozen=True, kw_only=True):
     """The instances that have a store, with or without a file."""
     ports: frozenset[int] = frozenset()
     """Those on which something listens."""
-    is_older: bool = False
-    """It has a hashelld that knows no instances. Only `asks_program` finds that out."""
 
     def service_of(self, *tomls: str) -> Service | None:
         """The daemon that belongs to the cluster of which a node has one of these files."""
@@ -105,7 +103,6 @@ def host_of(answer: Answer) -> Host:
         files=files,
         stores=frozenset(answer.texts("store")),
         ports=frozenset(int(port) for port in answer.texts("port") if is_number(port)),
-        is_older=answer.has("older"),
     )
 
 

@@ -163,9 +163,9 @@ class Machines:
     def _own_service(self) -> Service:
         return PLAIN
 
-    def look_at(self, *ways: str, asks_program: bool = False) -> tuple[str, instances.Host]:
+    def look_at(self, *ways: str) -> tuple[str, instances.Host]:
         """The first of these names and addresses that ssh reaches, and the daemons there. `Refused` says why none."""
-        way, answer = self.runner().read_first(ways, instances.HOST_SURVEY.given(asks_program=asks_program))
+        way, answer = self.runner().read_first(ways, instances.HOST_SURVEY)
         if answer.code != 0:
             raise Refused(answer.error)
         return way, instances.host_of(answer)

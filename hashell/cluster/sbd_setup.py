@@ -29,7 +29,6 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.grammar.words import join
 from hashell.outcomes import CRITICAL, Message
 from hashell.planning.wait import settle
-from hashell.refusals import refuse_missing
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
@@ -43,7 +42,6 @@ from hashelld.model.wording import listed, stated
 from hashelld.takeover.pills import disks_of
 from hashelld.takeover.topology import chosen_levels
 from hashelld.wire.client import StatusIs
-from hashelld.wire.features import SBD
 
 
 FORM_S: Final = 120.0
@@ -82,8 +80,6 @@ def _set_up(session: Session, request: SbdRequest, run: Recording, *, is_agreed_
     except HashellError:
         if not (is_resumed or has_mode(toml)):  # With this mode, the daemons may be down for lack of sbd.
             raise
-    if status is not None and not is_resumed:
-        refuse_missing(status.missing(SBD))
     config = _config()
     workers = [name for name in names_in(toml) if command_of(toml, name) != "arbiter"]
     hosts = hosts_of(session, (status and nodes_of(status)) or workers)

@@ -12,6 +12,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message
 from hashell.planning.failed_starts import failed_starts
 from hashell.session.session import Session
+from hashell.settings import HASHELLD
 from hashell.status.findings.facts import DAY_MS
 from hashell.status.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
 from hashelld.cib.document import Cib
@@ -24,8 +25,6 @@ from hashelld.policy.incident_text import told
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.distrust import Distrusted
 from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
-from hashelld.wire.features import ACKNOWLEDGEMENTS
-from hashelld.wire.lacking import can_use
 
 
 _TOLD_MAX: Final = 10
@@ -59,9 +58,12 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
     """
     if not session.client.has_cluster:
         raise Refused("acknowledge needs a running cluster, not a file")
+    if session.client.software != HASHELLD:
+        raise Refused(
+            f"{session.client.software} keeps no record of past problems, so there is nothing to acknowledge. "
+            "To forget failures: resource cleanup"
+        )
     status, cib = session.status(), session.applied().cib
-    if not can_use(status, ACKNOWLEDGEMENTS):
-        raise Refused(_why_not(session))
     known = session.expect(GetHistory(limit=1, with_incidents=True), HistoryIs).incidents or ()
     recent = [
         one for one in known if one.kind in WORDS and (not one.is_over or one.ended_ms >= status.wall_ms - DAY_MS)
@@ -76,7 +78,7 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
         session.forget()
     lines = [] if ids else ["There is nothing to acknowledge."]
     if over:
-        summary = summary_of(counts_of(over, status, cib))
+        summary = summary_of(counts_of(over, cib))
         lines = [f"This would acknowledge {summary}:", *_told(over)] if dry_run else [f"Acknowledged {summary}."]
     if devices := listed(dict.fromkeys(name for one in distrusted for name in one.devices)):
         lines.append(f"The cluster {'would trust' if dry_run else 'trusts'} {devices} again.")
@@ -95,15 +97,6 @@ def _named_devices(distrusted: Sequence[Distrusted], words: set[str]) -> list[Di
     """None if a word is something else: `acknowledge fencing node2` does not mean a device that is named `fencing`."""
     named = [one for one in distrusted if not words.isdisjoint(one.devices)]
     return named if words <= {name for one in named for name in one.devices} else []
-
-
-def _why_not(session: Session) -> str:
-    if session.client.software != "hashelld":
-        return (
-            f"{session.client.software} keeps no record of past problems, so there is nothing to acknowledge. "
-            "To forget failures: resource cleanup"
-        )
-    return f"hashelld on {session.status().node} is too old for acknowledge: run it on a node that has been updated"
 
 
 def _meant(session: Session, incidents: Sequence[Incident], what: tuple[str, ...]) -> list[Incident]:

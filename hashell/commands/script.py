@@ -19,7 +19,6 @@ from hashell.cluster.recipes.survey import Point, survey
 from hashell.cluster.recipes.without_login import check_without_login
 from hashell.configuration.checks import TYPED, Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
-from hashell.configuration.older_agents import address_agent, has_unit_timeouts
 from hashell.distributions import how_to_install, own_os_release
 from hashell.errors import Incomplete, Usage
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
@@ -69,9 +68,7 @@ def values_in(session: Session, recipe: Recipe, given: Mapping[str, str]) -> dic
     return recipe.values(
         given,
         Coverage(cib, session.status()).nodes,
-        address_agent(session),
         session.client.software,
-        has_unit_timeouts=has_unit_timeouts(session),
         preset=Attributes(cib).defaults(RSC_DEFAULTS),
         postgresql=postgresql_versions() if any(one.name == "version" for one in recipe.parameters) else (),
     )

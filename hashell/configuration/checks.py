@@ -11,7 +11,7 @@ import msgspec
 
 from hashell.client.demo_agents import stand_ins
 from hashell.client.demo_folder import demo_of
-from hashell.configuration import fence_action, older_agents, own_options
+from hashell.configuration import fence_action, own_options
 from hashell.configuration.secret_references import diagnostics
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.problems import problems_of
@@ -217,9 +217,8 @@ def check_all(session: Session, cib: Cib) -> Checked:
 def _cluster_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """What depends on the cluster that runs the configuration. A CIB file does not say which software that will be."""
     ignored = beyond_hashelld(cib) if session.client.software == HASHELLD else []
-    older = older_agents.diagnostics(session, cib) if session.client.software == HASHELLD else []
     fencing = (*_fencing_diagnostics(session, cib), *fence_action.diagnostics(session, cib))
-    return [*ignored, *older, *own_options.diagnostics(session, cib), *fencing]
+    return [*ignored, *own_options.diagnostics(session, cib), *fencing]
 
 
 def _fencing_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:

@@ -19,8 +19,6 @@ from hashelld.cib.view import ClusterView
 from hashelld.forecast.course import Course, state_digest
 from hashelld.takeover.unpromised import with_starts_held
 from hashelld.wire.client import ForecastIs, GetForecast, StatusIs
-from hashelld.wire.features import FORECASTS
-from hashelld.wire.lacking import can_use
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -65,8 +63,7 @@ def forecast_of_dc(session: Session, before: ClusterView, intent: Intent) -> For
     The DC knows which resources rest, so it plans only for those that the change reaches.
     """
     status = session.status()
-    has_able_dc = status.dc is not None and can_use(status, FORECASTS, status.dc)
-    is_offered = has_able_dc and status.phase == "idle" and session.client.has_cluster
+    is_offered = status.can_forecast and status.phase == "idle" and session.client.has_cluster
     if not is_offered or intent.requests or intent.events or len(msgspec.msgpack.encode(intent.edits)) > _SMALL_BYTES:
         return None
     meant = tuple(sorted(session.running.meant_to_stop))

@@ -32,8 +32,6 @@ from hashelld.model.secrecy.names import is_secret
 from hashelld.model.secrecy.texts import masked_command, secrets_of_command
 from hashelld.wire import client as wire
 from hashelld.wire.client import view_of
-from hashelld.wire.features import LARGE_COMMITS
-from hashelld.wire.lacking import can_use
 
 
 if TYPE_CHECKING:
@@ -491,7 +489,6 @@ class Session:
             command=masked_command(self.command_line),
             force=self.options.force,
         )
-        self._check_size(request)
         try:
             answer = self.ask(request, COMMIT_TIMEOUT_MS)
         except TimedOut as lost:
@@ -507,17 +504,6 @@ class Session:
             stage.edits += edits
         self.marking.on_committed()
         return Settled(answer.version, answer.warning, edits)
-
-    def _check_size(self, request: wire.MakeCommit) -> None:
-        """An older daemon would not answer a large commit, so that its outcome would be unknown."""
-        if self.client.software != "hashelld" or not self.client.has_cluster:
-            return
-        size = len(msgspec.msgpack.encode(wire.Ask(wire.PROTOCOL, 1 << 32, request)))
-        if size > wire.OLDER_REQUEST_BYTES and not can_use(self.status(), LARGE_COMMITS):
-            raise Refused(
-                f"The change is too large for one commit ({size} bytes; the limit of this hashelld 0.1 is "
-                f"{wire.OLDER_REQUEST_BYTES}): commit it in parts."
-            )
 
     def _to_store(self, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
         """The edits without what Pacemaker's tools only show, and without marks for its new names."""

@@ -10,7 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.model.cut_off import AUTO, PING_NODES
-from hashelld.model.option import Ignored, Needs, Option, OptionKind
+from hashelld.model.option import Ignored, Option, OptionKind
 from hashelld.model.resource import RETRIES_META
 
 
@@ -40,10 +40,6 @@ def _text(name: str, default: str | None, help_: str, deprecated: str = "") -> O
 
 def _ignored(option: Option, why: str, instead: str = "", *values: str) -> Option:
     return replace(option, ignored=Ignored(why, instead, values))
-
-
-def _needs(feature: str, option: Option, otherwise: str) -> Option:
-    return replace(option, needs=Needs(feature, otherwise))
 
 
 _OWN_TIMERS: Final = "its timers are in hashelld.toml"
@@ -291,26 +287,18 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "Number of failures after which the resource moves to another node; 0 means never.",
     ),
     _duration("failure-timeout", "0", "Forget failures that are older than this; 0 means never."),
-    _needs(
-        RETRIES_META,
-        _boolean(
-            "keep-trying",
-            "true",
-            "Keep trying, with pauses, when failures have banned the resource from all nodes. The default is false if "
-            "`migration-threshold` or `start-failure-is-fatal=true` is set.",
-        ),
-        "failures on all nodes can keep a resource stopped until they expire or are cleaned up",
+    _boolean(
+        "keep-trying",
+        "true",
+        "Keep trying, with pauses, when failures have banned the resource from all nodes. The default is false if "
+        "`migration-threshold` or `start-failure-is-fatal=true` is set.",
     ),
-    _needs(
+    _text(
         PING_NODES,
-        _text(
-            PING_NODES,
-            AUTO,
-            "For a floating address: the IP addresses of hosts in its network. It leaves a node that reaches none of "
-            "them, if another node does. With `auto`, the gateway and other hosts are asked, and an answer to ARP is "
-            "enough. `none` asks nobody, and is the default with `watch_link=false`. Not with Pacemaker.",
-        ),
-        "the address stays on a node that is cut off from its network",
+        AUTO,
+        "For a floating address: the IP addresses of hosts in its network. It leaves a node that reaches none of "
+        "them, if another node does. With `auto`, the gateway and other hosts are asked, and an answer to ARP is "
+        "enough. `none` asks nobody, and is the default with `watch_link=false`. Not with Pacemaker.",
     ),
     _boolean("allow-migrate", "false", "Use live migration to move the resource, if its agent supports it."),
     _boolean("allow-unhealthy-nodes", "false", "Allow the resource to run on unhealthy nodes."),
@@ -344,26 +332,18 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "For fencing devices: a node must be unfenced (the device's `on` action) before resources that require it may "
         "start there.",
     ),
-    _needs(
+    _integer(
         RETRIES_META,
-        _integer(
-            RETRIES_META,
-            "0",
-            "So many times in a row, a monitor may fail or time out before that counts. A resource that is not "
-            "running is recovered at once. Not with Pacemaker.",
-        ),
-        "the first failure of a monitor counts",
+        "0",
+        "So many times in a row, a monitor may fail or time out before that counts. A resource that is not "
+        "running is recovered at once. Not with Pacemaker.",
     ),
-    _needs(
-        RETRIES_META,
-        _boolean(
-            "fence-hung-primary",
-            "false",
-            "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
-            "instance. If it has failed in another way, fence its node as soon as an operation of the recovery times "
-            "out, provided that another instance can be promoted. Not with Pacemaker.",
-        ),
-        "a failover waits until the demotion and the stop of a hung primary have ended or timed out",
+    _boolean(
+        "fence-hung-primary",
+        "false",
+        "If the monitor of a promoted instance times out, fence its node without trying to demote and stop the "
+        "instance. If it has failed in another way, fence its node as soon as an operation of the recovery times "
+        "out, provided that another instance can be promoted. Not with Pacemaker.",
     ),
     _boolean("watch", "true", "Run the monitor at once when the resource's main process or address is gone."),
     _text(
@@ -396,22 +376,13 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         help="How many copies may be promoted on one node.",
         aliases=("master-node-max",),
     ),
-    _needs(
-        RETRIES_META,
-        _boolean(
-            "hold-lost-primary",
-            "false",
-            "If the promoted copy of a clone is replaced without a clean demotion, keep the clone off that node until"
-            " resource release. Not with Pacemaker.",
-        ),
-        "a lost primary can return with old data: do not start the cluster at boot, and replace that data before you"
-        " start it",
+    _boolean(
+        "hold-lost-primary",
+        "false",
+        "If the promoted copy of a clone is replaced without a clean demotion, keep the clone off that node until"
+        " resource release. Not with Pacemaker.",
     ),
-    _needs(
-        RETRIES_META,
-        _integer("sync-standbys", "0", "How many standbys of a promotable clone must confirm each write."),
-        "a failover can lose the writes that only a stopped or restarted standby has",
-    ),
+    _integer("sync-standbys", "0", "How many standbys of a promotable clone must confirm each write."),
     _boolean("collocated", "true", "Keep the members of a group on one node.", deprecated="use constraints instead"),
     _text("container", None, "The resource inside which this one runs."),
     _ignored(
@@ -523,6 +494,19 @@ STANDARDS: Final[tuple[str, ...]] = ("ocf", "systemd", "stonith", "lsb", "servic
 
 NEW_NAMES: Final = {row.name: name for row in CLUSTER_PROPERTIES for name in row.aliases if "_" not in name}
 """The names that Pacemaker 3.0.2 has given to properties, by their usual ones. Aliases with underscores are older."""
+
+OWN_META_ATTRIBUTES: Final = {
+    "keep-trying": "failures on all nodes can keep a resource stopped until they expire or are cleaned up",
+    PING_NODES: "the address stays on a node that is cut off from its network",
+    RETRIES_META: "the first failure of a monitor counts",
+    "fence-hung-primary": "a failover waits until the demotion and the stop of a hung primary have ended or timed out",
+    "hold-lost-primary": (
+        "a lost primary can return with old data: do not start the cluster at boot, and replace that data before you"
+        " start it"
+    ),
+    "sync-standbys": "a failover can lose the writes that only a stopped or restarted standby has",
+}
+"""The meta attributes that Pacemaker ignores, each with what happens there instead."""
 
 
 def _index(options: tuple[Option, ...]) -> dict[str, Option]:

@@ -32,7 +32,6 @@ from hashelld.policy import whatif
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.wire import client as wire
-from hashelld.wire.features import FEATURES, FORECASTS, OF_ALL_NODES
 from hashelld.wire.log import Author
 from tests.shell.cluster.frames import in_frame, script_of
 from tests.shell.patience import Hasty
@@ -101,17 +100,10 @@ class MemoryClient:
             nodes=(),
             wall_ms=NOON_MS,
             daemon_version=__version__,
-            lacked_by=dict.fromkeys(sorted(FEATURES - {FORECASTS}), ()),
-            refusals=dict.fromkeys(OF_ALL_NODES, ""),
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT
         self.settle()
-
-    def lack(self, feature: str, *nodes: str) -> None:
-        """The daemons of these nodes lack a feature."""
-        lacked_by = self.status.lacked_by | {feature: tuple(map(NodeId, nodes))}
-        self.status = replace(self.status, lacked_by=lacked_by)
 
     @property
     def name(self) -> str:
@@ -270,6 +262,12 @@ class MemoryClient:
             for v in self.views
         )
         return wire.Done()
+
+
+class Pacemaker(MemoryClient):
+    """The same cluster, which says that it runs Pacemaker."""
+
+    software = "Pacemaker"
 
 
 class TestAgents:

@@ -31,7 +31,7 @@ def clean_up(request: wire.Cleanup) -> wire.Answer:
         return wire.Refused("invalid", f"Pacemaker does not know {what}.")
     if ended.code != cli.OK:
         return wire.Refused("invalid", f"The failures were not cleared: {cli.reason(ended)}")
-    return wire.Done(is_refreshed=request.is_refresh)
+    return wire.Done()
 
 
 def set_attribute(request: wire.SetAttribute, reader: Reader) -> wire.Answer:

@@ -62,8 +62,6 @@ class StatusReader:
             dc=view.dc,
             epoch=snapshot.version.epoch,
             phase=phase,
-            can_choose_fencing=True,
-            older_agents=(),
             version=snapshot.version,
             quorum=_quorum(view, members, votes),
             links=tuple(_link(node) for node in members if node.node != here),

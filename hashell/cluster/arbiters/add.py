@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hashell.cluster import config_files
 from hashell.cluster.arbiters import by_hand
-from hashell.cluster.arbiters.change import refuse_older
+from hashell.cluster.arbiters.change import refuse_unpermitted
 from hashell.cluster.arbiters.request import ArbiterRequest, called, removal
 from hashell.cluster.arbiters.votes import electorate_of
 from hashell.cluster.config_files import Member
@@ -47,10 +47,10 @@ def add_to_file(session: Session, request: ArbiterRequest, folder: str | None, w
 
 
 def _is_free(session: Session, request: ArbiterRequest, *, is_own: bool) -> bool:
-    """Is the cluster of the file known to have no third vote? `Refused` if it has another one, or is too old."""
+    """Is the cluster of the file known to have no third vote? `Refused` if it has another one."""
     with suppress(Unreachable):
         if is_own and session.client.has_cluster:
-            refuse_older(session)
+            refuse_unpermitted(session)
             now = electorate_of(session)
             if now.network_arbiter != request.name and (first := removal(now)) is not None:
                 off = f"cluster quorum set {'disk' if first.arbiter is None else 'arbiter'} off"

@@ -43,13 +43,11 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.procedures.recording import Recording, recorded
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.errors import Failed, HashellError, Refused, TimedOut
-from hashell.refusals import refuse_missing
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.procedures import Procedure
 from hashelld.model.wording import listed
 from hashelld.wire.client import HIDDEN_QUORUM, ChangeQuorum
-from hashelld.wire.features import ARBITER_CHANGES
 
 
 PATIENCE_S: Final = 60.0
@@ -70,12 +68,11 @@ class OutOfReach(Refused):
     why = ""
 
 
-def refuse_older(session: Session) -> None:
-    """Raise `Refused` unless the user may change the arbiter, and all daemons can."""
+def refuse_unpermitted(session: Session) -> None:
+    """Raise `Refused` unless the user may change the arbiter."""
     status = session.status()
     if not status.may_change or status.is_restricted or status.quorum == HIDDEN_QUORUM:
         raise Refused("you are not permitted to make this change", code="permission")
-    refuse_missing(status.missing(ARBITER_CHANGES))
 
 
 def change(session: Session, request: ArbiterRequest) -> Result:
@@ -87,7 +84,7 @@ def change(session: Session, request: ArbiterRequest) -> Result:
         raise Refused(f"{session.client.name} has no arbiter to change.")
     with repeatable(session):
         await_restarts(session)
-        refuse_older(session)
+        refuse_unpermitted(session)
         with recorded(session, Procedure.ARBITER, again=request.again) as run:
             return _carry_out(session, request, run)
 

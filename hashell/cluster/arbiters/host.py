@@ -19,11 +19,9 @@ from hashell.cluster.ssh.script import Script
 from hashell.cluster.stores import setting_aside
 from hashell.errors import Refused
 from hashell.planning.heard import heard_nodes
-from hashell.refusals import refuse_missing
 from hashell.session.session import Session
 from hashelld.config.instances import state_path
 from hashelld.config.tables import SYSTEM_STATE
-from hashelld.wire.features import ARBITER_CHANGES, missing_text
 
 
 _STOP: Final = Script.beside(__file__, "stop.sh")
@@ -40,7 +38,7 @@ class ArbiterHost:
         self._toml = self._machines.toml()
         with session.progress.waiting(f"{member.name}: logging in by ssh"):
             ways = (member.addresses[0], *([] if is_new else [member.name]))
-            self._way, self._host = self._machines.look_at(*ways, asks_program=is_new)
+            self._way, self._host = self._machines.look_at(*ways)
         self._ours = self._host.service_of(self._toml)
 
     @property
@@ -55,8 +53,6 @@ class ArbiterHost:
             raise Refused(
                 f"{self._way} is the machine of {self.node}: an arbiter needs another one. Nothing was changed."
             )
-        if host.is_older:
-            refuse_missing(missing_text(ARBITER_CHANGES, (member.name,)))
         named = config_files.arbiter_in(self._toml)
         is_named = named is not None and (named.name, named.addresses) == (member.name, member.addresses)
         kept = (member.port or usual) if is_named else ours and host.port_of(ours)

@@ -15,15 +15,8 @@ def with_arbiter_placed(machines: Machines, plan: InitPlan) -> InitPlan:
     arbiter = next((member for member in plan.others if member.is_arbiter), None)
     if arbiter is None:
         return plan
-    _way, host = machines.look_at(arbiter.addresses[0], asks_program=True)
+    _way, host = machines.look_at(arbiter.addresses[0])
     ours = host.service_of(plan.toml)
-    if ours is None and host.is_older:
-        if host.files:
-            raise Refused(
-                f"{arbiter.name} serves another cluster, and its hashelld is too old for two: "
-                "upgrade it to 0.2.0 or later."
-            )
-        return plan
     here = machines.toml()
     written = config_files.arbiter_in(here) if instances.is_of_cluster(here, plan.toml) else None
     if written is not None:  # This node keeps its file, and the others get that one.

@@ -7,7 +7,7 @@ from hashelld.config.timers import INIT_TIMERS, OFFERED_TIMERS, TIMER_SETS, Time
 
 
 def timer_settings(name: str | None) -> Tables:
-    """The keys for hashelld.toml. The usual set is written out: an arbiter's host may have an older hashelld."""
+    """The keys for hashelld.toml: the name of a chosen set, or the values of the usual one."""
     return {"cluster": TIMER_SETS[INIT_TIMERS].written_out if name is None else {"timers": name}}
 
 

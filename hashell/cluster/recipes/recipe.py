@@ -21,7 +21,6 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.model.floating import ADDRESS, IPADDR2
-from hashelld.model.resource import Agent
 from hashelld.model.units import UNIT_TIMEOUT
 
 
@@ -38,7 +37,7 @@ FROM_CLUSTER: Final = {
     "cluster.nodes": "the names of the nodes",
     "cluster.nodes-with-commas": "the names of the nodes, with commas between them",
     "cluster.size": "the number of nodes",
-    "cluster.address-agent": f"{ADDRESS}, or {IPADDR2} where the cluster lacks that agent, as on Pacemaker",
+    "cluster.address-agent": f"{ADDRESS}, or {IPADDR2} on Pacemaker and in a file",
     "cluster.check-agent": f"{_CHECK}, or nothing on Pacemaker",
     "cluster.software": "what runs the cluster: hashelld or Pacemaker",
     _TIMEOUTS: "nothing, or timeouts for a unit where the cluster's defaults are too short, as on Pacemaker",
@@ -119,10 +118,8 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         self,
         given: Mapping[str, str],
         nodes: Sequence[str],
-        address_agent: Agent = IPADDR2,
         software: str = "",
         *,
-        has_unit_timeouts: bool = False,
         preset: Collection[str] = (),
         postgresql: Sequence[str] = (),
     ) -> dict[str, str]:
@@ -141,7 +138,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
             "cluster.nodes": " ".join(nodes),
             "cluster.nodes-with-commas": ",".join(nodes),
             "cluster.size": str(len(nodes)),
-            "cluster.address-agent": str(address_agent),
+            "cluster.address-agent": str(ADDRESS if software == HASHELLD else IPADDR2),
             "cluster.check-agent": _CHECK if software == HASHELLD else "",
             "cluster.software": software,
             _DEFAULTS: " ".join(f"{name}={value}" for name, value in META.items() if name not in preset),
@@ -150,7 +147,9 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         for one in self.parameters:
             values[one.name] = given[one.name] if one.name in given else filled(one.default or "", values)
         timeouts = f"timeout={UNIT_TIMEOUT} op start timeout={UNIT_TIMEOUT} op stop timeout={UNIT_TIMEOUT}"
-        return values | {_TIMEOUTS: "" if has_unit_timeouts and values.get("class") != "lsb" else timeouts}
+        # hashelld gives a unit the time that systemd gives it. Pacemaker would give it only 20 s.
+        has_own_timeouts = software == HASHELLD and values.get("class") != "lsb"
+        return values | {_TIMEOUTS: "" if has_own_timeouts else timeouts}
 
     def statements(self, values: Mapping[str, str]) -> str:
         """The statements with all values filled in, each but the timeouts and defaults as one word."""

@@ -26,7 +26,7 @@ from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import error_of
 from hashell.errors import HashellError, Refused
 from hashell.planning.disturbance import keeps_failing
-from hashell.refusals import refuse, refuse_missing
+from hashell.refusals import refuse
 from hashell.session.intent import Intent
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
@@ -36,7 +36,6 @@ from hashelld.config.file import DEFAULT_PATH, to_settings
 from hashelld.config.values import DaemonConfig
 from hashelld.model.wording import listed, stated
 from hashelld.wire.client import Cleanup, StatusIs
-from hashelld.wire.features import SBD
 
 
 IDLE_S: Final = 15.0
@@ -118,9 +117,9 @@ class Planner:
         is_needed = begun is not None or configs != old_configs or configs != _configs(self._present())
         is_needed = is_needed or self._request.sets_up_sbd or (is_in_turns and bool(self._edited()))
         if is_needed and not self._request.goes_back:
-            self._check_sbd(old_configs, configs, is_resumed=begun is not None)
+            self._check_sbd(old_configs, configs)
             self._check(old_configs, configs)
-            new = self._accepted(old, new)
+            self._check_accepted(old, new)
         if is_needed and begun is None:
             self._check_cluster(old_configs)
         known = (*self._present().values(), *old.values(), *new.values())
@@ -230,15 +229,10 @@ class Planner:
             found = {node: with_mode(text) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
 
-    def _check_sbd(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig], *, is_resumed: bool) -> None:
-        """The daemons get the mode only if all know it, and sbd can start. It stops with the mode.
-
-        An unfinished change may have left daemons down. Then `_accepted` alone shows that all know the mode.
-        """
+    def _check_sbd(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
+        """The daemons get the mode only if sbd can start. It stops with the mode."""
         workers = [node for node, config in new.items() if not config.own.is_arbiter]
         starting = [node for node in workers if new[node].uses_sbd and not old[node].uses_sbd]
-        if starting and self._status is not None and not is_resumed:
-            refuse_missing(self._status.missing(SBD))
         if starting and not self._request.sets_up_sbd:
             refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
         if slower := [node for node in workers if new[node].uses_sbd and new[node].deadtime_ms > old[node].deadtime_ms]:
@@ -287,15 +281,9 @@ class Planner:
         self._notes += map(str, verdict.flaws)
         return [*found, *(map(str, verdict.flaws) if refusals else ()), *refusals]
 
-    def _accepted(self, old: Mapping[str, bytes], new: dict[str, bytes]) -> dict[str, bytes]:
-        """The files in a form that every node's own hashelld takes. It has to take the old ones, too."""
-        answers = self._nodes.check(new)
-        if older := [node for node, ended in answers.items() if ended.code != 0]:
-            plain = {node: texts.written_out(text).encode() for node, text in _texts(new).items()}
-            if plain != new:
-                self._notes.append(f"The timers are written out: hashelld on {listed(older)} does not know their name.")
-                new, answers = plain, self._nodes.check(plain)
-        for which, results in (("new", answers), ("old", self._nodes.check(old))):
+    def _check_accepted(self, old: Mapping[str, bytes], new: Mapping[str, bytes]) -> None:
+        """Refuse unless every node's own hashelld takes the new files, and the old ones, too."""
+        for which, results in (("new", self._nodes.check(new)), ("old", self._nodes.check(old))):
             refuse(
                 *(
                     f"hashelld on {node} does not accept the {which} file: {_TRIAL.sub('', error_of(ended))}"
@@ -304,7 +292,6 @@ class Planner:
                 )
             )
             self._doubt(*(text for node, ended in results.items() for text in checks.warnings_in(node, ended)))
-        return new
 
     def _check_cluster(self, old: Mapping[str, DaemonConfig]) -> None:
         """All nodes are there, the cluster is idle, and it would stay so without the failures that restarts forget.

@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import Key, tables_in, timer_set_in, timers_in, with_values
+from hashell.cluster.config_files import Key, tables_in, timer_set_in, with_values
 from hashell.errors import Refused
 from hashelld.config.file import to_settings
 from hashelld.config.timers import RESTART_GRACE_MS, TIMER_KEYS, TIMER_SETS
@@ -95,18 +95,6 @@ def with_timers(text: str, name: str) -> str:
         if own_ms and (own_ms < factor * new_ms or own_ms == factor * old_ms):
             values[key] = usual
     return with_values(text, values)
-
-
-def written_out(text: str) -> str:
-    """The same settings without the name of a set of timers, for a daemon that does not know this name."""
-    chosen, tables = TIMER_SETS.get(timers_in(text)), tables_in(text)
-    if chosen is None:
-        return text
-    values: dict[Key, object] = {("cluster", key): value for key, value in chosen.written_out.items()}
-    if "watchdog" in tables:
-        values[_TIMEOUT] = chosen.watchdog_timeout
-    missing = {key: value for key, value in values.items() if _at(tables, key) is None}
-    return with_values(text, {**missing, ("cluster", "timers"): None})
 
 
 def differences(old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> tuple[Difference, ...]:

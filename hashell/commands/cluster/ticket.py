@@ -11,13 +11,10 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.outcomes.status import TicketLine
 from hashell.planning.tickets import ticket_lines
-from hashell.refusals import refuse_missing
 from hashell.session.names import refuse_option
 from hashell.session.session import Session
-from hashell.settings import HASHELLD
 from hashell.views.status import ticket_cells
 from hashelld.wire.client import Done, SetTicket
-from hashelld.wire.features import TICKETS
 
 
 Action = Annotated[
@@ -55,9 +52,6 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
     if ticket is None:
         raise Incomplete(f"cluster ticket {action}", "the name of a ticket", "TICKET")
     refuse_option(ticket)
-    client = session.client
-    if client.has_cluster and client.software == HASHELLD:
-        refuse_missing(session.status().missing(TICKETS))
     warnings = _warnings(action, ticket, known)
     questions = {
         "grant": f"Grant {ticket}? If another site has it, both sites run its resources.",

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.errors import Refused, Usage
+from hashell.errors import Usage
 from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.fencing import await_off
 from hashell.session.session import Session
 from hashell.views.times import local_time
-from hashelld.cib.properties import properties
 from hashelld.policy.incident_text import span_text
 from hashelld.wire.client import Done, FenceNode
-from hashelld.wire.features import CHOSEN_FENCING
-from hashelld.wire.lacking import can_use
 
 
 Confirm = Annotated[bool, flag("confirm that the node is powered off; no device is called")]
@@ -44,8 +41,6 @@ def node_fence(
     if confirm + off + reboot > 1:
         raise Usage("Give only one of --confirm, --off and --reboot.")
     operation = "off" if off else "reboot" if reboot else ""
-    if operation:
-        _check_choice(session, node, operation)
     if confirm:
         question = f"Is {node} really powered off? If it still runs, its resources will be active on two nodes."
     else:
@@ -60,16 +55,6 @@ def node_fence(
         return Message(text=text, data={"node": node, "confirmed": False, "device": by})
     fallback = f"{node} is confirmed as powered off." if confirm else f"{node} is being fenced."
     return Message(text=done.text or fallback, data={"node": node, "confirmed": confirm})
-
-
-def _check_choice(session: Session, node: str, operation: str) -> None:
-    """An older daemon would drop the operation, and do what stonith-action says."""
-    usual = properties(session.applied().cib).fence_operation
-    if operation != usual and not can_use(session.status(), CHOSEN_FENCING):
-        raise Refused(
-            f"This is hashelld 0.1, which fences only by stonith-action ({usual}). Upgrade it, or call a device "
-            f"yourself: node power {node} off"
-        )
 
 
 @command(

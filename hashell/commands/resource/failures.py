@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.client.refresh import refresh
 from hashell.configuration.objects import resource_of, settle
 from hashell.errors import Failed, Incomplete, Refused, Usage
 from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice, node_candidates, resource_candidates
@@ -179,7 +178,7 @@ def resource_refresh(
     of its resources.
     """
     meant, node = _meant(session, resource, node)
-    released = refresh(session.ask, lambda: session.applied().cib, meant, node)
+    released = session.expect(Cleanup(meant, node, is_refresh=True), Done).released
     if wait or session.options.wait:
         settle(session)
     if released:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 from typing import Final
 
-from hashell.client.refresh import refresh
 from hashell.compat.pacemaker import attributes
 from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
@@ -75,7 +74,7 @@ def _clean_up(cluster: Cluster, options: Options) -> None:
     if resource == "":
         raise ToolFailed(USAGE, "Must supply a resource id with -r")
     if "refresh" in options:
-        refresh(cluster.ask, lambda: situation.cib, resource, node)
+        cluster.ask(Cleanup(resource, node, is_refresh=True))
     else:
         clean_up(cluster, resource, node, options)
 

@@ -8,7 +8,7 @@ from typing import Final
 
 from hashell.compat.pacemaker import booth
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.run import ERROR, NOT_FOUND, USAGE, Answer, ToolFailed
+from hashell.compat.run import NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import BY_NAME, VERBOSE, WITH_H
 from hashelld.agents.shims.options import NOT_READ, Command, Known, Options
 from hashelld.answers.cibadmin import section
@@ -18,7 +18,6 @@ from hashelld.model.ids import is_id
 from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
 from hashelld.wire.client import Done, SetTicket
-from hashelld.wire.features import TICKETS
 
 
 NOT_ALLOWED: Final = 4
@@ -175,8 +174,6 @@ def _carry_out(cluster: Cluster, name: str, changes: _Changes, options: Options)
     if status is None:
         cluster.change(lambda root: _change(root, name, changes, is_cleanup=options.command == "cleanup"))
         return ""
-    if cluster.is_running and (older := status.missing(TICKETS)):
-        raise ToolFailed(ERROR, f"{older}; nothing was changed")
     is_granted, is_standby = (_is_true(changes[key]) if key in changes else None for key in (_GRANTED, _STANDBY))
     attributes = {key: value for key, value in changes.items() if key not in (_GRANTED, _STANDBY)}
     if is_granted and booth.is_without_end(name, attributes.get(booth.EXPIRES) or "", _now_s()):

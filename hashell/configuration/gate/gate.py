@@ -18,7 +18,6 @@ from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import capitalized
-from hashelld.takeover.upgrades import may_need_features
 from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
 
@@ -60,10 +59,6 @@ class Gate:
             from hashell.configuration.gate.dry_run import preview
 
             raise Foreseen(preview(session, intent))
-        if any(map(may_need_features, intent.edits)):
-            from hashell.configuration.gate.refusals import refuse_too_early
-
-            refuse_too_early(session, intent)
         from hashell.configuration.gate.fencing import to_confirm
 
         fencing, question = to_confirm(session, intent, self._ask_network(session, intent)), intent.question

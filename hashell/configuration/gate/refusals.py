@@ -19,7 +19,6 @@ from hashelld.cib.resources import fencing_devices
 from hashelld.model.duration import format_duration
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.electorate import NotPossible, changed, check_remotes
-from hashelld.takeover.upgrades import too_early
 from hashelld.takeover.watchdog import OWNED_BY_SBD
 from hashelld.wire import client as wire
 
@@ -39,14 +38,6 @@ def refuse_impossible(session: Session, intent: Intent) -> None:
         answer = wire.Refused("invalid", reason) if isinstance(reason, str) else reason
         request = _trial(session, intent) if intent.edits else intent.requests[0]
         raise error_of(answer, request, session.applied().cib)
-
-
-def refuse_too_early(session: Session, intent: Intent) -> None:
-    """Raise `Refused` for a commit that needs a feature which some node lacks. An older daemon would take it."""
-    client, before = session.client, session.applied().cib
-    if client.has_cluster and client.software.lower() != PACEMAKER and not session.status().is_restricted:
-        for refusal in _said(too_early(before, edited(before, intent.edits), session.status().missing)):
-            raise error_of(refusal, _trial(session, intent), before)
 
 
 def _reasons(session: Session, intent: Intent) -> Iterator[Reason]:
@@ -72,7 +63,6 @@ def _reasons(session: Session, intent: Intent) -> Iterator[Reason]:
     after = edited(before, intent.edits)
     yield from _of_rights(session, before, intent)
     yield from _of_nodes(status, before, after)
-    yield from _said(too_early(before, after, status.missing))
     yield from _of_watchdog(status, before, after, is_forced=session.options.force)
     for request in intent.requests:
         yield from _of_hashelld(session, status, request)

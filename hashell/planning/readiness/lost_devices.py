@@ -64,9 +64,6 @@ def _remedy(cluster: Cluster, node: NodeId) -> str:
     cib = cluster.view.cib
     if cluster.voters.electorate.two_node:
         return "SBD would cover that, or an arbiter and watchdogs; see hashell-sbd(7)"
-    if properties(cib).watchdog_timeout_ms:
-        if cluster.coverage.without_watchdog_level():
-            return "Its watchdog covers that once all nodes are upgraded"
-        if cluster.is_pacemaker or not has_watchdog_level(cib, node):
-            return "To cover that, make watchdog its last level in fencing_topology"
+    if properties(cib).watchdog_timeout_ms and (cluster.is_pacemaker or not has_watchdog_level(cib, node)):
+        return "To cover that, make watchdog its last level in fencing_topology"
     return "Watchdog fencing or SBD would cover that; see hashell-sbd(7)"

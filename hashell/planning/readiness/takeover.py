@@ -142,7 +142,7 @@ class Cluster:
         return after
 
     def cover(self, node: NodeId, side: frozenset[NodeId], broken: Iterable[str] = ()) -> Cover:
-        """How these voters would fence a node. The most able one counts, unless an older daemon may be DC."""
+        """How these voters would fence a node. With hashelld the most able one counts, otherwise the DC."""
         if shared := next((one for one in self.coverage.shared if node in one.nodes), None):
             return Cover(node=node, means=Means.NONE, why=shared.text, advice=shared.advice)
         failed, off = self.broken.union(broken), frozenset(self.coverage.nodes) - side

@@ -7,8 +7,6 @@ from collections.abc import Set as AbstractSet
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import NOBODY, Decision, Verdict, arbiter_of, holds_most, judge, needed
 from hashelld.wire.client import StatusIs
-from hashelld.wire.features import DEVICE_CALLS
-from hashelld.wire.lacking import can_use
 from hashelld.wire.log import DISK, Electorate
 from hashelld.wire.setup import Setup
 
@@ -55,8 +53,10 @@ class Voters:
         return [node for node in able if len(self._pings_of(node) - {silent_ping}) >= required]
 
     def calling_devices(self, side: AbstractSet[NodeId]) -> list[NodeId]:
-        """The full nodes among these that call fencing devices for each other. Older daemons do not."""
-        return [node for node in sorted(self._candidates & side) if can_use(self._status, DEVICE_CALLS, node)]
+        """The full nodes among these that call fencing devices for each other. Only those of hashelld do."""
+        status = self._status
+        has_daemon = bool(status.node) and (status.view is None or status.view.is_of_hashelld)
+        return sorted(self._candidates & side) if has_daemon else []
 
     def has_quorum(self, side: AbstractSet[NodeId]) -> bool:
         """Can these voters go on? One of a `two_node` pair can, once its peer is off."""

@@ -9,10 +9,8 @@ from hashell.status.findings.facts import Facts
 from hashell.status.findings.self_checks import names_silent_pings
 from hashell.status.missing_votes import way_to_quorum
 from hashell.views.times import since
-from hashelld import __version__
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.model.wording import listed, times
-from hashelld.wire.self_check import UNREPORTED_VERSION
 from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
 
 
@@ -111,12 +109,7 @@ def versions(facts: Facts) -> Iterator[Finding]:
         each = "; ".join(f"{version} on {listed(names)}" for version, names in sorted(nodes.items()))
         text = f"the nodes run different versions of hashelld: {each}"
         text += f"; not known for {listed(unknown)}" if unknown else ""
-    elif status.daemon_version == UNREPORTED_VERSION:
-        text = f"this shell has version {__version__}, but {status.node} runs hashelld {status.daemon_version}"
-        text += ", which does not report the versions of other nodes" if unknown else ""
-    else:
-        return
-    yield Finding(NOTE, "version", "VERSION", text, advice="finish the upgrade: see hashell-upgrading(7)")
+        yield Finding(NOTE, "version", "VERSION", text, advice="finish the upgrade: see hashell-upgrading(7)")
 
 
 def _by_cause(unsafe: tuple[str, ...]) -> list[str]:

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from hashell.outcomes import NOTE, Finding, Summary
 from hashell.status.findings.departures import Departure, departures, overlap, overlapping
-from hashell.status.findings.facts import Facts, absence_of, is_planned, trouble_of
+from hashell.status.findings.facts import Facts, absence_of, trouble_of
 from hashell.status.findings.failing import failure_words
 from hashell.status.findings.fencing import failed_fencings
 from hashell.status.findings.past import is_open_to_acknowledge, service_of, what_failed
@@ -21,8 +21,6 @@ from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, Incident
 from hashelld.model.wording import counted, listed, times
 from hashelld.policy.incident_text import by_service, result_of, span_text
-from hashelld.wire.features import ACKNOWLEDGEMENTS
-from hashelld.wire.lacking import can_use
 
 
 _MINUTE_MS: Final = 60_000
@@ -71,20 +69,20 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     head, words = _told(facts, gravest, outages)
     more = sum(one.often for one in events) - gravest.often
     rest = f"; and {counted(more, 'more incident')}" if more else ""
-    command, look = ("acknowledge", f". See {_LOOK}, then") if can_use(facts.status, ACKNOWLEDGEMENTS) else (_LOOK, "")
+    command, look = "acknowledge", f". See {_LOOK}, then"
     room = max(_BRIEF_CHARACTERS - len(head + rest + look), _BRIEF_CHARACTERS // 4)
     text, brief = (f"{head}{f' ({one})' if one else ''}{rest}" for one in (words, cut_inside(words, Theme(width=room))))
     summary = Summary(brief + look, command=command)
-    advice, causes = f"see {_LOOK}" if look else "", _causes(facts, events)
+    advice, causes = f"see {_LOOK}", _causes(facts, events)
     yield Finding(NOTE, "earlier", "EARLIER", text, command=command, advice=advice, causes=causes, summary=summary)
 
 
 def _over(facts: Facts) -> list[Incident]:
     """What was planned did not go wrong."""
-    status, unfenced = facts.status, failed_fencings(facts.status)
+    unfenced = failed_fencings(facts.status)
     over = [one for one in facts.incidents if is_open_to_acknowledge(one) and one.kind != DOUBLE]
     over = [one for one in over if not (one.kind == FENCING and one.node in unfenced)]
-    return _without_lasting(facts, [one for one in over if not (one.kind == OUTAGE and is_planned(one, status))])
+    return _without_lasting(facts, [one for one in over if not (one.kind == OUTAGE and one.is_planned)])
 
 
 def _without_lasting(facts: Facts, over: list[Incident]) -> list[Incident]:

@@ -23,9 +23,6 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
-from hashelld.wire.client import StatusIs
-from hashelld.wire.features import ACKNOWLEDGEMENTS
-from hashelld.wire.lacking import can_use
 from hashelld.wire.self_check import Lack
 from hashelld.wire.work import read_blocked
 
@@ -202,7 +199,7 @@ class Facts:
     def outages(self) -> dict[str, Incident]:
         """The outages that last and that nobody asked for, by resource."""
         lasting = (one for one in self.status.incidents if one.kind == OUTAGE and not one.is_over)
-        return {without_number(one.resource): one for one in lasting if not is_planned(one, self.status)}
+        return {without_number(one.resource): one for one in lasting if not one.is_planned}
 
     @cached_property
     def limits(self) -> tuple[Limit, ...]:
@@ -294,14 +291,3 @@ def once_for_a_state(source: Source) -> Source:
 def some(names: Iterable[str]) -> str:
     """`a, b and c`, or of many names the first ones: `a, b, c and 97 more`."""
     return shortened(dict.fromkeys(names), NAMED_MAX)
-
-
-def is_planned(outage: Incident, status: StatusIs) -> bool:
-    """Did a user or the configuration ask for it? An older daemon does not say; then: did nothing else go wrong?"""
-    if outage.is_planned or can_use(status, ACKNOWLEDGEMENTS):
-        return outage.is_planned
-    return not any(one.kind != OUTAGE and _overlap(one, outage) for one in status.incidents)
-
-
-def _overlap(one: Incident, other: Incident) -> bool:
-    return all(not first.is_over or second.at_ms <= first.ended_ms for first, second in ((one, other), (other, one)))

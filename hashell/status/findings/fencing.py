@@ -12,8 +12,6 @@ from hashelld.model.device import NULL
 from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.model.resource import Agent
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
-from hashelld.wire.features import ACKNOWLEDGEMENTS
-from hashelld.wire.lacking import can_use
 from hashelld.wire.work import awaiting_reset, read_fencing
 
 
@@ -38,7 +36,7 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             is_deciding = facts.status.dc is not None or facts.status.quorum.two_node  # Otherwise others may be.
             if is_deciding and name not in awaiting_reset(facts.status.takeovers):
                 text += "; its resources are not started elsewhere"
-        elif can_use(facts.status, ACKNOWLEDGEMENTS):
+        elif not facts.is_file and facts.view.is_of_hashelld:
             tries = [one for one in facts.status.incidents if _is_failure(one, name)]
             is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS
             if is_old or (tries and all(one.acknowledged_by for one in tries)):

@@ -6,7 +6,6 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
-from hashell.status.findings.facts import is_planned
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, fencing_devices
 from hashelld.model.history import OpStatus
@@ -60,18 +59,18 @@ def is_open_to_acknowledge(one: Incident) -> bool:
     return one.is_over and one.kind in WORDS and not one.acknowledged_by
 
 
-def counts_of(incidents: Iterable[Incident], status: StatusIs, cib: Cib) -> Counter[str]:
+def counts_of(incidents: Iterable[Incident], cib: Cib) -> Counter[str]:
     """How many there are of each sort. What happened to the members of a group at the same time counts once."""
 
     def whole_of(one: Incident) -> str:
-        return f"{_word(one, status)} of {service_of(one, cib)}" if one.kind in (OUTAGE, DOUBLE) else ""
+        return f"{_word(one)} of {service_of(one, cib)}" if one.kind in (OUTAGE, DOUBLE) else ""
 
-    counts = Counter(_word(together[0], status) for together in grouped(incidents, whole_of))
+    counts = Counter(_word(together[0]) for together in grouped(incidents, whole_of))
     return Counter({word: counts[word] for word in (*WORDS.values(), _VAIN, _MOVE, _BREAK) if counts[word]})
 
 
-def _word(one: Incident, status: StatusIs) -> str:
-    if one.kind == OUTAGE and is_planned(one, status):
+def _word(one: Incident) -> str:
+    if one.kind == OUTAGE and one.is_planned:
         return _MOVE if one.outcome == MOVED else _BREAK
     return _VAIN if one.kind == FENCING and one.outcome == FAILED else WORDS[one.kind]
 

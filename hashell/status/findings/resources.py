@@ -27,8 +27,6 @@ from hashelld.model.score import INFINITY
 from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
-from hashelld.wire.features import ACKNOWLEDGEMENTS
-from hashelld.wire.lacking import can_use
 from hashelld.wire.work import PLANNING_FAILED, UNPLANNED, read_blocked, read_fencing
 
 
@@ -81,13 +79,13 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
         began = f", found at {local_time(first.at_ms)}" if first.is_found else f" {since(first.at_ms)}"
         text = f"{service} is {where}{began}: compare its data there"
         return Finding(CRITICAL, "double", "DOUBLE", text, names[0], "", names, "history splits", _END_DOUBLE + service)
-    often = counts_of(incidents, facts.status, facts.cib).total()
+    often = counts_of(incidents, facts.cib).total()
     span = f"for {lasted(last)}, from {local_time(last.at_ms)}"
     if last.is_found:
         end = f" and then stopped on {last.node}" * (last.outcome == DONE)
         span = f"for an unknown time, found at {local_time(last.at_ms)}{end}"
     text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
-    command = f"acknowledge double {service}" if can_use(facts.status, ACKNOWLEDGEMENTS) else "history splits"
+    command = f"acknowledge double {service}"
     return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)
 
 

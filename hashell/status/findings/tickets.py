@@ -14,7 +14,6 @@ from hashell.outcomes.status import TicketLine
 from hashell.planning.tickets import Unentitled, is_booth, needing
 from hashell.status.findings.facts import Facts, some
 from hashelld.model.wording import by_count, listed
-from hashelld.wire.features import TICKETS
 
 
 def tickets(facts: Facts) -> Iterator[Finding]:
@@ -60,9 +59,7 @@ def _lacking(facts: Facts, one: TicketLine) -> Finding:
     needs = f"{some(one.resources)} {by_count(len(one.resources), 'needs', 'need')}"
     text, advice = f"{needs} the ticket {one.ticket}, which {one.told}", one.advice
     state = WARNING if one.lapse or one.is_standby else NOTE
-    if not facts.is_file and facts.view.is_of_hashelld and (older := facts.status.missing(TICKETS)):
-        state, text, advice = WARNING, f"{text}, and cannot be: {older}", ""
-    elif not one.is_of_booth and not one.is_standby and _runs_booth(facts):
+    if not one.is_of_booth and not one.is_standby and _runs_booth(facts):
         advice = "boothd has not reported it yet; if booth list names this site, crm_ticket fails: see hashell-sites(7)"
     names = tuple(sorted(needing(facts.view, one)))
     return Finding(state, "ticket", "TICKET", text, one.resources[0], resources=names, advice=advice)

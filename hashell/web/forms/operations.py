@@ -6,10 +6,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.older_agents import has_unit_timeouts
 from hashell.grammar import values
 from hashell.grammar.offers import words
 from hashell.session.session import Session
+from hashell.settings import HASHELLD
 from hashell.web.forms.fields import ask_option, choice
 from hashell.web.forms.form import Form, Section
 from hashelld.cib.attribute_sets import AttributeSets
@@ -64,7 +64,7 @@ def advised_operations(session: Session, agent: Agent) -> tuple[Operation, ...]:
     """What a new resource begins with: a monitor for each role, and the timeouts that the agent advises."""
     if agent.standard == "stonith":
         return (_operation("monitor", interval="60s"),)
-    if agent.standard in UNIT_CLASSES and has_unit_timeouts(session):
+    if agent.standard in UNIT_CLASSES and session.client.software == HASHELLD:  # It takes systemd's timeouts.
         return (_operation("monitor", interval="20s"),)
     if (metadata := session.agents.metadata(agent)) is None:
         once = (_operation(name, timeout=UNIT_TIMEOUT) for name in _ONCE[:2])

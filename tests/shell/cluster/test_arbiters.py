@@ -17,7 +17,6 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, LinkStatus
-from hashelld.wire.features import ARBITER_CHANGES, missing_text
 from hashelld.wire.log import Electorate
 from hashelld.wire.setup import Setup, Timers
 from tests.shell.memory import Shell
@@ -107,18 +106,6 @@ def test_cluster_add_takes_no_voting_arbiter_out_of_a_file(tmp_path: Path) -> No
     with pytest.raises(Refused, match="First: cluster quorum set arbiter off"):
         shell.run("cluster add --arbiter fourth=10.0.9.4")
     assert "fourth" not in (tmp_path / "hashelld.toml").read_text()
-
-
-@pytest.mark.parametrize("option", ["", "--force", "--dry-run"])
-@pytest.mark.parametrize("line", ["quorum set arbiter off", "quorum set disk /dev/sdb", "add --arbiter third=10.0.9.3"])
-def test_older_daemons_are_named_before_anything_is_touched(tmp_path: Path, line: str, option: str) -> None:
-    shell = pair(tmp_path)
-    before = (tmp_path / "hashelld.toml").read_text()
-    for refusals, node in (({}, "node1"), ({ARBITER_CHANGES: missing_text(ARBITER_CHANGES, ["node2"])}, "node2")):
-        shell.client.status = replace(shell.client.status, refusals=refusals)
-        with pytest.raises(Refused, match=f"upgrade hashelld on {node}"):
-            shell.run(f"cluster {line} {option}")
-    assert (changes(shell), shell.programs.ran, (tmp_path / "hashelld.toml").read_text()) == ([], [], before)
 
 
 def test_a_user_who_may_not_change_the_votes_changes_no_file(tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ from hashell.cluster.daemon_config import config_of
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import Survey, read_survey
 from hashell.cluster.reconfigure.record import Before
-from hashell.cluster.reconfigure.texts import differences, for_nodes, with_timers, written_out
+from hashell.cluster.reconfigure.texts import differences, for_nodes, with_timers
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
 from hashell.planning.preview import active
@@ -52,8 +52,6 @@ def test_a_set_of_timers_counts_however_the_file_is_written(text: str, name: str
     wanted = to_settings(read(f'[cluster]\ntimers = "{name}"\n{NODES}{watchdog}')).timings_digest
     changed = with_timers(text, name)
     assert to_settings(read(changed)).timings_digest == wanted
-    assert read(written_out(changed)) == read(changed)
-    assert "timers" not in written_out(changed)
 
 
 def test_comments_and_generous_times_stay() -> None:

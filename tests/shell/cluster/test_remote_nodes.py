@@ -24,7 +24,6 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.config.file import parse
 from hashelld.model.ids import NodeId
-from hashelld.wire.features import REMOTE_NODES, missing_text
 from tests.shell.memory import MemoryClient, Shell
 from tests.shell.migration.convert import convert
 from tests.shell.migration.leave import export
@@ -139,15 +138,6 @@ def test_with_a_folder_only_that_file_is_changed(folder: Path):
 def test_what_cannot_be_added_changes_no_file(folder: Path, nodes: str, told: str):
     with pytest.raises((Refused, Usage), match=told):
         Shell().run(f"cluster add --remote {nodes} --dir {folder}")
-    assert (folder / "hashelld.toml").read_text() == toml_of(*PAIR)
-
-
-@pytest.mark.parametrize("options", ["", "--force", "--dry-run"])
-def test_an_older_daemon_is_named_before_a_file_is_changed(folder: Path, options: str):
-    shell = Shell()
-    shell.client.status = replace(shell.client.status, refusals={REMOTE_NODES: missing_text(REMOTE_NODES, ["node2"])})
-    with pytest.raises(Refused, match="upgrade hashelld on node2"):
-        shell.run(f"cluster add --remote far=10.0.0.9 --dir {folder} {options}")
     assert (folder / "hashelld.toml").read_text() == toml_of(*PAIR)
 
 

@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
 
 from hashell.configuration import own_options
 from hashell.errors import Refused
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.cib.verify.ignored import ignored_settings
-from hashelld.model.options import META_ATTRIBUTES
-from hashelld.wire.features import FEATURES
+from hashelld.model.options import META_ATTRIBUTES, OWN_META_ATTRIBUTES
 from tests.build import configuration
 from tests.shell.conftest import Run
-from tests.shell.memory import MemoryClient, Shell, TestPrograms
+from tests.shell.memory import Pacemaker, Shell, TestPrograms
 
 
 TOLD = "hashelld does not carry out startup-fencing=false"
@@ -74,26 +72,6 @@ OWN_OPTIONS = ("monitor-retries", "hold-lost-primary", "sync-standbys", "fence-h
 
 
 @pytest.mark.parametrize("name", OWN_OPTIONS)
-@pytest.mark.parametrize(("older", "named"), [((), ""), (("node2",), "node2"), (None, "node1")])
-def test_daemons_that_ignore_an_option_are_named(name: str, older: tuple[str, ...] | None, named: str) -> None:
-    shell = Shell()
-    shell.client.status = replace(shell.client.status, lacked_by={}, without_retries=older)
-    warnings = shell.run(f"configure rsc_defaults {name}=1").warnings
-    assert [f"hashelld on {named} ignores {name}" in one for one in warnings] == [True] * bool(named)
-
-
-@pytest.mark.parametrize(("version", "warnings"), [("0.2.0", 1), ("0.3.0", 0)])
-def test_the_version_decides_if_a_released_daemon_hides_its_features(version: str, warnings: int) -> None:
-    client = MemoryClient()
-    client.status = replace(client.status, lacked_by={}, is_restricted=True, daemon_version=version)
-    assert len(own_options.diagnostics(Session(client), configuration("rsc_defaults keep-trying=true"))) == warnings
-
-
-class Pacemaker(MemoryClient):
-    software = "Pacemaker"
-
-
-@pytest.mark.parametrize("name", OWN_OPTIONS)
 def test_pacemaker_is_said_to_ignore_our_own_options(name: str) -> None:
     (found,) = own_options.diagnostics(Session(Pacemaker()), configuration(f"rsc_defaults {name}=1"))
     assert f"Pacemaker ignores {name}" in found.message
@@ -108,5 +86,5 @@ def test_a_url_is_refused_on_pacemaker() -> None:
         )
 
 
-def test_options_name_features_that_exist() -> None:
-    assert {row.needs.feature for row in META_ATTRIBUTES if row.needs} <= FEATURES
+def test_the_attributes_that_pacemaker_ignores_exist() -> None:
+    assert OWN_META_ATTRIBUTES.keys() <= {row.name for row in META_ATTRIBUTES}

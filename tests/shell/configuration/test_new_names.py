@@ -22,7 +22,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.options import NEW_NAMES
 from hashelld.policy.settings import settings_of
 from tests.build import configuration
-from tests.shell.memory import MemoryClient, Shell
+from tests.shell.memory import MemoryClient, Pacemaker, Shell
 
 
 RENAMED = [
@@ -145,10 +145,6 @@ def test_a_copy_of_an_imported_cluster_is_not_taken_for_the_old_pacemaker() -> N
     assert for_every_release(shell, "stonith-action") == "off"
 
 
-class Pacemaker(MemoryClient):
-    software = "Pacemaker"
-
-
 @pytest.mark.parametrize(
     ("text", "is_ignored"),
     [
@@ -162,14 +158,6 @@ def test_an_older_pacemaker_is_said_to_ignore_a_new_name(text: str, is_ignored: 
     found = own_options.diagnostics(Session(Pacemaker()), cib)
     assert [one.hint for one in found] == ["write stonith-action"] * is_ignored
     assert not own_options.diagnostics(Session(MemoryClient()), cib)
-
-
-def test_an_older_daemon_is_said_to_ignore_the_name_that_it_lacks() -> None:
-    shell = Shell(options=FORCED)
-    shell.client.lack("reaction-name", "node2")
-    assert shell.run("configure property fencing-action=off").warnings == ()
-    (warning,) = shell.run("configure property fencing-reaction=panic").warnings
-    assert "the older hashelld on node2 ignores fencing-reaction" in warning
 
 
 @pytest.mark.parametrize("text", ["fencing-action=off", "stonith-action=off fencing-action=reboot"])

@@ -15,7 +15,6 @@ from hashell.status.current_checks import await_checks
 from hashell.status.overview import report
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import judge, quorum_status
-from hashelld.wire.features import DEVICE_CALLS
 from hashelld.wire.log import DISK, Electorate
 from hashelld.wire.self_check import AGENT, INTERFACE, SECRET, UNIT, Lack, SbdDisk, SelfCheck
 from hashelld.wire.setup import Link, Setup, Timers
@@ -128,16 +127,6 @@ def test_it_is_enough_if_one_of_the_remaining_nodes_can_fence() -> None:
     for second, fails in ((SOUND, False), (without, True)):
         shell = cluster(THREE, node2=second, node3=without)
         assert loss(shell).fails is fails
-
-
-def test_an_older_node_that_may_be_dc_has_to_fence_and_another_device_will_do() -> None:
-    shell = cluster(THREE, node3=lacking(AGENT, "power"))
-    shell.client.lack(DEVICE_CALLS, "node3")
-    assert loss(shell).text.endswith("and it may be the next DC")
-    assert not loss(shell, "node2").fails
-    shell = cluster(THREE, POWER + POWER.replace("power", "spare"), node3=lacking(AGENT, "power"))
-    shell.client.lack(DEVICE_CALLS, "node3")
-    assert readiness(shell).is_ready
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,6 @@ from hashell.outcomes import StatusReport
 from hashell.session.session import Session
 from hashell.views.render import render
 from hashell.views.theme import Theme
-from hashelld.wire.features import TICKETS
 from tests.shell.patience import Hasty
 from tests.shell.status.findings.situations import Scene
 from tests.sim.checks.witness import runs_on
@@ -47,14 +46,6 @@ class Site(Scene):
         self.world.boot(*self.world.names)
         self.wait(60_000)
         return self
-
-    def with_older_node(self) -> str:
-        """Start a daemon that does not know tickets, and return its node."""
-        older = self.peer()
-        self.world.downgrade(older, without=TICKETS)
-        self.world.host(older).crash_daemon(100)
-        self.wait(30_000)
-        return older
 
     def tool(self, line: str) -> Answer:
         name, *words = shlex.split(line)

@@ -114,16 +114,6 @@ def test_warnings_before_a_change_by_hand():
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("line", [GRANT, "cluster ticket standby T --dry-run"])
-def test_older_nodes_are_named(line: str):
-    site = Site()
-    older = site.with_older_node()
-    with pytest.raises(Refused, match=older):
-        site.ask(line)
-    assert any(one.label == "TICKET" and older in one.text for one in checked(site).findings)
-
-
-@pytest.mark.gate
 def test_no_configuration_grants_or_revokes(tmp_path: Path):
     site = Site().run(GRANT)
     version = site.report().status.version

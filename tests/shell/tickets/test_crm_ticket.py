@@ -74,13 +74,6 @@ def test_after_a_reboot_of_the_site_boothd_does_not_find_itself_as_the_owner():
     assert ('granted="false"' in state, "owner" in state, "expires" in state) == (True, False, False)
 
 
-def test_older_nodes_are_named():
-    site = Site()
-    older = site.with_older_node()
-    answer = site.tool("crm_ticket -t T -g --force")
-    assert (answer.code, older in answer.err) == (1, True)
-
-
 @pytest.mark.parametrize(
     ("files", "expires", "expected"),
     [

@@ -20,8 +20,7 @@ from hashell.web.pages.markup import path
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.metadata import Metadata, Parameter
 from hashelld.model.resource import Agent, value_of
-from hashelld.wire.features import UNIT_TIMEOUTS
-from tests.shell.memory import WEB, MemoryClient, TestAgents
+from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents
 from tests.web.forms.filling import Filling
 from tests.web.pages.scene import Reader
 from tests.web.server.site import Cluster, Site
@@ -370,9 +369,7 @@ def test_emptied_rows_are_removed(site: Site) -> None:
     assert site.cluster.cib.find("web").operations == ()
 
 
-@pytest.mark.parametrize(("older", "timed"), [((), []), (("node2",), ["monitor", "start", "stop"])])
-def test_a_unit_gets_timeouts_only_for_older_daemons(older: tuple[str, ...], timed: list[str]) -> None:
-    client = MemoryClient()
-    client.lack(UNIT_TIMEOUTS, *older)
-    advised = advised_operations(Session(client), Agent("systemd", "", "nginx"))
+@pytest.mark.parametrize(("client", "timed"), [(MemoryClient, []), (Pacemaker, ["monitor", "start", "stop"])])
+def test_a_unit_gets_timeouts_only_on_pacemaker(client: type[MemoryClient], timed: list[str]) -> None:
+    advised = advised_operations(Session(client()), Agent("systemd", "", "nginx"))
     assert [one.name for one in advised if "100s" in repr(one)] == timed

@@ -10,12 +10,10 @@ import pytest
 from hashell.cluster.recipes.catalog import BUILT_IN
 from hashell.cluster.recipes.defaults import META, postgresql_versions
 from hashell.cluster.recipes.recipe import UNKNOWN_VERSION, Recipe, read_recipe
-from hashell.errors import Refused
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.view import ClusterView
 from hashelld.policy.plan import plan
 from hashelld.policy.state.expand import expand
-from hashelld.wire.features import URL_AGENT
 from tests.build import cluster
 from tests.shell.memory import Shell
 
@@ -85,13 +83,6 @@ def test_the_address_leaves_a_node_whose_url_fails_but_never_stops(name: str, se
     state += "failed x-url monitor on n1\n"
     assert homes(view(name, state, url=URL))["x-ip"] == "n2"
     assert homes(view(name, state + "failures x-url start on n2 count=INFINITY ago=9s", url=URL))["x-ip"] == "n1"
-
-
-def test_a_url_is_refused_where_the_agent_is_missing() -> None:
-    shell = Shell()
-    shell.client.lack(URL_AGENT, "node2")
-    with pytest.raises(Refused, match="leave out url="):
-        shell.run("script run service id=x unit=y ip=192.0.2.9 url=http://localhost/")
 
 
 @pytest.mark.parametrize("name", RECIPES)

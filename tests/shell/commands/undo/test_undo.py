@@ -17,7 +17,6 @@ from hashell.web import actions
 from hashelld.core.clients.earlier_nodes import COMMANDS_MAX
 from hashelld.core.log import COMPACT_AT
 from hashelld.wire import client as wire
-from hashelld.wire.features import COMMAND_RECORDS
 from tests.shell.commands.undo.site import Site, User
 from tests.shell.conftest import Run
 from tests.shell.memory import Shell
@@ -241,18 +240,6 @@ def test_the_move_of_an_older_shell_is_one_step(site: Site) -> None:
     with pytest.raises(Refused, match="whether that was you"):
         User(site, "root", sudo="anna").undo()
     User(site, "root").undo()
-    assert site.state() == before
-
-
-def test_beside_an_older_daemon_the_version_is_named(site: Site, anna: User) -> None:
-    site.world.downgrade("n2", without=COMMAND_RECORDS)
-    site.world.host("n2").crash_daemon(100)
-    site.world.run(60_000)
-    before = site.state()
-    anna.run("node status-attr n1 set a 1", MOVE)
-    with pytest.raises(Refused, match=r"(?s)hashelld 0\.1.*undo -1"):
-        anna.undo()
-    anna.run("undo -1 --yes")
     assert site.state() == before
 
 

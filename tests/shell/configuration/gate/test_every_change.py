@@ -31,7 +31,7 @@ ELSEWHERE: Final = {
     "resource rebuild": "not a promotable clone of PostgreSQL",
     "cluster replace": "has to run on a node",
     "cluster reconfigure": "has to run on a node",
-    "cluster sbd": "has to run on a node|needs hashelld 0.2.0 or later",
+    "cluster sbd": "has to run on a node",
 }
 """Commands that the cluster in memory refuses, with words of the message. They have dry runs in other tests."""
 NOT_FOR_REAL: Final = {"demo", "web", "cluster crash-test"}

@@ -7,7 +7,7 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from hashell.errors import NoSuch, Refused
+from hashell.errors import NoSuch
 from hashell.outcomes import Checked, CheckState, Incidents, Message
 from hashell.status.overview import report
 from hashell.views.as_json import to_json
@@ -106,13 +106,6 @@ def test_a_failed_fencing_of_a_node_that_runs_is_critical_until_it_is_acknowledg
 def test_a_wrong_word_is_refused() -> None:
     with pytest.raises(NoSuch, match="'alpah' is not a resource, node or kind of incident; did you mean 'alpha'"):
         Scene().ask("acknowledge alpah")
-
-
-def test_an_older_daemon_is_not_sent_what_it_cannot_read() -> None:
-    shell = Shell()
-    shell.client.status = replace(shell.client.status, lacked_by={})
-    with pytest.raises(Refused, match="too old for acknowledge: run it on a node that has been updated"):
-        shell.run("acknowledge")
 
 
 def test_the_page_has_buttons_that_acknowledge() -> None:

@@ -21,7 +21,6 @@ from hashelld.agents.shims import LOG_PREFIX
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DONE, FAILURE, FENCED, FENCING, LOST, MOVED, OUTAGE, RESTARTED, Incident
 from hashelld.wire.client import GetHistory, GetStatus
-from hashelld.wire.features import FAILURE_RECORDS, FEATURES
 from hashelld.wire.log import Author
 from tests.shell.memory import NOON_MS, WEB, Shell, TestAgents, TestPrograms
 from tests.shell.patience import Hasty
@@ -342,31 +341,6 @@ def test_a_cleanup_ends_the_warning_about_crashes_on_a_node_that_is_away() -> No
     scene.world.until(lambda: node in runs_on(scene.world, "alpha"), 60_000, "alpha is back")
     scene.viewer = node
     assert found(scene.session, "LOOPING") == []
-
-
-def with_features(scene: Scene, node: str, features: frozenset[str]) -> Scene:
-    host = scene.world.host(node)
-    host.settings = replace(host.settings, features=features)
-    host.crash_daemon(restart_after_ms=100)
-    return scene.wait()
-
-
-@gate
-@pytest.mark.parametrize("is_start", [True, False])
-def test_failures_whose_cleanup_was_not_recorded_do_not_warn_before_or_after_the_upgrade(is_start: bool) -> None:
-    scene = Scene(2)
-    older = scene.peer()
-    with_features(scene, older, FEATURES - {FAILURE_RECORDS})
-    (failed_at_home(scene)[0] if is_start else crashed_thrice(scene)).run("resource cleanup alpha")
-    assert not any(one.output or one.is_cleaned_up for one in status_of(scene.world, scene.viewer).incidents)
-    assert checked(scene, "check --ignore unsafe").state is CheckState.OK
-    assert checked(with_features(scene, older, FEATURES), "check --ignore unsafe").state is CheckState.OK
-
-
-@gate
-def test_no_warning_is_given_that_a_cleanup_could_not_end_after_a_downgrade() -> None:
-    scene = crashed_thrice(Scene())
-    assert found(with_features(scene, scene.peer(), FEATURES - {FAILURE_RECORDS}).session, "LOOPING") == []
 
 
 def failed_at_home(scene: Scene | None = None) -> tuple[Scene, str]:

@@ -20,7 +20,6 @@ from hashelld.cib.xml.tree import read_tree
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import ResourceId
 from hashelld.model.unsupported import BUNDLE
-from hashelld.wire.client import StatusIs
 from tests.shell.memory import WEB, Shell
 from tests.shell.status.findings import situations
 from tests.shell.status.findings.situations import Scene
@@ -39,26 +38,6 @@ def checked(source: Scene | Shell, line: str = "check") -> Checked:
     outcome = source.ask(line) if isinstance(source, Scene) else source.run(line)
     assert isinstance(outcome, Checked)
     return outcome
-
-
-def as_released(status: StatusIs) -> StatusIs:
-    """Without what daemons of earlier releases do not report."""
-    incidents = tuple(replace(one, is_planned=False, service="") for one in status.incidents)
-    return replace(
-        status,
-        takeovers=(),
-        under_way=(),
-        replanning=None,
-        lacked_by={},
-        without_address=None,
-        setup=None,
-        incidents=incidents,
-    )
-
-
-def texts_for_released(scene: Scene, label: str) -> list[str]:
-    found = report_of(as_released(scene.session.status()), scene.session.applied().cib).findings
-    return [one.text for one in found if one.label == label]
 
 
 def test_a_node_without_a_device_and_a_name_that_is_no_node_are_told_everywhere() -> None:
@@ -109,22 +88,21 @@ def test_a_waiting_takeover_says_how_long_it_still_waits() -> None:
     scene.wait(3_000)
     assert 0 < left() == before - 3
     assert " idle" not in screen(scene).splitlines()[0]
-    assert len(texts_for_released(scene, "LOST")) == 1
     assert checked(scene.wait(30_000), "check --resource stack --ignore unprotected").state is CheckState.OK
 
 
 def test_a_planned_move_is_no_outage_and_a_group_counts_once() -> None:
     scene = Scene()
     scene.run("resource stop alpha beta gamma fencing").run(f"node standby {scene.home('disk')}")
-    assert lines_of(scene, "EARLIER") == texts_for_released(scene, "EARLIER") == []
+    assert lines_of(scene, "EARLIER") == []
     assert "acknowledge 1 planned move:" in screen(scene, "acknowledge --dry-run")
 
 
 def test_the_outage_of_a_group_counts_once() -> None:
     scene = Scene().crash("disk")
-    for texts in (lines_of(scene, "EARLIER"), texts_for_released(scene, "EARLIER")):
-        assert texts[0].startswith("disk crashed on ")
-        assert "more incident" not in texts[0]
+    texts = lines_of(scene, "EARLIER")
+    assert texts[0].startswith("disk crashed on ")
+    assert "more incident" not in texts[0]
 
 
 def test_a_slow_agent_is_starting_and_does_not_count_as_running() -> None:

@@ -8,25 +8,22 @@ from msgspec.structs import replace
 from hashell.outcomes import NOTE
 from hashell.status.monitoring.verdict import judge
 from hashell.status.overview import report
-from hashelld import __version__
 from tests.shell.memory import Shell
 
 
 MIXED = "the nodes run different versions of hashelld: "
-OLD = f"this shell has version {__version__}, but node1 runs hashelld 0.1.0"
 
 
 @pytest.mark.parametrize(
     ("versions", "text"),
     [
-        (("0.2.0", "0.2.0", "0.2.0"), ""),
-        (("0.2.0", "", "0.2.0"), ""),
-        (("0.2.0", "0.1.0", "0.2.0"), f"{MIXED}0.1.0 on node2; 0.2.0 on node1 and node3"),
-        (("0.2.0", "", "0.2.1"), f"{MIXED}0.2.0 on node1; 0.2.1 on node3; not known for node2"),
-        (("0.1.0", "", ""), f"{OLD}, which does not report the versions of other nodes"),
+        (("0.6.0", "0.6.0", "0.6.0"), ""),
+        (("0.6.0", "", "0.6.0"), ""),
+        (("0.6.0", "0.5.0", "0.6.0"), f"{MIXED}0.5.0 on node2; 0.6.0 on node1 and node3"),
+        (("0.6.0", "", "0.6.1"), f"{MIXED}0.6.0 on node1; 0.6.1 on node3; not known for node2"),
         (("2.1.5-a3f44794f94", "", ""), ""),
     ],
-    ids=["equal", "one is unknown", "mixed", "mixed and unknown", "0.1 answers", "Pacemaker answers"],
+    ids=["equal", "one is unknown", "mixed", "mixed and unknown", "Pacemaker answers"],
 )
 def test_the_status_names_the_version_of_each_node_and_check_ignores_it(versions: tuple[str, ...], text: str) -> None:
     shell = Shell()

@@ -6,8 +6,7 @@ import pytest
 
 from hashell.views.render import render
 from hashell.views.theme import Theme
-from hashelld.wire.features import WATCHDOG_PROMISE
-from tests.shell.status.findings.situations import DUMMY, Scene
+from tests.shell.status.findings.situations import Scene
 from tests.sim.scenarios.steps import confirm_off, resource_of
 from tests.sim.scenarios.watchdog_steps import made
 
@@ -56,16 +55,3 @@ def test_readiness_names_the_setting_under_which_watchdogs_do_not_count(line: st
     told = screen(Scene(world=made()).run(line, 1_000), "cluster readiness")
     assert "its watchdog does not count" in told
     assert advice in told
-
-
-@pytest.mark.gate
-@pytest.mark.parametrize("stonith", [True, False])
-def test_status_warns_of_an_older_daemon_while_a_resource_may_migrate(stonith: bool) -> None:
-    scene = Scene(world=made(stonith=stonith))
-    old = scene.peer()
-    scene.world.downgrade(old, without=WATCHDOG_PROMISE)
-    scene.world.host(old).crash_daemon(100)
-    assert "upgrade hashelld" not in screen(scene.wait(3_000), "status full")
-    scene.configure(f"primitive vm {DUMMY} meta allow-migrate=true", 2_000)
-    for line in ("status", "cluster readiness"):
-        assert screen(scene, line).count(f"upgrade hashelld on {old}") == 1, line
