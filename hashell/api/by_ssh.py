@@ -19,7 +19,7 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 
 class _Error(msgspec.Struct, frozen=True):
-    """An error as --json prints it. An older hashell has no `problems`."""
+    """An error as --json prints it."""
 
     kind: str
     text: str

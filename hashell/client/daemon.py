@@ -100,10 +100,10 @@ class DaemonSocket:
         if isinstance(answer, TokenIs):
             self.owner = answer.about
             self.token = answer.token or self.token
-        elif isinstance(answer, Denied) and answer.code != "invalid":
+        elif isinstance(answer, Denied):
             raise (SignedOut if answer.code == "token" else Refused)(answer.text)
         else:
-            raise Refused(f"hashelld at {self.path} does not support access tokens. Upgrade it to 0.2.0 or later.")
+            raise Refused(f"hashelld at {self.path} answered {type(answer).__name__} to an access token.")
 
     def check_owner(self) -> None:
         """Raise `Unreachable` unless the path is a socket that belongs to root or to this user."""

@@ -1,4 +1,4 @@
-"""The votes and quorum modes of a running cluster, from what every release tells of them."""
+"""The votes and quorum modes of a running cluster, from the quorum in its status."""
 
 from __future__ import annotations
 

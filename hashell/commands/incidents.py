@@ -121,8 +121,7 @@ def _selected(
     """The incidents that are asked for; those of a group that count as one are in one list."""
     known = session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents
     if known is None:
-        keepers = {"hashelld": "This hashelld is too old: it keeps", "": "A file has"}
-        who = keepers.get(session.client.software, f"{session.client.software} keeps")
+        who = f"{session.client.software} keeps" if session.client.software else "A file has"
         raise Refused(f"{who} no record of incidents. To see what is known: history events")
     window, is_meant = window_of(session, since), concerning(set(names))
     found = [(happened(*together), together) for together in grouped(one for one in known if one.kind in kinds)]

@@ -42,7 +42,7 @@ _LABELS: Final = (
 def under_way(status: StatusIs, seen_ms: Mapping[str, int] | None = None) -> tuple[Step, ...]:
     """The actions that have not ended.
 
-    An older daemon gives only their labels. Their time then counts from `seen_ms`, which has a time for each text.
+    Some, such as a fencing, have only a label. Their time counts from `seen_ms`, which has a time for each text.
     """
     steps = {step.text: step for step in (_running(one, status.wall_ms) for one in status.under_way)}
     for text in map(in_words, status.in_flight):
@@ -52,7 +52,7 @@ def under_way(status: StatusIs, seen_ms: Mapping[str, int] | None = None) -> tup
 
 
 def with_inherited(status: StatusIs, cib: Cib) -> StatusIs:
-    """A new DC of hashelld has no labels for what the old one has ordered. Up to 0.3.0, it even seems idle."""
+    """Add labels for what an earlier DC of hashelld has ordered: the new one has none."""
     known = set(map(operation_of, status.in_flight))
     labels = tuple(
         f"{one.resource}_{one.operation}_0@{view.node}"
@@ -63,8 +63,7 @@ def with_inherited(status: StatusIs, cib: Cib) -> StatusIs:
     inherited = tuple(label for label in labels if operation_of(label) not in known)
     if not inherited or not view_of(status, cib).is_of_hashelld:
         return status
-    phase = "waiting" if status.phase == "idle" else status.phase
-    return replace(status, phase=phase, in_flight=(*status.in_flight, *inherited))
+    return replace(status, in_flight=(*status.in_flight, *inherited))
 
 
 def ended(before: StatusIs, status: StatusIs, ignored: Collection[str] = ()) -> tuple[Step, ...]:

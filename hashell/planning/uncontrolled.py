@@ -51,15 +51,6 @@ def uncontrolled(
             advice = f"run systemctl stop {quote(unit.name)} on {node}"
         else:
             text = f"{unit.name} is enabled on {node}, so a boot would start {names[0]} there without the cluster"
-            advice = _remedy(unit, node)
+            advice = f"{unit.mend} on {node}"
         is_single = any(managed[name].clone is None or managed[name].top.is_promotable for name in names)
         yield Uncontrolled(node, names, is_running, is_single, text, advice)
-
-
-def _remedy(unit: Lack, node: str) -> str:
-    """The daemons of 0.4.0 and before tell only the link."""
-    if unit.mend:
-        return f"{unit.mend} on {node}"
-    if unit.why.startswith(("/etc/", "/run/systemd/generator.late/")):
-        return f"run systemctl disable {quote(unit.name)} on {node}"
-    return f"on {node}, change what creates {unit.why}, such as /etc/fstab or PostgreSQL's start.conf"

@@ -144,7 +144,7 @@ class _Wait:
         self._show(status, reach, awaited)
         is_applied = self._version is None or status.version >= self._version
         may_end = is_applied and not awaited and self._shows_change(status)
-        if not (may_end and _is_idle(with_inherited(status, session.applied().cib))):
+        if not (may_end and _is_idle(status)):
             self._idle_since = None
         elif self._idle_since is None:
             self._idle_since = now
@@ -206,7 +206,7 @@ def _refuse_unplanned(status: StatusIs, version: Version | None) -> None:
 
 
 def _with_times(session: Session) -> StatusIs:
-    """The status. An older daemon tells no times and limits; the nodes' reports and the configuration have them."""
+    """The status. If access rights hide the times and limits, they come from the reports and the configuration."""
     status = session.status()
     online = [view for view in status.nodes if view.online]
     if status.under_way or not any(one.is_under_way for view in online for one in view.status.operations):

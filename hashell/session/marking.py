@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError
 from hashelld.model.secrecy.texts import masked_command
-from hashelld.wire.client import GetHistory, HistoryIs, RecordCommand
+from hashelld.wire.client import RecordCommand
 from hashelld.wire.marks import AUTOMATIC, PROCEDURE, UNFINISHED, Mark
 
 
@@ -97,13 +97,7 @@ class Marking:
 
 def keeps_commands(client: Client) -> bool:
     """Does this cluster's log tell commands apart?"""
-    if client.software != "hashelld" or not client.has_cluster:
-        return False
-    try:
-        answer = client.ask(GetHistory(1, with_commands=True), ANSWER_MS)
-    except HashellError:
-        return False
-    return isinstance(answer, HistoryIs) and bool(answer.user)
+    return client.software == "hashelld" and client.has_cluster
 
 
 def _new_mark() -> Mark:

@@ -17,7 +17,7 @@ from hashelld.wire.said import Said
 
 ANSWER_MS: Final = 2_000
 MISSED_TRIES_MAX: Final = 2
-"""A node that takes longer is left out, and after so many of them the rest. An older daemon may never answer."""
+"""A node that takes longer is left out, and after so many of them the rest."""
 
 
 def agent_words(session: Session, resource: ResourceId, node: NodeId | None = None) -> tuple[Said, ...]:

@@ -18,8 +18,6 @@ from hashelld.wire.marks import person_of
 FOUNDING: Final = "founding"
 _NODE: Final = "node:"
 """Begins the keys of nodes."""
-_ELECTORATE: Final = "electorate "
-"""Begins the text of a change of the voters."""
 _COMMITTING: Final = ("commit", "up", "back", "end", "cd", "quit", "exit", "bye")
 """The commands that commit a draft, or ask whether to do so. They say nothing of what is in it."""
 
@@ -46,8 +44,7 @@ def in_words(entry: HistoryEntry) -> str:
     """The same for people. A command that does not name what it has changed is followed by that."""
     text = told(entry)
     if not entry.edits:
-        older = f"voters {text.removeprefix(_ELECTORATE)}" if text.startswith(_ELECTORATE) else text
-        return entry.words or older
+        return entry.words or text
     changed = _changed(entry)
     named = set(re.findall(r"[\w-]+", text)) & {*ids_of(entry), *re.findall(r"([\w-]+)=", changed)}
     return text if named or changed in text else f"{text}: {changed}"
@@ -62,7 +59,7 @@ def _is_committing(command: str) -> bool:
 
 
 def _changed(entry: HistoryEntry) -> str:
-    """What a commit has changed. An older daemon does not say, and its edits do not tell what is new."""
+    """What a commit has changed. Access rights may hide its words, and its edits do not tell what is new."""
     if entry.words:
         return masked_command(entry.words)
     put = [edit.object.id for edit in entry.edits if isinstance(edit, Put)]

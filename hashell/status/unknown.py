@@ -7,7 +7,7 @@ from hashelld.wire.unknown import Unknown
 
 
 def unknown_nodes(status: StatusIs) -> tuple[Unknown, ...]:
-    """The nodes that the daemon names. An older daemon names none: then this follows from the state of the nodes."""
+    """The nodes that the daemon names. For a file, or under access rights, they follow from the nodes' state."""
     if status.unknown is not None:
         return status.unknown
     silent_ms = {link.node: link.silence_ms for link in status.links}

@@ -212,12 +212,7 @@ class Link:
         said, code = self.last_words(), self._process.returncode
         if code == _OF_SSH:
             return NotBegun(self.host, said or "ssh could not log in.", errors=self._said.decode(errors="replace"))
-        if f"unknown option {SERVE}" in printed:
-            why = (
-                "its hashell is too old for --host. Upgrade it to 0.2.0 or later, or run the command with: "
-                f"ssh {self.host} hashell …"
-            )
-        elif code == _NOT_FOUND:
+        if code == _NOT_FOUND:
             why = "hashell is not installed there, or is not on the PATH of a login by ssh."
         else:
             why = f"hashell did not start there: {printed or said or f'exit code {code}'}"

@@ -21,8 +21,8 @@ from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.ways import first_fitting
-from hashell.cluster.votes import present
 from hashell.errors import Refused
+from hashell.planning.readiness.voters import electorate_of
 from hashell.session.session import Session
 from hashelld import __version__
 from hashelld.cib.agents_values import keeping, without_bans
@@ -34,7 +34,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.wording import counted, listed
 from hashelld.wire.client import CibIs, StatusIs
-from hashelld.wire.log import DISK, Electorate
+from hashelld.wire.log import Electorate
 
 
 def take(session: Session) -> Backup:
@@ -123,11 +123,7 @@ def _electorate(status: StatusIs, cib: Cib, config: DaemonConfig) -> tuple[Elect
 
     A node may be without its vote for a while, because it is off or has lost its store. It belongs to the new cluster.
     """
-    if status.setup is not None:
-        now = status.setup.electorate
-    else:
-        now = present(config.founding, status.quorum)
-        now = replace(now, votes=status.quorum.voters, arbiter=None if config.disk is None else DISK)
+    now = electorate_of(status)
     kept = {now.network_arbiter, *(node.id for node in cib.nodes)}
     away = {name: count for name, count in config.founding.votes.items() if name in kept and name not in now.votes}
     votes = {name: count for name, count in now.votes.items() if name in kept} | dict.fromkeys(away, 1)

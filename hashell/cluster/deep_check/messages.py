@@ -134,10 +134,10 @@ class NodeReport(msgspec.Struct, frozen=True, kw_only=True):
     real_paths: dict[str, str] = {}
     """Where symbolic links lead, also if nothing is there."""
     units: tuple[UnitFacts, ...] | None = None
-    """The units of the tasks with their relatives. None if systemd has not answered, and from 0.3.0 and before."""
+    """The units of the tasks with their relatives. None if systemd has not answered."""
     holders: dict[str, tuple[str, ...]] | None = None
-    """By resource, the other machines that have its address. None if the node cannot ask, and from 0.4.0 and before."""
+    """By resource, the other machines that have its address. None if the node cannot ask."""
     hardware: tuple[str, ...] = ()
     """The node's own Ethernet addresses."""
-    enabled: tuple[Lack, ...] | None = None
-    """As `SelfCheck.enabled_units`. None from 0.4.0 and before."""
+    enabled: tuple[Lack, ...] = ()
+    """As `SelfCheck.enabled_units`."""

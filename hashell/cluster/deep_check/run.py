@@ -25,7 +25,7 @@ from hashell.cluster.ssh.at_once import watch_each
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import READ_S, Runner
 from hashell.cluster.ssh.script import Script
-from hashell.errors import Refused, Usage
+from hashell.errors import Refused
 from hashell.outcomes.deep_check import DeepCheck
 from hashell.planning.engine import briefly
 from hashell.session.session import Session
@@ -65,8 +65,7 @@ def check_deeply(session: Session) -> tuple[DeepCheck, dict[NodeId, tuple[Lack, 
     nodes = entries_of(members_in(toml), port_in(toml)) if toml else ()
     closed = permanent_flaws(flows_of(nodes, online), {node: report_in(answers[node]) for node in online})
     told = {node: _report(answers[node]) if node in answers else "it is not online" for node in requests}
-    answered = {node: one.enabled for node, one in told.items() if isinstance(one, NodeReport)}
-    enabled = {node: units for node, units in answered.items() if units is not None}
+    enabled = {node: one.enabled for node, one in told.items() if isinstance(one, NodeReport)}
     return judge(requests, told, plan.bundles, view.cib, closed), enabled
 
 
@@ -75,9 +74,7 @@ def enabled_on(look: Callable[[Script], Answer], services: dict[str, Service]) -
     request = NodeRequest(node=NodeId(""), is_pacemaker=False, key=b"", tasks=(), services=services)
     answer = look(_CHECK_NODE.given(request=msgspec.json.encode(request), limit_s=round(READ_S)))
     report = _report(answer)
-    if isinstance(report, NodeReport):
-        return report.enabled or ()
-    return "its hashell is 0.4.0 or older" if " leads to " in report else report
+    return report.enabled if isinstance(report, NodeReport) else report
 
 
 def _ask(runner: Runner, request: NodeRequest) -> Answer:
@@ -90,8 +87,6 @@ def _ask(runner: Runner, request: NodeRequest) -> Answer:
 
 def _report(answer: Answer) -> NodeReport | str:
     """The report of a node, or why there is none."""
-    if answer.code == Usage.exit_code:
-        return "its hashell is older than 0.2.0, and has no cluster readiness --deep"
     if answer.code != 0:
         return answer.error.removeprefix("error: ").removesuffix(".")
     try:

@@ -125,7 +125,7 @@ def _of_units(
                 for flaw in flaws_of(name, resources, report.units):
                     flawed.setdefault((name, flaw), []).append(node)
         elif names:
-            text = f"what the units start on {node}: systemd has not answered, or hashell there is 0.3.0 or older"
+            text = f"what the units start on {node}: systemd has not answered"
             yield DeepFinding(kind=DeepKind.UNIT, effect=DeepEffect.NOT_CHECKED, text=text, node=node, resources=names)
     for (name, flaw), nodes in flawed.items():
         is_partial = nodes != looked[name]
@@ -147,7 +147,7 @@ def _of_addresses(
     for node, report in reports.items():
         tasks = requests[node].addresses
         if report.holders is None and tasks:
-            text = f"whether another machine has the address: {node} cannot ask, or hashell there is 0.4.0 or older"
+            text = f"whether another machine has the address: {node} cannot ask"
             names = tuple(one.resource for one in tasks)
             yield DeepFinding(
                 kind=DeepKind.ADDRESS, effect=DeepEffect.NOT_CHECKED, text=text, node=node, resources=names

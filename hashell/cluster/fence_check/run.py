@@ -19,7 +19,7 @@ from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.at_once import watch_each
 from hashell.cluster.ssh.runner import READ_S
 from hashell.cluster.ssh.script import Script
-from hashell.errors import Refused, Usage
+from hashell.errors import Refused
 from hashell.outcomes import CRITICAL, NOTE, WARNING, FencingHealth, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashell.session.session import Session
@@ -193,15 +193,13 @@ class _Questioning:
         """The daemon calls the devices as root. What fails for another user, who cannot read secrets, says nothing."""
         answer = self._runner.read(node, self._script, limit_s=self._limit_s)
         heard = self._heard_in(answer, node)
-        is_refused = answer.has_run and answer.code != Usage.exit_code and _told_in(answer) is None
+        is_refused = answer.has_run and _told_in(answer) is None
         if answer.no_root and (is_refused or any(one.state in _UNANSWERED for one in heard.answers)):
             return _Heard(error=answer.no_root, lacks_root=True)
         return heard
 
     def _heard_in(self, answer: Answer, node: NodeId) -> _Heard:
         if (told := _told_in(answer)) is None:
-            if answer.code == Usage.exit_code:
-                return _Heard(error="its hashell is older than 0.2.0, and has no cluster health --fencing")
             return _Heard(error=_error_in(answer))
         if told.asked_from != (node,):
             return _Heard(error=f"ssh {node} leads to {listed(told.asked_from) or 'a machine that is not a node'}")

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Runs a command of this machine's hashell, which may be of an older release, with the daemon at a socket.
+# Runs a command of this machine's hashell, which may be of the previous release, with the daemon at a socket.
 : "${socket?}" "${words?}"
 
 unset HASHELL_HOST

@@ -20,7 +20,7 @@ class Before(msgspec.Struct, frozen=True, kw_only=True):
     hears_arbiter: bool = False
     places: Placement = ()
     failing: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
-    """The resources that kept failing. They need not stay as they are. Older shells leave this out."""
+    """The resources that kept failing. They need not stay as they are. Old records leave this out."""
     boots: dict[str, str] = {}
     """The boot id of each node."""
 

@@ -44,7 +44,7 @@ def recorded(status: StatusIs, history: HistoryIs) -> list[Recorded]:
             found.append(_once(Moment(at_ms=entry.at_ms, text=event.told, kind=entry.kind, about="".join(event.names))))
         elif entry.author is not None and not entry.agent:
             found.append(_once(_of_user(entry)))
-    if history.incidents is None:  # A file, Pacemaker and the first daemons have only what the status says.
+    if history.incidents is None:  # A file and Pacemaker have only what the status says.
         known = (event for event in events((), status) if event.what != OPERATION)
         found += [_once(Moment(at_ms=one.at_ms, text=one.told, kind=one.kind, about=one.names[0])) for one in known]
     return [one for one in found if one[0].at_ms]

@@ -3,8 +3,7 @@
 hashelld records outages itself. Pacemaker keeps only the last operation of a resource on each node, and a reboot
 deletes that. So there the run reads the operations after each move, and keeps the gaps in its own record.
 
-The same goes for a hashelld that is alone. It forgets a planned outage that has not ended if it is killed, and up to
-0.3.0 in any restart.
+The same goes for a hashelld that is alone. It forgets a planned outage that has not ended if it is killed.
 """
 
 from __future__ import annotations

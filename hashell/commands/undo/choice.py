@@ -56,9 +56,8 @@ def refusal(session: Session, log: Log, step: Step, *reasons: str) -> Refused:
 
 def _last(session: Session, log: Log) -> Step:
     if not log.user:
-        lacks = "A node with hashelld 0.1" if session.client.software == "hashelld" else "Pacemaker"
         raise Refused(
-            f"{lacks} does not record which command was your last.\n"
+            "Pacemaker does not record which command was your last.\n"
             "  Find it in history log, and name its version; for the newest: undo -1"
         )
     person = person_of(log.user, session.marking.login)

@@ -43,7 +43,7 @@ class Step(msgspec.Struct, frozen=True):
 
     @property
     def mark(self) -> Mark:
-        """The mark of its last entry that has one; an empty one for an older shell."""
+        """The mark of its last entry that has one; an empty one if an earlier release has stored none."""
         return next((one.mark for one in reversed(self.entries) if one.mark), _NO_MARK)
 
     @property
@@ -128,7 +128,7 @@ def interrupted_undo(steps: Sequence[Step], step: Step) -> Step | None:
 
 
 def own_steps(steps: Sequence[Step], user: str, login: str) -> list[Step]:
-    """The standing commands that are, or may be, this person's: an older shell does not say who has called sudo."""
+    """The standing commands that are, or may be, this person's: without a mark, the caller of sudo is not known."""
     person = person_of(user, login)
     return [
         one
@@ -140,7 +140,7 @@ def own_steps(steps: Sequence[Step], user: str, login: str) -> list[Step]:
 def _continues(group: list[HistoryEntry], entry: HistoryEntry) -> bool:
     """Does an entry belong to the last command of its process, although no marks say so?
 
-    The daemon logs a cleanup or a fencing itself, before the shell's record. Older shells and Pacemaker have no marks
+    The daemon logs a cleanup or a fencing itself, before the shell's record. Old entries and Pacemaker have no marks
     at all; there, the commands that commit twice are recognized by their second commit.
     """
     first = group[0]

@@ -59,7 +59,7 @@ LIMIT_MS: Final = 120_000
 _OPERATIONS: Final = {"reboot": "reboot", "fence": "off"}
 _DRBD: Final = "DRBD_PEERS"
 """DRBD's handler has this variable. It asks for off, but only needs the peer's writes to end: its disk is frozen until
-then. So it gets the cluster's usual fencing where off is not possible, as with a watchdog or during an upgrade."""
+then. So it gets the cluster's usual fencing where off is not possible, as with a watchdog."""
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:

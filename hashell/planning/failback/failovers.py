@@ -55,7 +55,7 @@ class Past(msgspec.Struct, frozen=True, kw_only=True):
     """What a cluster remembers beside the operations of its nodes, oldest first."""
 
     incidents: tuple[Incident, ...] | None = None
-    """None if the cluster records none: Pacemaker, and the first release of hashelld."""
+    """None if the cluster records none: Pacemaker, or a file."""
     commits: tuple[HistoryEntry, ...] = ()
     fenced: tuple[Fenced, ...] = ()
 

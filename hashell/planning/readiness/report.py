@@ -245,11 +245,9 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
         yield f"remote and guest nodes are not examined: {listed(remote)}"
     if status.is_restricted:
         yield "access rights hide parts of the cluster from you: the result covers only what you may see"
-    elif status.setup is None and status.quorum.voters:
-        yield "this hashelld is too old to report its timers and links: times and links are left out"
     elif status.setup is None:
         pair = ", and two_node" if voters.electorate.two_node else ""
         yield f"votes, timers and links are not known here: one vote for each node is assumed{pair}"
     elif not cluster.is_pacemaker and (mute := [node for node in cluster.nodes if node not in status.setup.checks]):
         text = f"{some(mute)} {by_count(len(mute), 'was', 'were')} not asked for agents, secrets and disks"
-        yield f"{text}: hashelld there is older than 0.2.0, or has just started"
+        yield f"{text}: hashelld there has just started"

@@ -102,7 +102,7 @@ def _is_arbiter_heard(status: StatusIs, setup: Setup | None) -> bool:
 
 
 def electorate_of(status: StatusIs) -> Electorate:
-    """The voters and modes. An older daemon names its modes only in words, and a file has none."""
+    """The voters and modes. Access rights may leave the modes only in words, and a file has none."""
     if status.setup is not None:
         return status.setup.electorate
     quorum = status.quorum

@@ -52,7 +52,7 @@ def unplanned(facts: Facts) -> Iterator[Finding]:
         text = f"there has been no plan {since(found.since_ms)}, because {found.text}. {advice.capitalize()}"
         yield Finding(state, "unplanned", "NO PLAN", text, resources=everything, command="history log")
     elif told := next((text for text in facts.status.blocked if text.startswith(UNPLANNED + PLANNING_FAILED)), ""):
-        text = f"{told.removeprefix(UNPLANNED)}. {MEND_PLANNING.capitalize()}"  # An older daemon passes on only this.
+        text = f"{told.removeprefix(UNPLANNED)}. {MEND_PLANNING.capitalize()}"
         yield Finding(CRITICAL, "unplanned", "NO PLAN", text, resources=everything, command="history log")
 
 
@@ -84,7 +84,7 @@ def settings(facts: Facts) -> Iterator[Finding]:
         if any(why and why in text for why in facts.status.pills.values()):
             advice = "until then, the resources of that node do not start elsewhere if it is lost"
         yield Finding(WARNING, "unsafe", "UNSAFE", text, advice=advice)
-    # Some notices repeat what has a finding of its own here; they are meant for shells of earlier releases.
+    # Some notices repeat what has a finding of its own here.
     unclean = [name for name, state in facts.states.items() if state == "UNCLEAN"]
     told = tuple(text for name in unclean for text in (f"fencing of {name} failed (", f"{name} is lost and may still "))
     told += tuple(f"nothing starts while {one.node} is lost, " for one in facts.status.takeovers)

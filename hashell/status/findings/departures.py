@@ -25,7 +25,7 @@ from hashelld.wire.client import StatusIs
 SLACK_MS: Final = 2_000
 """Incidents that are so far apart still belong together: they are timed by several nodes."""
 _DEADTIME_MS: Final = 3_000
-"""For a daemon that does not tell its own."""
+"""For a status without `setup`."""
 
 
 class Departure(NamedTuple):

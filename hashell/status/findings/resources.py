@@ -109,7 +109,7 @@ def failures(facts: Facts) -> Iterator[Finding]:
             continue
         if (one.resource, one.node) in unstopped and without_number(one.resource) not in uncleaned:
             continue  # A cleanup has found it running. The incidents last until it stops.
-        if (without_number(one.resource), cause_of(one)) not in ignored:  # An older DC does not say so.
+        if (without_number(one.resource), cause_of(one)) not in ignored:  # on-fail may have changed since.
             alike.setdefault((one.resource, one.operation, one.status, one.rc, one.reason), []).append(one)
     shown = set()
     for found in alike.values():
@@ -217,7 +217,7 @@ def not_running(facts: Facts) -> Iterator[Finding]:
 
 
 def unfinished_restarts(facts: Facts) -> Iterator[Finding]:
-    """What stays stopped because the shell of its restart was killed. Pacemaker and older DCs do not end that stop."""
+    """What stays stopped because the shell of its restart was killed. Pacemaker does not end that stop."""
     stopped: dict[str, list[Instance]] = {}
     for one in facts.instances:
         if one.is_to_stop and (name := restarting(facts.cib, one.resource)):

@@ -59,7 +59,6 @@ def test_the_commit_that_crosses_the_limit_is_refused_and_the_cluster_goes_on(tm
 def test_a_configuration_that_an_earlier_release_let_grow_can_shrink(tmp_path: Path, second_release: Path):
     with one_node(tmp_path, second_release) as cluster:
         daemon = cluster["node1"]
-        assert "the limit of this hashelld 0.1" in load(daemon, SITE).err
         assert all(is_committed(daemon, megabyte(f"t{at}")) for at in range(16))
         assert "too long" in daemon.shell("status").err
         daemon.end(signal.SIGTERM)

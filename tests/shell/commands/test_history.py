@@ -213,12 +213,16 @@ def test_people_read_words_and_programs_the_released_codes() -> None:
     shell = Shell()
     set_results(shell, ("node1", "monitor", "web", 2, 7), ("node1", "start", "web", 3, 5))
     change = wire.HistoryEntry(
-        version=shell.client.version, at_ms=NOON_MS, kind="electoratechange", text="electorate node1 node2: node3 left"
+        version=shell.client.version,
+        at_ms=NOON_MS,
+        kind="electoratechange",
+        text="electorate node1 node2: node3 left",
+        words="node1 and node2 now vote: node3 left",
     )
     shell.client.entries.append(change)
     seen = table(shell, "history events")
     assert [row[1:] for row in seen.told] == [
-        ("voters", "voters node1 node2: node3 left"),
+        ("voters", "node1 and node2 now vote: node3 left"),
         ("failure", "web: monitor failed on node1: not running"),
         ("failure", "web: start failed on node1: not installed"),
     ]

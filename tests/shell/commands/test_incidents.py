@@ -153,10 +153,10 @@ def test_programs_get_every_field() -> None:
     assert (found["at_ms"], found["rc"], found["reason"], found["outcome"]) == (NOON_MS, 7, CRASH.reason, RESTARTED)
 
 
-def test_an_older_daemon_is_named_as_the_reason() -> None:
+def test_a_cluster_without_a_record_is_named_as_the_reason() -> None:
     shell = Shell()
     shell.client.incidents = None
-    with pytest.raises(Refused, match="too old"):
+    with pytest.raises(Refused, match="keeps no record of incidents"):
         shell.run("history failures")
     assert isinstance(shell.run("history events"), Table)
 

@@ -139,14 +139,14 @@ def test_what_depends_on_a_device_stops_with_it() -> None:
     assert [(fate.service, fate.kind.value) for fate in loss.services] == [("web", "down")]
 
 
-def test_an_older_daemon_gets_an_answer_without_times() -> None:
+def test_a_user_with_limited_rights_gets_an_answer_without_times() -> None:
     shell = Shell(FENCED)
     quorum = replace(shell.client.status.quorum, voters={N1: 2, N2: 1, N3: 1}, modes=("auto_tie_breaker node2",))
-    shell.client.status = replace(shell.client.status, quorum=quorum)
+    shell.client.status = replace(shell.client.status, quorum=quorum, is_restricted=True)
     found = readiness(shell)
     assert found.is_ready
     assert {one.after_ms for one in found.losses} == {None}
-    assert any("too old" in note for note in found.notes)
+    assert any("access rights hide" in note for note in found.notes)
 
 
 def test_without_quorum_and_for_an_unknown_name_there_is_no_plan() -> None:

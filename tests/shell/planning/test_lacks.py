@@ -257,7 +257,7 @@ def test_a_pill_needs_most_disks_and_takes_msgwait() -> None:
     assert findings(shell) == ["node2 cannot read the SBD disk /dev/c: one more would reset node2"]
 
 
-def test_a_node_with_an_older_daemon_is_named_and_taken_to_have_everything() -> None:
+def test_a_node_that_has_not_reported_is_named_and_taken_to_have_everything() -> None:
     shell = cluster(WITH_DISK)
     set_up(shell, checks={N1: SOUND})
     assert readiness(shell).is_ready

@@ -125,7 +125,7 @@ def test_a_timeout_has_the_same_words():
         ("something new", "something new"),
     ],
 )
-def test_the_labels_of_an_older_daemon_become_words(label, words):
+def test_the_labels_of_actions_become_words(label, words):
     status = replace(Shell().session.status(), in_flight=(label,), wall_ms=9_000)
     assert [step.told for step in under_way(status)] == [words]
     assert [step.told for step in under_way(status, {words: 2_000})] == [f"{words} (7 s)"]

@@ -139,7 +139,7 @@ def test_a_preview_changes_nothing(site: Site, program: Browser) -> None:
 def test_commands_are_run_as_a_whole(site: Site, program: Browser) -> None:
     answer = send(program, "run", "resource stop web", "node standby node2", if_version="3.node1:1")
     check(program, "run", answer, "post")
-    assert answer.json["undo"] == "configure revert 3.node1:2"
+    assert answer.json["undo"] == "undo 3.node1:2 --yes"
     failed = send(program, "run", "resource start web", "resource start nix")
     check(program, "run", failed, "post")
     assert failed.status == 400

@@ -14,7 +14,7 @@ from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import value_of
 from hashelld.wire import client as wire
-from tests.shell.memory import WEB, MemoryClient, TestAgents
+from tests.shell.memory import WEB, MemoryClient, Pacemaker, TestAgents
 
 
 AGENTS = TestAgents()
@@ -65,13 +65,14 @@ def test_a_text_is_split_into_commands() -> None:
     )
 
 
-def test_what_is_run_is_what_was_shown_and_can_be_taken_back() -> None:
-    client = MemoryClient()
+@pytest.mark.parametrize(("cluster", "undo"), [(MemoryClient, "undo"), (Pacemaker, "configure revert")])
+def test_what_is_run_is_what_was_shown_and_can_be_taken_back(cluster: type[MemoryClient], undo: str) -> None:
+    client = cluster()
     asked = foretell(client, "resource stop web")
     done = run(client, asked.command, seen=asked.version)
     assert done.result.is_done
     assert done.result.text == "Stopping web.\nThe cluster will now: stop web on node1."
-    assert done.result.undo == "configure revert 3.node1:2"
+    assert done.result.undo == f"{undo} 3.node1:2"
     assert "target-role=Stopped" in format_cib(client.cib)
     undone = run(client, done.result.undo, seen=foretell(client, done.result.undo).version)
     assert undone.result.is_done

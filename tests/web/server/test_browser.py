@@ -27,9 +27,9 @@ def test_a_button_asks_acts_and_can_be_undone(site: Site) -> None:
     assert site.cluster.serial == 1
     done = browser.post("/run", command="resource stop web", version=version_in(asked.text))
     assert "Stopping web." in done.text
-    assert "configure revert 3.node1:2" in done.text
-    undo = browser.post("/question", command="configure revert 3.node1:2")
-    browser.post("/run", command="configure revert 3.node1:2", version=version_in(undo.text))
+    assert "undo 3.node1:2" in done.text
+    undo = browser.post("/question", command="undo 3.node1:2")
+    browser.post("/run", command="undo 3.node1:2", version=version_in(undo.text))
     assert "Stopped" not in format_cib(site.cluster.cib)
 
 

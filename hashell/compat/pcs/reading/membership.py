@@ -39,7 +39,7 @@ corosync_status = _quorum_tool("-l")
 def _setup(session: Session) -> Setup:
     setup = session.status().setup
     if setup is None:
-        raise PcsRefused("the settings of the cluster are not known: the daemon is too old to report them")
+        raise PcsRefused("the settings of the cluster are not known: its status does not show them")
     return setup
 
 
@@ -62,7 +62,7 @@ def _listed(options: dict[str, str]) -> list[str]:
 
 
 def quorum_config(job: Job) -> Reply:
-    """`quorum config`. Of another cluster, and of a daemon too old to report its settings, hashell's command tells."""
+    """`quorum config`. Of another cluster, or if access rights hide the settings, hashell's command tells."""
     status = job.status() if job.software == HASHELLD else None
     if status is None or status.setup is None:
         return own("cluster", "quorum")

@@ -17,7 +17,6 @@ import pytest
 from hashell.api.host.calls import lines_from, run_on
 from hashell.grammar.kinds import Use
 from hashell.grammar.registry import all_commands
-from tests.e2e.released.releases import RELEASES, unpack
 from tests.labs.loopback import Daemon, LoopbackCluster, environment
 from tests.labs.waiting import wait_until
 from tests.shell.api.host.laptop import LIMIT_S, Laptop, ended, variable
@@ -159,12 +158,6 @@ def test_the_next_host_is_tried_if_nothing_has_begun(laptop: Laptop):
     assert off == "warning: off: ssh: connect to host off port 22: No route to host. Trying bare."
     assert "bare: hashell is not installed there" in bare
     assert "idle: No hashelld answers" in idle
-
-
-def test_a_host_with_the_second_release_is_told(laptop: Laptop, daemon: Daemon, pytestconfig: pytest.Config):
-    laptop.add_host("old", daemon.socket, unpack(RELEASES[1], pytestconfig.cache.mkdir("released")))
-    ran = laptop.run("--host", "old", "status")
-    assert (ran.code, "old: its hashell is too old for --host" in ran.err) == (3, True)
 
 
 def test_without_a_cluster_the_first_host_that_is_reached_runs_it(laptop: Laptop):

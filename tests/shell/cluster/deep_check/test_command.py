@@ -55,7 +55,7 @@ def test_sound_nodes_are_ready():
     [
         (Ended(code=255, err="ssh: no route"), "ssh: no route"),
         (Ended(code=1, out=f"\n{MARK} no-root ops no\n"), "ops is not root"),
-        (in_frame(Ended(code=2, err="unknown option")), "its hashell is older"),
+        (in_frame(Ended(code=2, err="error: It is broken.")), "It is broken"),
         (in_frame(Ended(code=0, out="{")), "its answer cannot be read"),
     ],
 )

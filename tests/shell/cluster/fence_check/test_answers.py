@@ -217,7 +217,6 @@ def test_a_watchdog_is_named_and_not_asked() -> None:
             Ended(code=255, err="ssh: connect to host node2: No route to host\r\n"),
             "ssh: connect to host node2: No route",
         ),
-        (Ended(code=2, err='{"type":"error","text":"unknown option"}'), "its hashell is older"),
         (Ended(code=3, err='{"type":"error","text":"hashelld does not answer."}'), "hashelld does not answer"),
         (Ended(code=0, out='{"asked_from":["node3"],"answers":[]}'), "ssh node2 leads to node3"),
         (Ended(code=0, out='{"asked_from":["node2"],"answers":[]}'), "it has asked other devices"),

@@ -104,11 +104,11 @@ def test_a_node_without_ssh_neither_passes_nor_fails(shell: Shell, nodes: Nodes)
     ]
 
 
-def test_a_node_with_an_older_hashell_cannot_tell_what_its_boot_starts(shell: Shell, nodes: Nodes) -> None:
+def test_a_node_whose_hashell_fails_cannot_tell_what_its_boot_starts(shell: Shell, nodes: Nodes) -> None:
     nodes.write({"ours.html": "", "logs/today": ""})
-    nodes.install("hashell", "echo 'error: ssh  leads to node1' >&2; exit 1")
+    nodes.install("hashell", "echo 'error: it is broken' >&2; exit 1")
     told = shell.run("script verify ours").text
-    assert "on node1, node2 and node3: its hashell is 0.4.0 or older" in told
+    assert "on node1, node2 and node3: it is broken" in told
     assert "check that no boot starts ours" in told
 
 

@@ -62,7 +62,6 @@ def test_the_page_has_a_button_that_shows_the_move_first():
     assert cluster.places("web") == ["node2"]
     done = actions.run(cluster.client, ["failback web"], seen=asked.version, confirmed="").result
     assert done.text.startswith("web is back on node1, after an outage of")
-    assert not done.undo
     assert actions.foretell(cluster.client, ["failback web"]).refusal == "Nothing to do: web is at home."
 
 

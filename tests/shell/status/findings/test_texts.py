@@ -116,7 +116,7 @@ def test_a_slow_agent_is_starting_and_does_not_count_as_running() -> None:
     assert checked(scene.wait(30_000)).state is CheckState.OK
 
 
-def test_a_failure_to_plan_is_told_once_also_through_an_older_daemon() -> None:
+def test_a_failure_to_plan_is_told_once_also_if_only_blocked_has_it() -> None:
     session = situations.unplanned().session
     for status in (session.status(), replace(session.status(), unplanned=None)):
         found = report_of(status, session.applied().cib).findings
