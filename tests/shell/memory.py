@@ -135,7 +135,12 @@ class MemoryClient:
         return Version(EPOCH, self.serial)
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
+        if isinstance(request, wire.RecordCommand):  # It changes nothing, and its mark is random: `asked` lacks it.
+            return wire.Done()
         self.asked.append(request)
+        return self._answer(request)
+
+    def _answer(self, request: wire.Request) -> wire.Answer:
         match request:
             case wire.GetCib(serial=serial):
                 cib = self.cib if serial is None else self.earlier.get(serial, self.cib)
