@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.released.releases import RELEASES
+from tests.e2e.released.releases import LAST_RELEASE
 from tests.install.debian import BUILD_LIMIT_S, Debian
 from tests.install.guide import BLOCKS, ON_DEBIAN_12, blocks_of, script
 from tests.install.machines import CHOOSE_CIPHER, Lan, addresses_of, trust
@@ -25,7 +25,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "debootstrap", "
 NODES = ("node1", "node2")
 LIMIT_S = 120.0
 BUILD_RELEASED = f"""
-git -C "$0" archive {RELEASES[3]} ':!tests' | tar -x
+git -C "$0" archive {LAST_RELEASE} ':!tests' | tar -x
 DPKG_DEB_COMPRESSOR_LEVEL=0 "$1" -m hashell.packaging
 """
 FETCH_DEBIAN_13 = """
@@ -60,7 +60,7 @@ def sh(host: Host, text: str) -> str:
 
 
 @pytest.mark.needs("ipmi_sim", "ipmitool")
-def test_a_serving_pair_goes_from_0_2_0_on_debian_12_to_debian_13(
+def test_a_serving_pair_goes_from_the_last_release_on_debian_12_to_debian_13(
     memory: Path, server12: Debian, tmp_path: Path
 ) -> None:
     rolling, _, leave, come_back = blocks_of((ROOT / "man/hashell-upgrading.7.md").read_text(encoding="utf-8"))

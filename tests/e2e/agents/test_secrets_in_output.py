@@ -1,9 +1,8 @@
-"""Secrets and control characters on a real daemon: what an agent says, and what the second release has stored."""
+"""Secrets on a real daemon: what an agent says, and the commands that the daemon stores."""
 
 from __future__ import annotations
 
 import json
-import signal
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -13,7 +12,7 @@ import pytest
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import GetHistory, GetLog, GetStatus
 from tests.e2e.agents.scripts import Machine
-from tests.labs.loopback import ROOT, LoopbackCluster
+from tests.labs.loopback import LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
@@ -51,20 +50,19 @@ rm -f report.tar; hashell report report.tar; tr -d '\\0' <report.tar
 
 
 @contextmanager
-def talking(folder: Path, root: Path) -> Iterator[tuple[LoopbackCluster, Machine]]:
-    """A daemon from this tree, with a resource that has failed to start."""
+def talking(folder: Path) -> Iterator[Machine]:
+    """A daemon with a resource that has failed to start."""
     agent = folder / "ocf" / "resource.d" / "test" / "Talker"
     agent.parent.mkdir(parents=True)
     agent.write_text(AGENT)
     agent.chmod(0o755)
     with LoopbackCluster(folder, ("node1",)) as cluster:
         daemon = cluster["node1"]
-        daemon.root = root
         daemon.config.write_text(f'{daemon.config.read_text()}[agents]\nocf_root = "{folder / "ocf"}"\n')
         cluster.start()
-        daemon.shell("--force", "-f", "-", text=CONFIGURATION, root=root).ok()
+        daemon.shell("--force", "-f", "-", text=CONFIGURATION).ok()
         wait_until(lambda: "refuses" in daemon.shell("status").out, LIMIT_S, "the start has failed", 0.2)
-        yield cluster, Machine(cluster)
+        yield Machine(cluster)
 
 
 def answers_of(machine: Machine) -> str:
@@ -81,7 +79,7 @@ def answers_of(machine: Machine) -> str:
 
 
 def test_the_daemon_masks_what_an_agent_says_and_the_commands_that_it_stores(tmp_path: Path) -> None:
-    with talking(tmp_path, ROOT) as (_cluster, machine):
+    with talking(tmp_path) as machine:
         machine.sh(ATTRIBUTES).ok()
         told = answers_of(machine)
         assert REASON in told
@@ -96,25 +94,3 @@ def test_the_daemon_masks_what_an_agent_says_and_the_commands_that_it_stores(tmp
         assert values.ok().out == f"{SECRET}\n{SECRET}3\n"
         for line in ("cibadmin -Q", "hashell configure save -", "crm configure show public-db", "pcs config"):
             assert SECRET in machine.sh(line).ok().out, line
-
-
-def test_what_the_second_release_has_stored_is_masked_and_breaks_no_xml(tmp_path: Path, second_release: Path) -> None:
-    with talking(tmp_path, second_release) as (cluster, machine):
-        colour = "a\x1b[31mb\x9bc\u202ed"
-        machine.sh(ATTRIBUTES + 'crm_attribute -N node1 -n colour -v "$COLOUR"', COLOUR=colour).ok()
-        assert SECRET in answers_of(machine)
-        shown = machine.sh(MASKING + "cibadmin -Q -o nodes | grep colour; hashell configure save saved.xml").ok()
-        assert REASON in shown.out
-        assert "public and" not in shown.out
-        assert SECRET[:4] not in shown.out + shown.err
-        assert not set("\x1b\x9b\u202e") & set(shown.out + shown.err)
-        assert "spaces in place of control characters" in shown.err
-
-        machine.daemon.end(signal.SIGTERM)
-        machine.daemon.root = ROOT
-        cluster.start()
-        assert "-n db_password -v ******'" in answers_of(machine)
-        assert "a [31mb&#155;c&#8238;d" in machine.sh("crm_mon -X").ok().out
-        assert "abcd" in machine.sh("crm_mon -1 -A").ok().out
-        machine.sh("cibadmin -Q >cib.xml; cibadmin -R -x cib.xml").ok()
-        assert machine.sh("crm_attribute -N node1 -n colour -Gq").ok().out == f"{colour}\n"

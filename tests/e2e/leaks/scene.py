@@ -1,7 +1,7 @@
 """A cluster of real daemons with marks in everything that takes text.
 
-The second release stores the configuration, because today's daemon refuses control characters. Then today's daemon
-takes over node1 and is DC. node2 joins with the release, whose attributes and exit reasons arrive as they were written.
+Early releases stored control characters, which today's daemon refuses. So a copy without that check stores the
+configuration. Then today's daemon takes over node1 and is DC. node2 joins with the copy, so its attributes have them.
 node3 never runs, and is fenced. No program leaves this machine: ssh and the like are scripts that print marks.
 """
 
@@ -21,6 +21,7 @@ from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.lang.quoting import quoted
+from hashelld.cib.verify import controls
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.resource import Bundle
 from hashelld.wire import client as wire
@@ -28,6 +29,7 @@ from hashelld.wire.access_tokens import MakeToken
 from tests.e2e.leaks.marks import Marks
 from tests.e2e.leaks.places import exhibits, planted
 from tests.e2e.load.commit_log import Reader
+from tests.e2e.released.releases import install
 from tests.labs.loopback import ROOT, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 from tests.shell.cluster.frames import in_frame
@@ -101,14 +103,14 @@ _ELSEWHERE: Final = ("scp", "ssh-copy-id", "ssh-keygen", "systemctl", "journalct
 class Scene:
     """The cluster, its marks, and the files of its agents."""
 
-    def __init__(self, folder: Path, release: Path) -> None:
+    def __init__(self, folder: Path, lenient: Path) -> None:
         self.folder = folder
         self.marks = Marks()
         self.cluster = LoopbackCluster(folder, timers=CALM)
         self.daemon = self.cluster["node1"]
         self._restored: Version | None = None
         """The last version that was found to be `cib`."""
-        self._release = release
+        self._lenient = lenient
         self._workers = self._configuration()
         self.planted = planted(self.marks, self._workers)
         self.cib = Cib(tuple(one for one in self.planted.cib.objects if not isinstance(one, Bundle)))
@@ -204,9 +206,9 @@ class Scene:
             assert not isinstance(answer, wire.Refused | wire.Conflict), answer
         self.await_rest()
 
-    def _store_with_release(self) -> None:
+    def _store_leniently(self) -> None:
         daemon, marks = self.daemon, self.marks
-        daemon.root = self._release
+        daemon.root = self._lenient
         daemon.start()
         self.await_rest("node1")
         self.ask(wire.FenceNode(NodeId("node2"), confirm=True))
@@ -228,7 +230,7 @@ class Scene:
 
     def _run_today(self) -> None:
         marks, old = self.marks, self.cluster["node2"]
-        self.daemon.root, old.root = ROOT, self._release
+        self.daemon.root, old.root = ROOT, self._lenient
         self.daemon.start()
         self.await_rest("node1")
         old.start()
@@ -259,7 +261,7 @@ class Scene:
 
     def set_up(self) -> None:
         self._write_files()
-        self._store_with_release()
+        self._store_leniently()
         self._run_today()
 
 
@@ -268,10 +270,19 @@ def _is_at_rest(status: wire.StatusIs, *online: str) -> bool:
     return status.dc == "node1" and status.phase == "idle" and there == set(online or ("node1", "node2"))
 
 
+def _lenient_copy(root: Path) -> Path:
+    """Make a source tree whose daemon takes control characters."""
+    install(ROOT, root)
+    file, check = root / Path(controls.__file__).resolve().relative_to(ROOT), "_CONTROL.search(text)"
+    assert check in file.read_text()
+    file.write_text(file.read_text().replace(check, "None"))
+    return root
+
+
 @contextmanager
-def scene(release: Path) -> Iterator[Scene]:
-    with TemporaryDirectory() as folder:
-        made = Scene(Path(folder), release)
+def scene() -> Iterator[Scene]:
+    with TemporaryDirectory() as folder, TemporaryDirectory() as tree:
+        made = Scene(Path(folder), _lenient_copy(Path(tree)))
         with made.cluster:
             made.set_up()
             yield made

@@ -1,8 +1,7 @@
-"""The daemon refuses control characters whatever way they come, and what an earlier release stored can be fixed."""
+"""The daemon refuses control characters whatever way they come."""
 
 from __future__ import annotations
 
-import signal
 from pathlib import Path
 
 import pytest
@@ -24,12 +23,12 @@ def script(daemon: Daemon, *statements: str) -> Ran:
     return daemon.shell("--force", "-f", "-", text="\n".join(("configure", *statements, "commit\n")))
 
 
-def test_no_way_brings_a_control_character_in(tmp_path: Path, second_release: Path) -> None:
+def test_no_way_brings_a_control_character_in(tmp_path: Path, released: Path) -> None:
     with LoopbackCluster(tmp_path, ("node1", "node2"), timers=CALM) as cluster:
         new, old = cluster["node1"], cluster["node2"]
         new.config.write_text(new.config.read_text().replace('name = "node1"\naddr', 'name = "node1"\nvotes = 2\naddr'))
         old.config.write_text(old.config.read_text().replace('name = "node1"\naddr', 'name = "node1"\nvotes = 2\naddr'))
-        old.root = second_release
+        old.root = released
         new.start()
         cluster.await_online("node1")
         old.start()
@@ -51,18 +50,3 @@ def test_no_way_brings_a_control_character_in(tmp_path: Path, second_release: Pa
         document = program(new, "cibadmin", "-Q").ok().out
         assert "colour" not in document
         assert "a&#9;b&#13;&#10;c" in document
-
-
-def test_what_a_release_stored_can_be_changed_and_mended(tmp_path: Path, second_release: Path) -> None:
-    with LoopbackCluster(tmp_path, ("node1",), timers=CALM) as cluster:
-        daemon = cluster["node1"]
-        today, daemon.root = daemon.root, second_release
-        cluster.start()
-        script(daemon, "property stonith-enabled=false", r"primitive a ocf:hashell:Dummy meta owner=$'\x1b[31m'").ok()
-        daemon.end(signal.SIGTERM)
-        daemon.root = today
-        cluster.start()
-        script(daemon, "set a.meta.priority 1", "rename a b").ok()
-        assert REFUSED in script(daemon, r"primitive c ocf:hashell:Dummy meta owner=$'\x1b[32m'").err
-        script(daemon, "set b.meta.owner me").ok()
-        assert 'value="me"' in program(daemon, "cibadmin", "-Q").ok().out

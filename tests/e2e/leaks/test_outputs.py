@@ -43,8 +43,8 @@ COMMANDS: Final = {one.path: one for one in all_commands() if one.path not in AP
 
 
 @pytest.fixture(scope="module")
-def cluster(second_release: Path) -> Iterator[Scene]:
-    with scene(second_release) as made:
+def cluster() -> Iterator[Scene]:
+    with scene() as made:
         yield made
 
 

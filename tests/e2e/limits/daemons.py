@@ -8,7 +8,7 @@ from pathlib import Path
 
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import Answer
-from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, Ran
+from tests.labs.loopback import Daemon, LoopbackCluster, Ran
 
 
 LIMIT_S = 240.0
@@ -16,9 +16,8 @@ SLOW_TIMERS = {"warntime": "2s", "deadtime": "4s", "initdead": "4s", "restart_gr
 
 
 @contextmanager
-def one_node(folder: Path, root: Path = ROOT) -> Iterator[LoopbackCluster]:
+def one_node(folder: Path) -> Iterator[LoopbackCluster]:
     with LoopbackCluster(folder, ("node1",), timers=SLOW_TIMERS) as cluster:
-        cluster["node1"].root = root
         cluster.start()
         load(cluster["node1"], "property stonith-enabled=false").ok()
         yield cluster

@@ -37,11 +37,9 @@ VERSIONS = {
     "c55188b09afd3f4a53393751e8901c79f0eefedb": "0.5.0",
 }
 RELEASES = tuple(VERSIONS)
-"""The released commits, oldest first. Their clusters, stores and scripts must keep working."""
+"""The released commits, oldest first. What they have stored must still open: see `tests/stored/`."""
 LAST_RELEASE = next(one for one in reversed(RELEASES) if VERSIONS[one] != __version__)
-"""The release from which users upgrade to today's version, which may itself be listed already."""
-FIRST_ROLLING = RELEASES[2]
-"""Its `cluster rolling` imports modules after it has replaced its own files."""
+"""The only release that works together with today's version, which may itself be listed already."""
 PACKAGES = ("hashell", "hashelld")
 PARTS = (*PACKAGES, "pyproject.toml")
 LIMIT_S = 60.0
@@ -49,15 +47,6 @@ STEP_S = 0.1
 VISIT_S = 0.05
 VISIT_LIMIT_S = 1.0
 T = TypeVar("T", bound=Answer)
-
-
-def cases_of(releases: tuple[str, ...]) -> list[object]:
-    """Parameters for the fixture `released`. The gate has only the last release."""
-    return [pytest.param(one, id=one[:7], marks=() if one == LAST_RELEASE else pytest.mark.release) for one in releases]
-
-
-EARLY_RELEASES_ONLY = pytest.mark.parametrize("released", cases_of(RELEASES[:2]), indirect=True)
-"""Marks a test of daemons that do not have a feature which came with the third release."""
 
 
 def unpack(release: str, cache: Path) -> Path:

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from hashelld.wire.client import GetStatus, StatusIs
-from tests.e2e.released.releases import LAST_RELEASE, LIMIT_S, Mixed, cases_of
+from tests.e2e.released.releases import LIMIT_S, Mixed
 from tests.labs.loopback import CALM_UPGRADE, ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
 
@@ -21,7 +21,6 @@ def distrusting(mixed: Mixed) -> list[str]:
     return [name for name in NAMES if "distrusted" in str(mixed.ask(name, GetStatus(), StatusIs).quorum.unsafe)]
 
 
-@pytest.mark.parametrize("released", cases_of((LAST_RELEASE,)), indirect=True)
 def test_a_distrust_outlasts_a_downgrade_and_an_upgrade_of_all_nodes(tmp_path: Path, released: Path) -> None:
     with LoopbackCluster(tmp_path, NAMES, timers=CALM_UPGRADE) as cluster:
         mixed = Mixed(cluster, released)

@@ -21,10 +21,9 @@ from hashelld.core.dc.controller import Summary
 from hashelld.core.effects import Remembered
 from hashelld.core.log_events import MESSAGES
 from hashelld.wire.client import Ask, Tell
-from hashelld.wire.log import NEWER_CHANGES, Checkpoint, Entry
+from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import Beat, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
-from tests.e2e.released.releases import RELEASES
 from tests.e2e.released.shapes import NEW, Comparison, Shapes
 from tests.labs.loopback import ROOT, environment, run_program
 
@@ -36,7 +35,7 @@ VALUES = {
     "hashelld.wire.peer:Envelope": Envelope,
     "hashelld.wire.peer:Beat": Beat,
     "hashelld.cib.view:NodeView": NodeView,
-    "hashelld.core.controller:Summary": Summary,
+    "hashelld.core.dc.controller:Summary": Summary,
     "hashelld.wire.client:Ask": Ask,
     "hashelld.wire.client:Tell": Tell,
     "hashelld.wire.log:Entry": Entry,
@@ -44,50 +43,10 @@ VALUES = {
     "hashelld.core.effects:Remembered": Remembered,
     "hashelld.wire.sector:DiskHeader": DiskHeader,
     "hashelld.wire.sector:Sector": Sector,
-    "hashell.client.port:Kept": SavedDraft,
-    "hashell.commands.founding:Token": Token,
+    "hashell.client.port:SavedDraft": SavedDraft,
+    "hashell.cluster.config_files:Token": Token,
 }
-"""Everything that both versions read or write, by its name in the first release: messages, stores, disks, drafts."""
-RENAMED = {
-    RELEASES[1]: {
-        "hashelld.core.controller": "hashelld.core.dc.controller",
-        "hashell.commands.founding": "hashell.nodes.config_files",
-        "hashelld.core.notes": "hashelld.core.log_events",
-    },
-    RELEASES[2]: {"hashell.nodes.config_files": "hashell.cluster.config_files", "Kept": "SavedDraft"},
-}
-"""The modules and classes that each release has renamed."""
-OWN_REQUESTS = ("make-token", "use-token", "list-tokens", "revoke-token", "acknowledge")
-"""Requests that the daemon of the shell answers itself, and never forwards to another node."""
-READ_ONLY = frozenset(
-    {"Envelope.8<forward>.2<set-ticket>", *(f"Envelope.8<forward>.2<{kind}>" for kind in OWN_REQUESTS)}
-    | {"Envelope.8<forwarded>.1<token>", "Envelope.8<forwarded>.1<tokens>"}
-)
-"""Kinds (`Envelope.8<kind>`) that today's version can read, but does not send or store before a later release."""
-ASKED_FOR = frozenset({"Tell.2<token>", "Tell.2<tokens>", "Tell.2<forecast>", "Envelope.8<forwarded>.1<forecast>"})
-"""Answers to new requests only. A shell that does not know the request never gets them."""
-TO_NEWER_ONLY = frozenset(
-    f"Envelope.8<{kind}>"
-    for kind in (
-        "read-attribute",
-        "write-attribute",
-        "attribute-answer",
-        "report",
-        "status?",
-        "picture-change",
-        "picture?",
-        "expect",
-        "expect-heard",
-        "call-device",
-        "call-device?",
-        "device-called",
-        "self-check",
-        "self-check-heard",
-    )
-) | {"Envelope.8<forward>.2<record-command>", "Envelope.8<forward>.2<get-forecast>"}
-"""Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
-OF_ALL_NODES = frozenset(f"Envelope.8<append>.2[].change<{kind.__struct_config__.tag}>" for kind in NEWER_CHANGES)
-"""Entries that are refused until all nodes can read them. Released daemons refuse a store with one."""
+"""Everything that both versions read or write, by its name in the last release: messages, stores, disks, drafts."""
 NEVER_SENT = {"hashelld.cib.view.ClusterView": "lost"}
 """Fields that only the DC's own plans had. A message leaves out an empty field, and so does a digest."""
 COMMANDS = """
@@ -96,7 +55,7 @@ from hashell.grammar.registry import all_commands
 words = {one.path: [*one.aliases, *(f"--{option.name}" for option in one.options)] for one in all_commands()}
 print(json.dumps(words))
 """
-EVENTS = "import json; from {} import MESSAGES; print(json.dumps([*MESSAGES]))"
+EVENTS = "import json; from hashelld.core.log_events import MESSAGES; print(json.dumps([*MESSAGES]))"
 PROGRAMS = (("hashell",), ("hashelld",), ("hashelld", "run"), ("hashelld", "unit"))
 
 
@@ -106,30 +65,18 @@ def told_by(root: Path, *words: str) -> object:
     return json.loads(ran.stdout)
 
 
-def name_in(released: Path, name: str) -> str:
-    """What a module of the first release, or a `module:class`, is called in this release."""
-    parts = name.split(":")
-    for release in RELEASES[: RELEASES.index(released.name) + 1]:
-        parts = [RENAMED.get(release, {}).get(part, part) for part in parts]
-    return ":".join(parts)
-
-
 def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> None:
-    before = told_by(released, str(HERE / "shapes.py"), *(name_in(released, name) for name in VALUES))
-    for struct in NEVER_SENT.keys() & before["structs"].keys():
-        before["structs"][struct]["fields"].pop(NEVER_SENT[struct], None)
+    before = told_by(released, str(HERE / "shapes.py"), *VALUES)
+    for struct, field in NEVER_SENT.items():
+        del before["structs"][struct]["fields"][field]
     now = Shapes()
     shapes = [now.of(inspect.type_info(kind)) for kind in VALUES.values()]
     comparison = Comparison(before["structs"], now.structs)
     roots = zip(VALUES, before["roots"], shapes, strict=True)
     differences = [line for name, old, new in roots for line in comparison.of(old, new, name.partition(":")[2])]
-    wrong = [line for line in differences if not (line.endswith(NEW) and is_harmless(line.removesuffix(f" {NEW}")))]
+    # A daemon refuses a request that it does not know, so a new kind of request is harmless.
+    wrong = [line for line in differences if not (line.startswith("Ask.2<") and line.endswith(NEW))]
     assert not wrong, "\n".join(wrong)
-
-
-def is_harmless(kind: str) -> bool:
-    """Can the released version cope with this new kind? Its daemons refuse requests that they do not know."""
-    return kind in READ_ONLY | ASKED_FOR | TO_NEWER_ONLY | OF_ALL_NODES or kind.startswith("Ask.2<")
 
 
 class Before(msgspec.Struct, tag="a"):
@@ -175,9 +122,7 @@ def test_commands_keep_their_names_and_options(released: Path) -> None:
 
 
 def test_log_events_keep_their_names(released: Path) -> None:
-    """The table of bba8365 has a sentence where node.kept belongs; no daemon has logged that as a name."""
-    names = told_by(released, "-c", EVENTS.format(name_in(released, "hashelld.core.notes")))
-    assert {"node.kept" if " " in name else name for name in names} <= MESSAGES.keys()
+    assert {*told_by(released, "-c", EVENTS)} <= MESSAGES.keys()
 
 
 def test_entry_points_keep_their_names_and_can_be_imported(released: Path) -> None:

@@ -1,7 +1,4 @@
-"""After an upgrade, a node also remembers what its old daemon has started.
-
-0.2.0 kept no start records, so the new daemon makes them from its probes. It inherits those of later releases.
-"""
+"""After an upgrade, a node also remembers what its old daemon has started."""
 
 from __future__ import annotations
 
@@ -10,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, cases_of
+from tests.e2e.released.releases import LIMIT_S, Mixed
 from tests.labs.loopback import CALM_UPGRADE, ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
 
@@ -39,7 +36,6 @@ location home { g ip } 100: node2
 CHANGES = "maintenance on\nconfigure delete g fs db\nresource param ip set name new\nresource refresh\n"
 
 
-@pytest.mark.parametrize("released", cases_of(RELEASES[3:]), indirect=True)
 def test_what_an_old_daemon_has_started_is_stopped_as_it_was_started(tmp_path: Path, released: Path) -> None:
     agent, calls = tmp_path / "ocf/resource.d/test/Noted", tmp_path / "ocf/calls"
     agent.parent.mkdir(parents=True)

@@ -1,4 +1,4 @@
-"""Tickets with a real daemon and its store, beside the shells and daemons of earlier releases."""
+"""Tickets with a real daemon and its store, which it takes over from the last release."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ import pytest
 
 from hashelld.cib.view import REBOOTED, TicketState
 from hashelld.wire.client import Done, GetStatus, SetTicket, StatusIs
-from tests.e2e.released.releases import EARLY_RELEASES_ONLY, LIMIT_S, Mixed
-from tests.labs.loopback import ROOT, LoopbackCluster, run_program
+from tests.e2e.released.releases import LIMIT_S, Mixed
+from tests.labs.loopback import ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("git")]
+pytestmark = [pytest.mark.slow, pytest.mark.release, pytest.mark.needs("git")]
 
 NODE = "node1"
 CONFIGURATION = """\
@@ -34,38 +34,26 @@ def ticket_of(mixed: Mixed) -> TicketState:
     return view.tickets["site"]
 
 
-@EARLY_RELEASES_ONLY
-def test_a_store_gets_tickets_and_is_then_refused_by_its_release(tmp_path: Path, released: Path) -> None:
+def test_a_grant_outlasts_the_daemon_but_not_a_boot(tmp_path: Path, released: Path) -> None:
     with LoopbackCluster(tmp_path, (NODE,)) as cluster:
         mixed, daemon = Mixed(cluster, released), cluster[NODE]
         state = daemon.folder / "state"
 
-        def restart(root: Path, number: signal.Signals = signal.SIGTERM) -> None:
-            daemon.end(number)
-            daemon.root = root
-            cluster.start()
-
         daemon.root = released
         cluster.start()
         mixed.old_shell(NODE, "-f", "-", text=CONFIGURATION)
-        restart(ROOT)
-        restart(released)
-        restart(ROOT)
         expires = str(int(time.time()) + 3_600)
         mixed.ask(NODE, SetTicket(ticket="site", is_granted=True, attributes={"expires": expires}), Done)
         cluster.await_place("db", NODE)
         assert "ticket site was granted" in mixed.old_shell(NODE, "history", "log").out
         assert "Started" in mixed.old_shell(NODE, "status").out
 
-        restart(ROOT, signal.SIGKILL)
+        daemon.end(signal.SIGKILL)
+        daemon.root = ROOT
+        cluster.start()
         assert ticket_of(mixed).is_granted
 
         daemon.end(signal.SIGTERM)
-        refused = run_program("hashelld", "run", "--config", str(daemon.config), root=released)
-        assert refused.code != 0
-        assert "this_store_needs_a_newer_hashelld" in refused.err
-        assert not list(state.glob("*corrupt*"))
-
         shutil.rmtree(state / "run")  # As a boot does.
         cluster.start()
         wait_until(lambda: ticket_of(mixed).lapse == REBOOTED, LIMIT_S, "the grant is void")

@@ -1,4 +1,4 @@
-"""The files of a release are replaced by today's, as by a package manager. Its daemon and its scripts work on."""
+"""Today's files replace those of the last release, as by a package manager. Its daemon and its scripts work on."""
 
 from __future__ import annotations
 
@@ -10,14 +10,11 @@ from pathlib import Path
 import pytest
 
 from hashelld.agents import shims
-from tests.e2e.released.releases import RELEASES, cases_of, install
-from tests.labs.loopback import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
+from tests.e2e.released.releases import install
+from tests.labs.loopback import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program, run_to_end
 
 
-pytestmark = [
-    pytest.mark.needs("git"),
-    pytest.mark.parametrize("released", cases_of(RELEASES[1:]), indirect=True),
-]
+pytestmark = pytest.mark.needs("git")
 
 CONFIGURATION = """\
 configure
@@ -53,33 +50,40 @@ CALLS = {
     "clusvcadm -v": "3.0.12",
     "cman_tool nodes": "node1",
     "cl_status listnodes": "node1",
-}
-"""A call of each installed program, and a part of its answer."""
-LATER_CALLS = {
     "crm_ticket --info": "",
     "crm_rule --version": "Pacemaker",
     "crm_error --exit 105": "No such object",
     "crm_shadow --version": "Pacemaker",
 }
-"""The same for the programs that came with the third release."""
+"""A call of each installed program, and a part of its answer."""
 NEED_A_PEER = ("hb_standby", "hb_takeover")
+LOADING = {
+    "daemon": "import hashelld.cli, hashelld.io.daemon",
+    "shell": "import hashell.main, hashell.web.server.serve, hashell.web.server.service; hashell.start.load_all_code()",
+}
+"""What the daemon does before it runs, and the shell before `cluster rolling`, `web` and `metrics --listen`."""
 LATE_IMPORTS = """
-import sys
-import hashelld.cli
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.document import Cib
-from hashelld.model.administration import Unmodelled
-print("loaded", flush=True)
-input()
-import hashelld.policy.dates
-print(format_cib(Cib((Unmodelled(id="strange", section="resources", xml='<strange id="strange"/>'),))))
+import ast, sys
+def imported(node):
+    if isinstance(node, ast.Import):
+        return [one.name for one in node.names]
+    if not isinstance(node, ast.ImportFrom):
+        return []
+    module = sys.modules.get(node.module)
+    return [f"{node.module}.{one.name}" for one in node.names if not hasattr(module, one.name)]
+for module in [module for name, module in sys.modules.items() if name.startswith("hashell")]:
+    source = open(module.__file__).read()
+    if "    from hashell" in source or "    import hashell" in source:
+        functions = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.FunctionDef)]
+        names = {name for function in functions for node in ast.walk(function) for name in imported(node)}
+        print(*(name for name in names if name.startswith("hashell") and name not in sys.modules))
 """
-"""What the daemon of a release imports only when a configuration needs it."""
+"""Prints what the functions of the loaded modules import, but is not loaded."""
 
 
 @pytest.fixture
 def installed(tmp_path: Path, released: Path) -> Path:
-    """A folder with the packages of a release."""
+    """A folder with the packages of the last release."""
     install(released, tmp_path / "lib")
     return tmp_path / "lib"
 
@@ -95,10 +99,7 @@ def call(folder: Path, line: str) -> Ran:
 
 
 @pytest.mark.slow
-def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(
-    tmp_path: Path, installed: Path, released: Path
-):
-    calls = CALLS if released.name == RELEASES[1] else CALLS | LATER_CALLS
+def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(tmp_path: Path, installed: Path):
     with LoopbackCluster(tmp_path, names=("node1",), timers=PATIENT) as cluster:
         daemon, programs = cluster["node1"], tmp_path / "bin"
         daemon.root = installed
@@ -106,12 +107,12 @@ def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(
         daemon.shell("--wait", "-f", "-", text=CONFIGURATION, root=installed).ok()
         socket = {"HASHELL_SOCKET": str(daemon.socket)}
         run_program("hashell", "tools", "install", str(programs), more=socket, root=installed).ok()
-        assert {path.name for path in programs.iterdir()} == {*(line.split()[0] for line in calls), *NEED_A_PEER}
+        assert {path.name for path in programs.iterdir()} == {*(line.split()[0] for line in CALLS), *NEED_A_PEER}
         refusals = [call(programs, name) for name in NEED_A_PEER]
 
         install(ROOT, installed)
 
-        for line, answer in calls.items():
+        for line, answer in CALLS.items():
             assert answer in call(programs, line).ok().out, line
             if line.split()[0] in shims.NAMES:
                 assert answer in call(daemon.folder / "state" / "shims", line).ok().out, f"for agents: {line}"
@@ -124,17 +125,7 @@ def test_the_daemon_and_the_scripts_of_a_release_work_with_the_new_files(
         assert daemon.end(signal.SIGTERM) == 0
 
 
-def test_what_the_daemon_of_a_release_imports_late_fits_what_it_has_loaded(installed: Path):
-    with subprocess.Popen(
-        [sys.executable, "-c", LATE_IMPORTS],
-        env=environment(installed),
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-    ) as process:
-        assert process.stdout is not None
-        assert process.stdout.readline() == "loaded\n"
-        install(ROOT, installed)
-        shown, _ = process.communicate("\n", timeout=SHELL_LIMIT_S)
-    assert shown.strip() == 'xml <resources><strange id="strange"/></resources>'
+@pytest.mark.parametrize("program", LOADING)
+def test_a_program_that_outlives_the_update_imports_none_of_the_new_files(released: Path, program: str):
+    code = LOADING[program] + LATE_IMPORTS
+    assert run_to_end([sys.executable, "-c", code], env=environment(released)).ok().out.split() == []

@@ -15,30 +15,22 @@ import pytest
 
 from hashell.cluster.backup.contents import read_backup
 from hashelld import __version__
-from hashelld.model.incident import Incident
 from hashelld.wire.client import (
-    Acknowledge,
     AgentAsk,
     AgentTold,
     Committed,
     Done,
-    GetHistory,
     GetStatus,
-    HistoryIs,
     StatusIs,
 )
-from hashelld.wire.lacking import lacking
 from tests.e2e.released.releases import (
-    EARLY_RELEASES_ONLY,
-    LAST_RELEASE,
     LIMIT_S,
-    RELEASES,
     VERSIONS,
     Mixed,
     Visitor,
     fields_in,
 )
-from tests.labs.loopback import CALM_UPGRADE, PATIENT, ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.loopback import CALM_UPGRADE, PATIENT, ROOT, Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
@@ -88,34 +80,9 @@ ra info ocf:hashell:Dummy
 """The commands that scripts use with `--json`."""
 STORED = """\
 configure
-property stonith-enabled=false no-quorum-policy=freeze
-rsc_defaults resource-stickiness=10
-op_defaults $id=night 5: rule 100: date spec hours=0-6 timeout=60s
-node node1 utilization cpu=4 attributes rack="7 b"
-rsc_template small ocf:hashell:Dummy op monitor interval=1h
-# Why it is there
+property stonith-enabled=false
 primitive slow ocf:hashell:Dummy params op_sleep=600 op start timeout=1h op monitor timeout=1h interval=2h
-primitive one @small meta target-role=Stopped utilization cpu=2
-primitive two ocf:hashell:Dummy meta target-role=Stopped params 3: rule #uname eq node1 state=/a params state=/b
-primitive three ocf:hashell:Stateful meta target-role=Stopped
-primitive power stonith:fence_dummy params password="a secret" pcmk_host_map="node1:1" meta target-role=Stopped
-group both one two
-clone many three meta promotable=true clone-max=2
-location dated many rule $role=Promoted 5: rack eq "7 b" and date gt 2008-01-01
-location named { one three } resource-discovery=never -100: node1
-colocation sets -10: ( one two ) three:Promoted
-order after Optional: both:stop many symmetrical=false
-rsc_ticket paid ticket: three:Promoted loss-policy=demote
-tag all one many
-fencing_topology node1: power
-alert told /bin/true select nodes fencing to /dev/null
-role reads read status deny xpath:"//nvpair[@name='password']"
-acl_target alice reads
 commit
-"""
-TOLD = """\
-configure show xml
-configure show
 """
 REFUSED = (
     (1, ("configure", "location", "lost", "nothing", "1:", "node1")),
@@ -158,7 +125,7 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
         compare_shells(mixed.cluster[third], mixed.released)
         check_versions(mixed, old=third)
         readiness = mixed.cluster[third].shell("cluster", "readiness", root=ROOT).out
-        assert ("too old to report" in readiness) == (mixed.released.name in RELEASES[:2])
+        assert "too old" not in readiness
         mixed.old_shell(first, "resource", "move", "web", third, "--keep")
         visitor.await_answer(third)
         mixed.shell(third, "resource", "clear", "web")
@@ -175,7 +142,6 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
     assert mixed.declared_off() == []
 
 
-@pytest.mark.parametrize("released", [LAST_RELEASE], ids=VERSIONS.get, indirect=True)
 def test_an_upgrade_restarts_no_service(mixed: Mixed) -> None:
     """The node with the services comes first, so that an older and a newer DC both judge what it has inherited."""
     dc = mixed.dc()
@@ -203,33 +169,8 @@ def changes(mixed: Mixed) -> list[str]:
     return re.findall(r"event=agent\.(?:done|failed) .*operation=(?:start|stop|promote|demote|reload).*", logs)
 
 
-@EARLY_RELEASES_ONLY
-def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mixed: Mixed) -> None:
-    dc = mixed.dc()
-    first, second = mixed.others(dc)
-    text = "configure\nproperty stonith-enabled=false\nprimitive one ocf:hashell:Dummy\n"
-    mixed.old_shell(dc, "-f", "-", text=f"{text}location home one 50: {first}\ncommit\n")
-    mixed.await_rest()
-    for name in (first, second):
-        mixed.replace(name, ROOT)
-
-    def incidents(name: str) -> tuple[Incident, ...]:
-        return mixed.ask(name, GetHistory(with_incidents=True), HistoryIs).incidents or ()
-
-    names = tuple(one.id for one in incidents(first) if one.is_over)
-    assert bool(names) == (mixed.released.name != RELEASES[0]), "only the second release records the moves"
-    mixed.ask(first, Acknowledge(names), Done)
-    wait_until(
-        lambda: {one.id for one in incidents(second) if one.acknowledged_by} == {*names}, LIMIT_S, "it is passed on"
-    )
-    assert mixed.dc() == dc
-    assert "too old for acknowledge" in mixed.cluster[dc].shell("acknowledge").err
-    for words in (("status",), ("history", "events")):
-        mixed.old_shell(dc, *words)
-
-
 def check_versions(mixed: Mixed, old: str) -> None:
-    """An upgraded node knows the version of each node. A daemon of 0.1 knows only its own."""
+    """Daemons of both versions know the version of each node."""
     first, second = mixed.others(old)
     version = VERSIONS[mixed.released.name]
 
@@ -245,8 +186,7 @@ def check_versions(mixed: Mixed, old: str) -> None:
         return
     (found,) = findings
     assert found.endswith(f"{version} on {old}; {__version__} on {first} and {second}")
-    told_by_old = f"{old} runs hashelld {version}" if version == "0.1.0" else found
-    assert told_by_old in mixed.shell(old, "--json", "cluster", "health").out
+    assert found in mixed.shell(old, "--json", "cluster", "health").out
 
 
 def go_back(mixed: Mixed, home: str) -> str:
@@ -286,24 +226,17 @@ def compare_shells(daemon: Daemon, released: Path) -> None:
         assert daemon.shell(*words).code == code, words
 
 
-def test_the_store_of_the_released_version_is_read_completely(tmp_path: Path, released: Path) -> None:
+def test_an_agent_that_the_released_daemon_has_left_running_is_ended(tmp_path: Path, released: Path) -> None:
     with LoopbackCluster(tmp_path, names=("node1",), timers=PATIENT) as cluster:
-        daemon, mixed = cluster["node1"], Mixed(cluster, released)
+        daemon = cluster["node1"]
         daemon.root = released
         cluster.start()
-        home = {"XDG_STATE_HOME": str(tmp_path / "home")}
-        asked = ("hashell", "--socket", str(daemon.socket))
-        mixed.old_shell("node1", "--force", "-f", "-", text=STORED)
-        run_program(*asked, "cib", "new", "trial", more=home, root=released).ok()
-        before, log = mixed.old_shell("node1", "-f", "-", text=TOLD).out, mixed.log("node1")
+        daemon.shell("--force", "-f", "-", text=STORED, root=released).ok()
         agent = wait_until(lambda: agent_of(daemon), LIMIT_S, "an agent is running")
         daemon.end(signal.SIGKILL)
         daemon.root = ROOT
         cluster.start()
-        assert mixed.shell("node1", "-f", "-", text=TOLD).out == before
-        assert mixed.log("node1")[: len(log)] == log
-        assert not is_at_work(agent, daemon), "the agent that the released daemon started is still running"
-        assert "op_sleep=600" in run_program(*asked, "-c", "trial", "configure", "show", more=home).ok().out
+        assert not is_at_work(agent, daemon)
         daemon.end(signal.SIGKILL)
 
 
@@ -345,46 +278,7 @@ def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -
     refresh()
 
 
-@EARLY_RELEASES_ONLY
-def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: Mixed) -> None:
-    first, target = mixed.others(mixed.dc())
-    ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
-    assert (ran.code, "This is hashelld 0.1" in ran.err) == (1, True)
-    mixed.replace(first, ROOT)
-    ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
-    assert (ran.code, "hashelld 0.1 on" in ran.err) == (1, True)
-
-
 @pytest.mark.release
-def test_a_stopped_node_counts_as_the_release_that_it_ran(mixed: Mixed) -> None:
-    has_agent = (mixed.released / "hashelld/agents/ocf/hashell/Url").exists()
-    recipe = ("--force", "script", "verify", "service", "id=x", "unit=y", "ip=192.0.2.9", "url=http://localhost/")
-    mixed.replace("node1", ROOT)
-    assert mixed.cluster["node3"].end(signal.SIGTERM) == 0
-    for name, older in (("node1", "node2 and node3"), ("node2", "node2")):
-        shown = mixed.shell(name, *recipe).out
-        named = re.findall(r"older hashelld on (.*) does not have ocf:hashell:Url", shown)
-        assert named == ([] if has_agent else [older])
-        assert ("ignores keep-trying" in shown, "op stop timeout" in shown) == (not has_agent, not has_agent)
-        assert name in lacking(mixed.ask(name, GetStatus(), StatusIs), "of-a-later-release")
-    mixed.cluster["node3"].start()
-
-
-@EARLY_RELEASES_ONLY
-def test_an_address_waits_until_all_daemons_have_its_agent(mixed: Mixed) -> None:
-    recipe = ("script", "verify", "virtual-ip", "id=vip", "ip=192.0.2.9")
-    primitive = ("--dry-run", "configure", "primitive", "vip", "ocf:hashell:Address", "params", "ip=192.0.2.9")
-    first, second = mixed.others(dc := mixed.dc())
-    for name in (first, second, dc):
-        ran = mixed.cluster[first].shell(*primitive)
-        assert (ran.code, "does not have ocf:hashell:Address" in ran.err) == (1, True)
-        assert "IPaddr2" in mixed.shell(first, "--force", *recipe).out
-        mixed.replace(name, ROOT)
-    wait_until(lambda: "hashell:Address" in mixed.shell(first, "--force", *recipe).out, LIMIT_S, "all are known")
-    mixed.shell(first, *primitive)
-
-
-@EARLY_RELEASES_ONLY
 def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -> None:
     old = mixed.dc()
     new = mixed.others(old)[0]
@@ -404,90 +298,6 @@ def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -
         for reader in (old, new):
             wait_until(partial(is_read, reader, owner, f"by-{writer}"), LIMIT_S, f"{reader} reads what {writer} wrote")
     assert isinstance(say(new, f"crm_master -N {old} -v 5"), Committed)
-    assert "crm_master" in mixed.old_shell(old, "history", "log").out
-    assert "crm_master" not in mixed.shell(new, "history", "log").out
-
-
-@pytest.mark.needs("pacemaker:remote")
-@EARLY_RELEASES_ONLY
-def test_what_older_daemons_could_not_stop_is_forgotten_and_newer_ones_do_not_try(mixed: Mixed) -> None:
-    old = mixed.dc()
-    first, second = mixed.others(old)
-
-    def failed() -> set[tuple[str, str]]:
-        views = mixed.ask(first, GetStatus(), StatusIs).nodes
-        return {(view.node, one.operation) for view in views for one in view.status.operations if not one.finds_stopped}
-
-    for name in (first, second):
-        mixed.replace(name, ROOT)
-    text = "configure\nproperty stonith-enabled=false\nprimitive far ocf:pacemaker:remote\ncommit\n"
-    mixed.old_shell(old, "--force", "-f", "-", text=text)
-    wait_until(lambda: failed() == {(old, "monitor"), (old, "stop")}, LIMIT_S, "only the older daemon has tried")
-
-    mixed.cluster[old].tell(signal.SIGSTOP)
-    wait_until(lambda: mixed.ask(first, GetStatus(), StatusIs).dc in (first, second), LIMIT_S, "a newer DC")
-    mixed.cluster[old].tell(signal.SIGCONT)
-    mixed.await_rest()
-    wait_until(lambda: not failed(), LIMIT_S, "the failures are forgotten")
-    await_equal_pictures(mixed)
-    mixed.replace(old, ROOT)  # It ends cleanly, although its stop had failed.
-
-
-KEEPALIVED = """\
-vrrp_script probe {{
-    script "/usr/bin/test -e {flag}"
-    user nobody
-}}
-vrrp_instance one {{
-    interface lo
-    virtual_ipaddress {{
-        192.0.2.10
-    }}
-    track_script {{
-        probe
-    }}
-}}
-"""
-
-
-def imported_by(root: Path, folder: Path) -> str:
-    """What a version's import makes of KEEPALIVED, with a resource that does nothing in the place of the address."""
-    (folder / "keepalived.conf").write_text(KEEPALIVED.format(flag=folder / "flag"))
-    words = (str(folder / "keepalived.conf"), *(f"node{at}=10.0.0.{at}" for at in (1, 2, 3)), "--own", "node1")
-    shown = run_program("hashell", "cluster", "import", "keepalived", *words, "--dry-run", root=root).ok().out
-    return re.sub(
-        r"(IPaddr2|ocf:hashell:Address) \\\n\s*params .*\n",
-        "ocf:hashell:Dummy \\\\\n",
-        shown.partition("# keepalived.crm\n")[2],
-    )
-
-
-@EARLY_RELEASES_ONLY
-def test_an_import_that_needs_newer_agents_is_loaded_only_by_force(mixed: Mixed, tmp_path: Path) -> None:
-    text, load = imported_by(ROOT, tmp_path), ("configure", "load", "update", "-")
-    new, *older = mixed.others(mixed.dc())
-    ran = mixed.cluster[new].shell(*load, text=text)
-    assert (ran.code, f"hashelld 0.1 on {new} does not have ocf:hashell:Track" in ran.err) == (1, True)
-    mixed.replace(new, ROOT)
-    ran = mixed.cluster[new].shell(*load, text=text)
-    names = " and ".join(sorted((*older, mixed.dc())))
-    assert (ran.code, f"on {names} ignores user and timeout, and runs the command as root" in ran.err) == (1, True)
-
-
-@pytest.mark.release
-def test_what_the_second_release_has_imported_works_as_before(tmp_path: Path, second_release: Path) -> None:
-    text = imported_by(second_release, tmp_path)
-    (tmp_path / "flag").touch()
-    with LoopbackCluster(tmp_path, timers=PATIENT) as cluster:
-        cluster.start()
-        cluster["node1"].shell("configure", "load", "update", "-", text=text).ok()
-        for has_flag in (True, False, True):
-            (tmp_path / "flag").touch() if has_flag else (tmp_path / "flag").unlink()
-            wait_until(
-                lambda has_flag=has_flag: bool(cluster.places("ip-192.0.2.10", "node1")) is has_flag,
-                LIMIT_S,
-                "the address follows the check",
-            )
 
 
 def test_a_released_cluster_is_backed_up_with_the_votes_that_it_has(mixed: Mixed) -> None:

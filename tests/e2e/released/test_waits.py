@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.released.releases import LAST_RELEASE
 from tests.labs.loopback import LoopbackCluster
 
 
@@ -42,7 +41,6 @@ PLACES = {
 }
 
 
-@pytest.mark.parametrize("released", [LAST_RELEASE], indirect=True)
 def test_commands_end_beside_a_start_that_does_not(tmp_path: Path, released: Path):
     with LoopbackCluster(tmp_path, ("node1", "node2")) as cluster:
         agent, hold = cluster.folder / "resource.d" / "test" / "Slow", tmp_path / "hold"

@@ -11,7 +11,7 @@ import pytest
 
 from hashelld.wire.client import CibIs, GetCib
 from tests.e2e.load.observers import intervals, overlaps
-from tests.e2e.released.releases import FIRST_ROLLING, LIMIT_S, Mixed, Visitor, unpack
+from tests.e2e.released.releases import LIMIT_S, Mixed, Visitor
 from tests.e2e.watchdogs.supervisor import FENCING, FIRED, RESET_S, WATCHDOG, daemon_below
 from tests.labs.loopback import ROOT, LoopbackCluster
 from tests.labs.waiting import wait_until
@@ -36,9 +36,8 @@ commit
 
 
 @pytest.fixture
-def mixed(tmp_path: Path, pytestconfig: pytest.Config) -> Iterator[Mixed]:
-    """Three daemons with watchdogs, of a version that stored no promises."""
-    released = unpack(FIRST_ROLLING, pytestconfig.cache.mkdir("released"))
+def mixed(tmp_path: Path, released: Path) -> Iterator[Mixed]:
+    """Three daemons of the last release, with watchdogs."""
     with LoopbackCluster(tmp_path, quorum=WATCHDOG) as cluster:
         for daemon in cluster.daemons.values():
             daemon.root = released

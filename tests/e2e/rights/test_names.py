@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import signal
 from contextlib import closing
-from pathlib import Path
 
 import pytest
 
@@ -13,7 +11,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.wire.client import AgentAsk, CibIs, GetCib, MakeCommit, Refused, SetAttribute
-from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.loopback import Daemon, run_program
 
 
 pytestmark = pytest.mark.slow
@@ -50,27 +48,3 @@ def test_from_a_request_on_the_socket(daemon: Daemon) -> None:
             answer = client.ask(request, LIMIT_MS)
             assert isinstance(answer, Refused)
             assert f"'{OPTION}' is not a valid" in answer.text
-
-
-def test_from_the_shell_of_a_release(daemon: Daemon, second_release: Path) -> None:
-    ran = daemon.shell("-f", "-", text=f'configure node "{OPTION}"\n', root=second_release)
-    assert (ran.code, f"'{OPTION}' is not a valid node name" in ran.err) == (1, True), ran.err
-
-
-def test_a_name_that_a_release_has_stored_blocks_nothing(tmp_path: Path, second_release: Path) -> None:
-    cluster = LoopbackCluster(tmp_path, ("node1",))
-    cluster.addresses["node1"] += "0"  # The daemon of the other tests has the first address.
-    with cluster:
-        node = cluster["node1"]
-        node.root = second_release
-        cluster.start()
-        text = f'configure property stonith-enabled=false\nconfigure node "{OPTION}"\n'
-        node.shell("-f", "-", text=text, root=second_release).ok()
-        node.end(signal.SIGTERM)
-        node.root = ROOT
-        cluster.start()
-        ran = node.shell("cluster", "run", "true")
-        assert f"'{OPTION}' is not a valid destination for ssh" in ran.err
-        node.shell("-f", "-", text=f'configure node "{OPTION}" attributes a=1\n').ok()
-        node.shell("-f", "-", text=f'configure delete "{OPTION}"\n').ok()
-        assert OPTION not in node.shell("configure", "show").ok().out
