@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 from functools import partial
-from typing import NoReturn
 
 import hashelld.linux_only  # noqa: F401 - ends the program on other systems
 from hashell.api.cli.completion import answer_tab, print_completions
@@ -16,16 +15,10 @@ from hashell.api.cli.options import TAB, parse
 from hashell.api.cli.sessions import back_end_of, follow_variables, open_session
 from hashell.session.source import source_of
 from hashell.settings import AS_CRM, CHECK_NODE, HOST, SERVE, prefer
-from hashell.start import run_program
 from hashell.status.monitoring.priority import lower_priority
 from hashell.views.redaction.streams import say
 from hashell.views.render import show
 from hashelld import __version__
-
-
-def entry() -> NoReturn:
-    """The installed scripts of earlier releases call this."""
-    run_program(main)
 
 
 def main(argv: list[str] | None = None) -> int:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Incidents, Message, Table
 from hashell.views.layout import Cell, columns, paragraph, table_width
 from hashell.views.theme import Style, Theme
+from hashell.views.times import as_shown
 
 
 _TIMES: Final = frozenset({"when", "since", "changed", "last fenced"})
@@ -45,8 +46,6 @@ def _rows(table: Table, theme: Theme) -> Sequence[Sequence[str]]:
     timed = [at for at, name in enumerate(names) if name in _TIMES]
     if not timed:
         return rows
-    from hashell.views.times import as_shown  # The shell of 0.1 may have loaded a module without it.
-
     return [[as_shown(cell, theme) if at in timed else cell for at, cell in enumerate(row)] for row in rows]
 
 

@@ -84,7 +84,7 @@ def main() -> None:
         trap.follow(os, name, _file)
 
     from hashell.cluster.ssh.runner import Runner
-    from hashell.main import entry
+    from hashell.entry import entry
     from hashell.session.session import Session
 
     trap.follow(Runner, "run", _script)

@@ -11,6 +11,7 @@ from hashell.client.offline_commit import Known
 from hashell.client.pacemaker import cli
 from hashell.errors import Refused
 from hashelld.cib.document import Cib
+from hashelld.cib.new_names import as_pacemaker_reads
 from hashelld.cib.xml.read import XmlRefused, read_configuration
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.model.ids import Epoch, NodeId, Version
@@ -68,8 +69,6 @@ class Reader:
             version = version_of(root)
             if self._last is not None and self._last.version == version:
                 return Snapshot(root, self._last.cib, version)
-            from hashelld.cib.new_names import as_pacemaker_reads  # A shell of 0.1 imports this file, but not that.
-
             cib = as_pacemaker_reads(read_configuration(root, is_strict=False), root.get("crm_feature_set") or "")
             return Snapshot(root, cib, version)
         except XmlRefused as refusal:

@@ -16,7 +16,7 @@ from tests.shell.data.schema import check_schema
 
 @pytest.mark.gate
 def test_it_needs_no_cluster_and_no_web_extra(tmp_path):
-    code = "import sys; sys.modules['tornado'] = None; from hashell.main import entry; entry()"
+    code = "import sys; sys.modules['tornado'] = None; from hashell.entry import entry; entry()"
     command = [sys.executable, "-c", code, "--socket", str(tmp_path / "none"), "schema"]
     done = subprocess.run(command, capture_output=True, text=True, check=True, env=environment())
     assert json.loads(done.stdout) == whole_schema()
