@@ -31,14 +31,19 @@ WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
 DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
-_NEWER: Final = frozenset(
-    {"apply", "completion", "constraint", "failback", "discard", "release", "stonith", "tree", "undo"}
-)
-"""These commands and levels take no abbreviation from older ones: `resource fail` stays `resource failcount`."""
-_NEWER_AT_TOP: Final = frozenset({"describe", "undo"})
-"""The same for commands of the top whose names a level had before: `describe` in `script` stays `script show`."""
+_AS_IN_CRMSH: Final = {
+    **dict.fromkeys(("co", "con"), "configure"),
+    **dict.fromkeys(("f", "fa", "fai", "fail"), "failcount"),
+    **dict.fromkeys(("t", "tr"), "trace"),
+}
+"""Abbreviations that crmsh takes, with their names. Here they also begin names that crmsh does not have.
+
+crmsh does not take `co`, but without its row that word would turn into `completion`.
+"""
+_ALIAS: Final = ("script", "describe")
+"""In this level, crmsh takes this word for `show`. So it is not the command of the top."""
 _ABBREVIATION: Final = ("resource", "constraint")
-"""In this level, this word is short for `constraints`. `meant` sees when the level of that name is meant."""
+"""In this level, crmsh takes this word for `constraints`. `meant` sees when the level of that name is meant."""
 _IN_CONFIGURE: Final = ("cib", "ra", "history")
 """crmsh has these levels inside `configure`, too."""
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
@@ -160,7 +165,7 @@ def _step(line: str, word: Word, level: str, *, is_below: bool = False) -> Targe
                 return Target(level=level, command=exact_command(level, "constraints"), used=1)
             return Target(level=word.text, command=None, used=1)
         found = exact_command(place, word.text)
-        if found is not None and (place == level or not (word.text in _NEWER_AT_TOP or is_foreign(word.text, level))):
+        if found is not None and (place == level or not ((level, word.text) == _ALIAS or is_foreign(word.text, level))):
             return Target(level=place, command=found, used=1)
     names = _names(level, is_below=is_below)
     # As in crmsh, the case of commands does not matter, and - stands for _.
@@ -201,8 +206,10 @@ def names_at(level: str, *, is_below: bool = False) -> dict[str, Target]:
 
 def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) -> Target:
     begun = {name: target for name, target in names.items() if word.text and name.startswith(word.text)}
-    begun = {name: target for name, target in begun.items() if not _is_newer(name, target)} or begun
     own = {name: target for name, target in begun.items() if target.level == level and target.command} or begun
+    usual = _AS_IN_CRMSH.get(word.text, "")
+    if usual in (own if level else begun):
+        return begun[usual]
     meant = {id(target.command) if target.command else target.level: target for target in own.values()}
     if len(meant) == 1:
         name, target = next(iter(own.items()))
@@ -220,10 +227,6 @@ def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) ->
     hint = hint or topic_hint(word.text)
     text = f"no command '{word.text}'{where}"
     raise BadLine(line, [Mistake(text=text, start=word.start, end=word.end, hint=hint, meant=similar)])
-
-
-def _is_newer(name: str, target: Target) -> bool:
-    return name in _NEWER or (name in _NEWER_AT_TOP and not target.level)
 
 
 def bind(line: str, words: list[Word], target: Target, scope: Scope | None) -> Call:

@@ -135,6 +135,9 @@ def test_help_needs_no_arguments():
         ("primitive x Dummy", "configure", "configure primitive"),
         ("node n1", "configure", "configure node"),
         ("cf show", "", "configure show"),
+        ("con show", "", "configure show"),
+        ("co show", "", "configure show"),
+        ("describe virtual-ip", "script", "script show"),
         ("resource stop web", "configure", "resource stop"),
         ("configure resource x Dummy", "", "configure primitive"),
         ("help", "node", "help"),
@@ -152,6 +155,7 @@ def test_the_command_is_found(line, level, path):
     [
         ("configure er", "", "'er' is short for 'erase', which must be written in full"),
         ("era", "configure", "'era' is short for 'erase', which must be written in full"),
+        ("di", "configure", "'di' is ambiguous: diff, discard"),
         ("statsu", "", "no command 'statsu'"),
         ("configure nosuch", "", "no command 'nosuch' in configure"),
         ("re", "configure", "'re' is ambiguous: redo, refresh, rename, resource, resume, revert"),

@@ -81,9 +81,9 @@ def test_undo_and_redo_say_what() -> None:
     assert said(shell, "redo").text.startswith("Done again: set web.port 81\nThe draft differs")
 
 
-def test_discard_ends_the_draft_and_leaves_diff_its_abbreviation() -> None:
+def test_discard_ends_the_draft() -> None:
     shell = drafting("set web.port 81")
-    assert "port=81" in text(shell, "di")
+    assert "port=81" in text(shell, "diff")
     shell.run("discard")
     assert not shell.session.is_dirty
 
