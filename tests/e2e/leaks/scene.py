@@ -1,6 +1,6 @@
 """A cluster of real daemons with marks in everything that takes text.
 
-Early releases stored control characters, which today's daemon refuses. So a copy without that check stores the
+Early releases stored control characters, which today's daemon refuses. So a copy without those checks stores the
 configuration. Then today's daemon takes over node1 and is DC. node2 joins with the copy, so its attributes have them.
 node3 never runs, and is fenced. No program leaves this machine: ssh and the like are scripts that print marks.
 """
@@ -21,7 +21,8 @@ from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.lang.quoting import quoted
-from hashelld.cib.verify import controls
+from hashelld.cib.verify.admission import inadmissible
+from hashelld.core.attributes.own import flaw_of
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.resource import Bundle
 from hashelld.wire import client as wire
@@ -271,11 +272,11 @@ def _is_at_rest(status: wire.StatusIs, *online: str) -> bool:
 
 
 def _lenient_copy(root: Path) -> Path:
-    """Make a source tree whose daemon takes control characters."""
+    """Make a source tree whose daemon takes any name and any text, in commits and in transient attributes."""
     install(ROOT, root)
-    file, check = root / Path(controls.__file__).resolve().relative_to(ROOT), "_CONTROL.search(text)"
-    assert check in file.read_text()
-    file.write_text(file.read_text().replace(check, "None"))
+    for check, nothing in ((inadmissible, []), (flaw_of, "")):
+        with (root / f"{check.__module__.replace('.', '/')}.py").open("a") as module:
+            module.write(f"\ndef {check.__name__}(*_):\n    return {nothing!r}\n")
     return root
 
 
