@@ -46,13 +46,10 @@ def _diagnostics(answer: wire.Refused, request: wire.MakeCommit, before: Cib) ->
     told = frozenset(answer.details)
     if not told or answer.code not in _OF_CONTENT:
         return ()
-    try:
-        from hashelld.cib.unsupported import unsupported_diagnostics
-        from hashelld.cib.verify.admission import inadmissible
-        from hashelld.cib.verify.configuration import verify
-        from hashelld.io.plans.effort import bounded
-    except ImportError:  # An earlier `cluster rolling` has installed these files, which do not fit what it has loaded.
-        return ()
+    from hashelld.cib.unsupported import unsupported_diagnostics
+    from hashelld.cib.verify.admission import inadmissible
+    from hashelld.cib.verify.configuration import verify
+    from hashelld.io.plans.effort import bounded
 
     def named(found: list[Diagnostic]) -> list[Diagnostic]:
         return [one for one in found if not one.is_warning and (one.message in told or render(one) in told)]

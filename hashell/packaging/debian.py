@@ -23,16 +23,6 @@ MINORS: Final = (11, 12, 13, 14)
 HOME: Final = Path("usr/lib/hashell")
 CODE: Final = HOME / "lib/python3.11/site-packages"
 """Our code, for every Python. It must not move: running daemons and the scripts of `tools install` have this path."""
-_CALLED_BY_PATH: Final = (
-    "hashelld/agents/ocf/hashell/*",
-    "hashelld/agents/shims/ask",
-    "hashelld/agents/shims/launch",
-    "hashelld/io/agents/asking.py",
-)
-"""Up to 0.2.0, a package had the code in the folder of its own Python, where its daemon and scripts still call these.
-
-Each file gets a link, because dpkg does not replace a folder by one.
-"""
 VENDORED: Final = ("msgspec",)
 _WITH_WHEELS: Final = ("amd64", "arm64")
 """On other architectures, pip compiles msgspec, and can do that only for the Python that runs it."""
@@ -103,13 +93,8 @@ def _add_python(tree: Path, wheels: Path, minor: int) -> None:
         _unpack(wheel, site.with_name("libraries"))
     site.mkdir(exist_ok=True)
     (site / "libraries.pth").write_text("../libraries\n", encoding="utf-8")
-    if site == tree / CODE:
-        return
-    (site / "hashell.pth").write_text(f"{os.path.relpath(tree / CODE, site)}\n", encoding="utf-8")
-    for file in (file for pattern in _CALLED_BY_PATH for file in (tree / CODE).glob(pattern)):
-        link = site / file.relative_to(tree / CODE)
-        link.parent.mkdir(parents=True, exist_ok=True)
-        link.symlink_to(os.path.relpath(file, link.parent))
+    if site != tree / CODE:
+        (site / "hashell.pth").write_text(f"{os.path.relpath(tree / CODE, site)}\n", encoding="utf-8")
 
 
 def _run(*command: str) -> str:

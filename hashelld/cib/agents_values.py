@@ -13,6 +13,7 @@ import msgspec
 
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.holds import with_marks
 from hashelld.cib.moves import is_rebuild_ban, placed_as
 from hashelld.cib.resources import members_of
 from hashelld.cib.values import Name, changed_values, values_of, with_values
@@ -111,8 +112,6 @@ def keeping(now: Cib, wanted: Cib, by_agents: Mapping[str, bool], *, is_earlier:
 
 def without_bans(cib: Cib) -> Cib:
     """The configuration without holds and the bans of DRBD and rebuilds. An old one may rule out the current copy."""
-    from hashelld.cib.holds import with_marks  # A shell of 0.1 imports this module late, and cannot load that one.
-
     return with_marks(Cib(tuple(one for one in cib.objects if not _is_ban(one))), {})
 
 

@@ -14,7 +14,7 @@ from hashelld.model.resource import Agent, Template
 from hashelld.model.rule import AttributeTest, Rule
 from hashelld.wire.client import Answer, Committed, GetStatus, MakeCommit, Refused
 from tests.e2e.limits.daemons import LIMIT_S, SLOW_TIMERS, ask, load, one_node
-from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.loopback import Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
 
@@ -54,22 +54,6 @@ def test_the_commit_that_crosses_the_limit_is_refused_and_the_cluster_goes_on(tm
         daemon.shell("--yes", "node", "standby", "node1").ok()
         daemon.shell("configure", "delete", "t0").ok()
         assert is_committed(daemon, megabyte("t6"))
-
-
-def test_a_configuration_that_an_earlier_release_let_grow_can_shrink(tmp_path: Path, second_release: Path):
-    with one_node(tmp_path, second_release) as cluster:
-        daemon = cluster["node1"]
-        assert all(is_committed(daemon, megabyte(f"t{at}")) for at in range(16))
-        assert "too long" in daemon.shell("status").err
-        daemon.end(signal.SIGTERM)
-        daemon.root = ROOT
-        cluster.start()
-        wait_until(lambda: ask(daemon, GetStatus()).phase == "idle", LIMIT_S, "a DC", 0.1)
-        assert isinstance(put(daemon, megabyte("more")), Refused)
-        daemon.shell("--yes", "node", "standby", "node1").ok()
-        daemon.shell("configure", "delete", "t0").ok()
-        daemon.shell("configure", "erase", "--yes").ok()
-        assert "t1" not in daemon.shell("configure", "show").ok().out
 
 
 @pytest.mark.parametrize("is_restarted", [True, False], ids=["restarted", "paused"])

@@ -17,6 +17,7 @@ import pytest
 from hashell.api.host.calls import lines_from, run_on
 from hashell.grammar.kinds import Use
 from hashell.grammar.registry import all_commands
+from tests.e2e.released.releases import LAST_RELEASE, unpack
 from tests.labs.loopback import Daemon, LoopbackCluster, environment
 from tests.labs.waiting import wait_until
 from tests.shell.api.host.laptop import LIMIT_S, Laptop, ended, variable
@@ -158,6 +159,11 @@ def test_the_next_host_is_tried_if_nothing_has_begun(laptop: Laptop):
     assert off == "warning: off: ssh: connect to host off port 22: No route to host. Trying bare."
     assert "bare: hashell is not installed there" in bare
     assert "idle: No hashelld answers" in idle
+
+
+def test_a_host_with_the_last_release_answers(laptop: Laptop, daemon: Daemon, pytestconfig: pytest.Config):
+    laptop.add_host("old", daemon.socket, unpack(LAST_RELEASE, pytestconfig.cache.mkdir("released")))
+    assert "node1" in laptop.run("--host", "old", "status").ok().out
 
 
 def test_without_a_cluster_the_first_host_that_is_reached_runs_it(laptop: Laptop):
