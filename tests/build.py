@@ -155,8 +155,6 @@ class Builder:
                 node.flags["is_leaving"] = True
             case "fence-requested":
                 node.flags["fence_requested"] = True
-            case "older":
-                node.flags["keeps_holds"] = True
             case "unprobed":
                 node.results = []
             case "standby" | "maintenance":

@@ -3,9 +3,9 @@
 They print the unit's properties as `systemctl show` does. On a slow machine, each call of systemctl takes a second, and
 a reload several. So they reload only if systemd keeps the unit in memory: otherwise it reads the unit's files anyway.
 
-There are two drop-ins. `50-hashelld.conf` has the order at shutdown. It keeps that name because older daemons remove
-only this file, and their stop would wait for their own end if the order stayed. `~hashelld.conf` forbids restarts: of
-all drop-ins, the one whose name sorts last wins.
+There are two drop-ins. `50-hashelld.conf` has the order at shutdown. It keeps that name because units that earlier
+releases have started have this file, and a stop has to remove it. `~hashelld.conf` forbids restarts: of all drop-ins,
+the one whose name sorts last wins.
 
 While systemd executes itself again, as at each update of libc, systemctl loses its connection, but units and jobs go
 on. So the scripts repeat such a call.

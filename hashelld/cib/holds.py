@@ -1,7 +1,7 @@
 """How the configuration stores which node is the primary of a clone, and which nodes are held (`hold-lost-primary`).
 
 A mark is a permanent node attribute, named after the clone's first primitive, so it outlasts the deletion of the clone.
-Each hold also has a location constraint that is derived from its mark; plans of all releases obey that.
+Each hold also has a location constraint that is derived from its mark; plans obey that.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ cluster would disagree. So the names are kept from contradicting each other:
 - A file, or the configuration of a Pacemaker, is read as Pacemaker reads it. Where that makes a difference, its sets
   are marked, and `properties` obeys the mark.
 - When values enter a configuration, all names of a property get the value that counts. No mark is then needed, and none
-  may reach a daemon: an older one would drop it.
+  may reach a daemon.
 """
 
 from __future__ import annotations

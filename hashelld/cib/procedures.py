@@ -1,7 +1,7 @@
 """The records of procedures: commands of several steps that are under way, or have not come to their end.
 
-A record is a set of cluster properties, so every node has it, and daemons of every release store it. It is no part of
-what the user has configured, and holds no secret. `cluster rolling` keeps more values in its set than are read here.
+A record is a set of cluster properties, so every node has it. It is no part of what the user has configured, and
+holds no secret. `cluster rolling` keeps more values in its set than are read here.
 """
 
 from __future__ import annotations

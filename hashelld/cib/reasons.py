@@ -1,4 +1,4 @@
-"""Secrets in what agents said. A daemon of this release masks them at the source; others and files have not."""
+"""Secrets in what agents said. hashelld masks them at the source; Pacemaker and files have not."""
 
 from __future__ import annotations
 

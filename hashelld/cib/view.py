@@ -49,10 +49,6 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Primitives whose stop still fails here after several fencings. They are blocked, and it is not fenced again."""
     fenced_for: dict[ResourceId, int] = {}
     """The primitives that it could not stop or probe when it was fenced, with the times of the failures."""
-    keeps_holds: bool = False
-    """Its daemon is of 0.3.0 or older, and does not know `Action.ends_hold`."""
-    lacks_pauses: bool = False
-    """Its daemon is of 0.1, which cannot slow down a row of failures. So nothing is tried again here."""
     was_fenced: bool = False
     """It is a remote node that was fenced after its connection was lost."""
     was_in_maintenance: bool = False

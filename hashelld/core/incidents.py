@@ -3,9 +3,9 @@
 The DC notices incidents (core.dc.recorder) and sends them to the other nodes with the state of the cluster. A node
 whose copy still differs after a while sends its own copy to the DC, which merges it and sends back what was missing.
 
-An acknowledgement is a record of its own beside its incident, with only such fields as every release knows. So older
-daemons store it and pass it on unchanged, and any node can write one, even without a DC. The output of a failure
-and its cleanup are such records, too: one for each node, resource and operation, which the next one replaces.
+An acknowledgement is a record of its own beside its incident, so any node can write one, even without a DC. The output
+of a failure and its cleanup are such records, too: one for each node, resource and operation, which the next one
+replaces.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ OF_A_KIND_MAX: Final = 300
 """Of each kind, so many are kept: many failures must not displace the fencings."""
 SHARE: Final = 10
 """When room is short, what a resource or node has beyond so many of a kind goes first. So a crash loop displaces only
-its own. Older daemons drop the oldest instead; their copies then stay different, which only costs comparisons."""
+its own."""
 AGE_MAX_MS: Final = 90 * 24 * 3_600_000
 """Older ones are dropped. The age is counted from the tenth newest incident, not from now: so all nodes drop the same
 ones, and a few with a wrong date do not displace all others."""
@@ -74,17 +74,12 @@ class Incidents:
         """The incidents of one kind, oldest first."""
         return tuple(self._known[name] for _, name in self._ages.get(kind, ()))
 
-    def shown(self, *, can_track: bool = True) -> tuple[Incident, ...]:
-        """Every incident as shells see it, with who has acknowledged it; oldest first.
-
-        `can_track`: a cleanup would be recorded now. After a downgrade of one node it would not.
-        """
+    def shown(self) -> tuple[Incident, ...]:
+        """Every incident as shells see it, with who has acknowledged it; oldest first."""
         found = {one.id: self._with_acknowledgement(one) for one in self.all() if one.kind not in _RECORDS}
         for one in self.of_kind(FAILURE):
             if self._is_cleaned_up(one):
                 found[one.id] = replace(found[one.id], is_cleaned_up=True)
-            if one.is_tracked and not can_track:
-                found[one.id] = replace(found[one.id], is_tracked=False)
         for one in self._newest_failures():
             output = self._known.get(_record_id(OUTPUT, one))
             if output is not None and (output.by == one.id or one.times > 1):
@@ -107,14 +102,14 @@ class Incidents:
             if node in (None, one.node) and primitive in (None, without_number(one.resource))
         )
 
-    def recent(self, wall_ms: int, *, can_track: bool = True) -> tuple[Incident, ...]:
+    def recent(self, wall_ms: int) -> tuple[Incident, ...]:
         """Those that are not over, or ended in the last day, as shells see them; oldest first.
 
         If they are too many, those that need the least attention are left out: planned, acknowledged or old ones,
         and before the old ones those of a resource that has more than its share.
         """
         since_ms = wall_ms - RECENT_MS
-        found = [one for one in self.shown(can_track=can_track) if not one.is_over or one.ended_ms >= since_ms]
+        found = [one for one in self.shown() if not one.is_over or one.ended_ms >= since_ms]
         surplus = _surplus(found)
         found.sort(
             key=lambda one: (not one.is_over, not (one.is_planned or one.acknowledged_by), one.id not in surplus)
@@ -238,11 +233,7 @@ class Comparison:
 
 
 def output_record(said: Said) -> Incident:
-    """The record of what a failed operation has written.
-
-    An older daemon drops `output`. It would show any field that it knows to users who may not read the log. The rank
-    does not depend on the lines, so its copy still counts as equal.
-    """
+    """The record of what a failed operation has written. Access rights hide only the field `output`."""
     lines = list(said.lines)
     while len(lines) > 1 and sum(map(len, lines)) > OUTPUT_SHOWN_MAX:
         del lines[0]

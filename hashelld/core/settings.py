@@ -149,7 +149,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     plan_batch_max: int = 30
     """At most so many resource actions are under way at once."""
     features: frozenset[str] = FEATURES
-    """What this daemon offers its peers. The simulator leaves some out, to stand in for an older one."""
+    """What this daemon names in its heartbeats. Tests leave some out, to stand in for a daemon before 0.5.0."""
 
     def __post_init__(self) -> None:
         assert 2 * self.keepalive_ms < self.warntime_ms < self.deadtime_ms <= self.initdead_ms, (

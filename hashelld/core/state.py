@@ -31,7 +31,6 @@ from hashelld.core.write_times import WriteTimes
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
-from hashelld.wire.features import FAILURE_RECORDS, missing_text
 from hashelld.wire.log import Checkpoint, Electorate, Entry
 from hashelld.wire.peer import UNORDERED, Body, Envelope, Pulse
 
@@ -54,7 +53,7 @@ class NodeState:
     is_armed = False
     """The watchdog is armed: it resets this node unless it is fed."""
     expects_migration: bool | None = None
-    """May a live migration arrive on this node? None: this daemon has no DC that would tell it."""
+    """May a live migration arrive on this node? None: this daemon has had no DC yet."""
     shown_leaving: frozenset[NodeId] = frozenset()
     """The peers that the DC showed as leaving when they fell silent. A daemon may end before its next beat."""
     ended = ""
@@ -199,29 +198,6 @@ class NodeState:
             return node in self.remotes
         configured = tail.cib.node(node)
         return configured is not None and configured.is_remote
-
-    def missing(self, feature: str, ignored: AbstractSet[str] = frozenset()) -> str:
-        """Why a feature of `OF_ALL_NODES` is refused, with the names of the nodes; empty if it is not.
-
-        A node that is away counts as what it was when it was last heard. A feature that the log uses is never refused.
-        """
-        if feature in in_use(self.log.applied):
-            return ""
-        names, peers = sorted({*self.members, *self.electorate.votes} - ignored), self.membership
-        unheard = [name for name in names if name != self.node and peers.content(name) is None]
-        return missing_text(
-            feature, [one for one in names if one not in unheard and not self.has_feature(one, feature)], unheard
-        )
-
-    def has_feature(self, node: NodeId, feature: str) -> bool:
-        """A node that was never heard counts like this one."""
-        content = self.membership.content(node)
-        return feature in self.settings.features if content is None else content.has(feature)
-
-    @property
-    def has_failure_records(self) -> bool:
-        """Do all daemons know the records of a failure's output and cleanup?"""
-        return all(self.has_feature(node, FAILURE_RECORDS) for node in self.members)
 
     @property
     def unseen(self) -> frozenset[NodeId]:

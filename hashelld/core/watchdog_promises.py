@@ -18,14 +18,12 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.maintenance import may_leave_running
-from hashelld.cib.migratable import migratable
 from hashelld.core.log import Log
 from hashelld.core.membership.presence import Membership, Presence
 from hashelld.core.properties import counts_on_watchdogs
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.watchdog import stops_without_quorum
-from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.log import Checkpoint
 from hashelld.wire.peer import BeatContent, WatchdogPromise
 
@@ -98,15 +96,15 @@ class WatchdogPromises:
     def _read_beat(self, node: NodeId, incarnation: Incarnation, content: BeatContent) -> None:
         known, timings = self._promises.get(node), self._settings.timings_digest
         before = NO_VERSION if known is None else known.version
-        is_older, is_alike = not content.has(WATCHDOG_PROMISE), content.timings == timings
+        is_alike = content.timings == timings
         is_same = known is not None and known.incarnation == incarnation
-        version = before if is_same or (is_alike and not is_older) else NO_VERSION
+        version = before if is_same or is_alike else NO_VERSION
         is_promising = is_alike and content.ends_itself
         if not is_promising or content.stored <= self._log.acknowledged:  # Otherwise it is read again later.
             self._read[node] = (incarnation, content)
             if is_promising and version == NO_VERSION:
                 version = self._followed(node, WatchdogPromise(incarnation, content.stored)).version
-        self._promises[node] = WatchdogPromise(incarnation, version, timings, is_older)
+        self._promises[node] = WatchdogPromise(incarnation, version, timings)
         if (version == NO_VERSION) != (before == NO_VERSION):
             self._is_unstored = True
 
@@ -152,8 +150,6 @@ class WatchdogPromises:
                 f"{node} may keep its resources running when it is cut off: it was last heard in maintenance, with"
                 " another no-quorum-policy or before its watchdog was armed"
             )
-        if self.is_too_old(node):
-            return f"hashelld 0.1 on {node} would not notice a live migration that arrives while it is cut off"
         return ""
 
     def is_expected(self, node: NodeId) -> bool:
@@ -162,11 +158,6 @@ class WatchdogPromises:
         if promise is None or promise.version != NO_VERSION or applied is None:
             return False
         return self._membership.is_heard(node) and binds(applied, node, self._settings)
-
-    def is_too_old(self, node: NodeId) -> bool:
-        """Does the promise of its daemon leave out what a live migration may bring?"""
-        promise = self._promises.get(node)
-        return promise is not None and promise.is_older and bool(self._log.cib.derived(migratable))
 
     def _is_unaware(self, node: NodeId, epoch: Epoch) -> bool:
         is_unreachable = self._membership.presence(node) in _UNREACHABLE

@@ -291,11 +291,6 @@ class BeatThread:
         """The index of the peer's active key, according to its newest beat."""
         return self._peers[peer].key
 
-    def has(self, peer: NodeId, feature: str) -> bool:
-        """Does the peer's newest beat name the feature?"""
-        content = self._peers[peer].content
-        return content is not None and content.has(feature)
-
     def links_of(self, peer: NodeId) -> list[int]:
         """The peer's links, most recently heard first. A narrow one comes after those that are heard as well."""
         heard, large = self._peers[peer].link_heard_ms, self._peers[peer].large

@@ -381,10 +381,10 @@ class PeerSockets:
         """Is this node in hashelld.toml?"""
         return peer in self._links
 
-    def send(self, envelope: Envelope, links: list[int], key: int, *, may_answer: bool = False) -> None:
+    def send(self, envelope: Envelope, links: list[int], key: int) -> None:
         """Send the message over the first of these links that is up. `key` is the index of the peer's active key.
 
-        With `may_answer`, the peer's own connections are the last resort.
+        The peer's own connections are the last resort.
         """
         try:
             frames = _cut(encode_envelope(envelope))
@@ -395,7 +395,7 @@ class PeerSockets:
         missing = self._sources.missing
         if any(ways[link].source not in missing and ways[link].send(frames, key) for link in links):
             return
-        back = dict.fromkeys((*links, *range(len(self._config.own.addresses)))) if may_answer else ()
+        back = dict.fromkeys((*links, *range(len(self._config.own.addresses))))
         if any(self._answer(_routing_id(envelope.receiver, link), frames) for link in back):
             self._answering.setdefault(envelope.receiver, None)
         else:

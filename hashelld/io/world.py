@@ -98,7 +98,6 @@ from hashelld.io.writer import Writer
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import LogIs
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import BOTH_WAYS
 
 
 Draw = Callable[[int, int], int]
@@ -471,7 +470,7 @@ class World:
         _, sequence = self.beats.newest_from(receiver)
         envelope = msgspec.structs.replace(effect.envelope, beat=sequence)
         links, key = self.beats.links_of(receiver), self.beats.key_of(receiver)
-        self.peers.send(envelope, links, key, may_answer=self.beats.has(receiver, BOTH_WAYS))
+        self.peers.send(envelope, links, key)
 
     def _watched(self, act: Callable[[], None]) -> None:
         """Use the watchdog. If that fails, exit: the other nodes rely on it, so nothing may run without it."""

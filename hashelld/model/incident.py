@@ -39,8 +39,8 @@ It has `at_ms` and `times` of the newest one. Shells see it as `Incident.is_clea
 DISTRUST: Final = "distrust"
 """Not an incident, but the record that `node` has survived its fencing (takeover.distrust). It is never too old.
 
-It has only fields that every release stores: `status` has the marks of the devices, and `nodes` those that they were
-seen to fence since. It is over when the devices are trusted again.
+`status` has the marks of the devices, and `nodes` those that they were seen to fence since. It is over when the devices
+are trusted again.
 """
 
 # What became of an incident: `Incident.outcome`.
@@ -157,6 +157,6 @@ class Incident(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     def rank(self) -> tuple[int, int, str, str, int, int]:
         """Of several records of the same incident, every node keeps the one with the highest rank.
 
-        Never add a field: nodes of different releases compare ranks, and an older one would not know the new field.
+        Never add a field: nodes of different releases compare ranks, and 0.5.0 would not know the new field.
         """
         return self.revision, self.ended_ms, self.outcome, self.to, self.times, self.at_ms

@@ -32,15 +32,6 @@ class Ignored(msgspec.Struct, frozen=True):
     """The values concerned; empty: all but the default."""
 
 
-class Needs(msgspec.Struct, frozen=True):
-    """Says that only daemons with a feature carry out a meta attribute, and that Pacemaker does not."""
-
-    feature: str
-    """A name from `wire.features`."""
-    otherwise: str
-    """What happens without it: a clause, without a capital or a full stop."""
-
-
 class Option(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """An option. `default` is the value that applies if the option is not set, as a user would write it, or None."""
 
@@ -56,7 +47,6 @@ class Option(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """If the option is deprecated: what to use instead."""
     ignored: Ignored | None = None
     """Set if hashelld does not carry it out. Every other option has a test of its effect (tests/sim/options/)."""
-    needs: Needs | None = None
 
     def is_ignored(self, value: str) -> bool:
         """Does this value ask for something that hashelld does not do? The default asks for nothing."""

@@ -16,7 +16,6 @@ from hashelld.model.written import Arranged, Written
 
 
 RETRIES_META: Final = "monitor-retries"
-"""A meta attribute, and the feature of the daemons that know it and the others of 0.3.0."""
 
 
 class Agent(msgspec.Struct, frozen=True, array_like=True):

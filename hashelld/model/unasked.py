@@ -1,8 +1,7 @@
 """How a node reports that it cannot call the agent of a resource (hashelld-safety(7), "Could not ask" is no answer).
 
-The report is a mark among the node's results: a cancelled operation with one of these names. Older daemons and shells
-pass it on, and their plans ignore it. Its `reason` says why. It has a `digest` if only the configured parameters
-are at fault, and not those with which the resource runs.
+The report is a mark among the node's results: a cancelled operation with one of these names. Its `reason` says why. It
+has a `digest` if only the configured parameters are at fault, and not those with which the resource runs.
 """
 
 from typing import Final
@@ -35,7 +34,7 @@ TRIAL: Final = "meta-data"
 def not_run(mark: ActionResult) -> ActionResult:
     """The answer to an order that was not carried out.
 
-    It is a failed trial, so a DC of any release abandons its plan, and concludes nothing about the resource.
+    It is a failed trial, so the DC abandons its plan, and concludes nothing about the resource.
     """
     return ActionResult(resource=mark.resource, operation=TRIAL, status=OpStatus.ERROR, reason=mark.reason)
 

@@ -125,7 +125,7 @@ def _by_name(situation: Situation) -> dict[ResourceId, list[Item]]:
 def _to_probe(situation: Situation, items: list[Item], node: Node) -> Item | None:
     """The instance to probe. A node without a history gets its first probe in the usual way.
 
-    An older daemon does not probe what runs with outdated parameters: it would use the new ones, and miss it.
+    What runs with outdated parameters and has no start record is not probed: the new ones would miss it.
     Nor is the source of a migration probed: a probe that finds nothing would prevent the stop that ends the migration.
     """
     at = node.index

@@ -40,9 +40,7 @@ def heed_marks(situation: Situation, waiting: Mapping[str, str], released: Colle
         _keep_count(item, text)
         if mark.operation == UNANSWERED and item.is_managed and (is_active or node.index in _to_stop(item)):
             failure = item.failures.get(node.index)
-            if node.view is not None and node.view.keeps_holds:
-                _hold(item, text)
-            elif _is_superseded(item, mark) or _must_give_way(situation, item, mark):
+            if _is_superseded(item, mark) or _must_give_way(situation, item, mark):
                 item.released_on += (node.index,)
                 item.is_failed = item.is_recovering = True
                 ban(item, node.index, text)
@@ -94,7 +92,7 @@ def is_too_sick_to_probe(node: Node, item: Item) -> bool:
     _, mark = node.unasked.get(item.history_id, (None, None))
     if mark is None or mark.operation != UNPROBED:
         return False
-    return not (node.is_maintenance or node.view is None or node.view.keeps_holds)
+    return not (node.is_maintenance or node.view is None)
 
 
 def has_lost_file(node: Node, item: Item) -> bool:

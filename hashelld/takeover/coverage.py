@@ -40,8 +40,6 @@ from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import chosen_levels, has_watchdog_level
 from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum, way_out
 from hashelld.wire.client import StatusIs
-from hashelld.wire.features import HEEDS_OWNERS, WATCHDOG_LEVEL
-from hashelld.wire.lacking import lacking
 
 
 RUNS_ON: Final = "a lost node could count as fenced while its services run on"
@@ -139,14 +137,7 @@ class Coverage:
         """The devices that would switch the wrong machine. The cluster would use them, so `of` counts them."""
         if self._status is not None and self._status.is_restricted:
             return ()  # Hidden parameters may tell the machines apart.
-        return shared_outlets((node, one) for node in self.nodes for level in self._called(node) for one in level)
-
-    def _called(self, target: NodeId) -> tuple[Level, ...]:
-        """The levels that some DC would call."""
-        if not self._dcs_lacking(HEEDS_OWNERS):
-            return self.of(target).levels
-        peer = next((node for node in self.nodes if node != target), target)
-        return levels_for(self._cib, target, Caller(peer, self._abilities, heeds_owners=False))
+        return shared_outlets((node, one) for node in self.nodes for level in self.of(node).levels for one in level)
 
     @cached_property
     def unclear(self) -> tuple[Unclear, ...]:
@@ -268,7 +259,7 @@ class Coverage:
         A level with a device that is not called fails as soon as its delay has passed.
         """
         watchdog_ms = self._watchdog_ms(target) if levels else None
-        if watchdog_ms is None or self.without_watchdog_level():
+        if watchdog_ms is None:
             return 0
         if self._by_watchdog(target, watchdog_ms).means is Means.NONE:
             return 0
@@ -279,24 +270,11 @@ class Coverage:
         delays_ms = sum(level[0].delay_max_ms for level in levels)
         return watchdog_ms + delays_ms + sum(level[0].timeout_ms(operation) for level in called)
 
-    def without_watchdog_level(self) -> tuple[NodeId, ...]:
-        """The nodes that, as DC, would count on a node's watchdog only if that had no device and no topology."""
-        return self._dcs_lacking(WATCHDOG_LEVEL)
-
-    def _dcs_lacking(self, feature: str) -> tuple[NodeId, ...]:
-        """The nodes that may become DC, and lack a feature. There are none if no hashelld has answered."""
-        if self._status is None or self._status.watchdog is None:
-            return ()
-        return tuple(node for node in lacking(self._status, feature) if node not in self._remotes)
-
     def _by_watchdog(self, target: NodeId, watchdog_ms: Millis) -> Cover:
         status = self._status
         is_known, values = status is not None and status.watchdog is not None, properties(self._cib)
         if status is not None and target in status.unpromised:
-            is_connected = any(one.node == target and one.online for one in status.nodes)
-            why, advice = status.unpromised[target], way_out(target, is_connected=is_connected)
-        elif chosen_levels(self._cib, target) is not None and (older := self.without_watchdog_level()):
-            why, advice = f"hashelld on {listed(older)} does not know the level 'watchdog'", "upgrade it"
+            why, advice = status.unpromised[target], way_out(target)
         elif not is_known or stops_without_quorum(self._cib):
             return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=watchdog_ms)
         elif values.is_in_maintenance:

@@ -168,7 +168,7 @@ def power_devices(cib: Cib, target: NodeId, caller: Caller) -> tuple[Device, ...
 
 def leaves_running(cib: Cib, target: NodeId, by: str, caller: Caller = _ANY) -> bool:
     """Is `by`, of a confirmation that the target is off, a list of devices of which none ends the target's daemon?"""
-    caller = msgspec.structs.replace(caller, heeds_owners=False)  # An older daemon may have called them.
+    caller = msgspec.structs.replace(caller, heeds_owners=False)  # A stored confirmation may name any device.
     named = [device for _, device in _devices_for(cib, target, caller) if device.id in by.split(",")]
     return bool(named) and not any(device.ends_daemon for device in named)
 

@@ -1,7 +1,4 @@
-"""Transient attributes between nodes, and what one daemon keeps of them for the next.
-
-Send these messages only to a peer with the feature `attributes`: an older daemon cannot decode them.
-"""
+"""Transient attributes between nodes, and what one daemon keeps of them for the next."""
 
 from __future__ import annotations
 

@@ -11,7 +11,6 @@ from hashelld.model.ids import Epoch, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import missing_text
 from hashelld.wire.log import Author
 from hashelld.wire.marks import Mark
 from hashelld.wire.said import Said
@@ -24,7 +23,6 @@ from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
 PROTOCOL = 1
 ASK_BYTES_MAX: Final = 7 << 20
 """Limit for a request: a commit can bring the largest configuration. Other requests have at most 1 MiB."""
-OLDER_REQUEST_BYTES: Final = (1 << 20) - 4096
 ISOLATION_MIN_MS: Final = 1_000
 """The shortest cut that a crash test may ask for; the shell chooses the time."""
 ISOLATION_MAX_MS: Final = 60_000
@@ -55,7 +53,7 @@ class MakeCommit(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, 
 
 
 class GetForecast(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="get-forecast"):
-    """Ask the DC what the cluster would do after these edits. Answer: `ForecastIs`. It needs FORECASTS."""
+    """Ask the DC what the cluster would do after these edits. Answer: `ForecastIs`."""
 
     state: str
     """The `state_digest` of the shell's view. The DC answers only if its own view is the same."""
@@ -82,10 +80,7 @@ class GetHistory(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-histo
 
 
 class RecordCommand(msgspec.Struct, frozen=True, tag="record-command"):
-    """Write a command that is no commit into the log, so that `undo` does not pass over it. Answer: `Done`.
-
-    Send it only if `HistoryIs.user` is set: an older daemon cannot decode it.
-    """
+    """Write a command that is no commit into the log, so that `undo` does not pass over it. Answer: `Done`."""
 
     command: str
     mark: str
@@ -97,7 +92,7 @@ class Cleanup(msgspec.Struct, frozen=True, tag="cleanup"):
     resource: ResourceId | None = None
     node: NodeId | None = None
     is_refresh: bool = False
-    """Without a resource: also those that have not failed. An older daemon drops this; see `Done.is_refreshed`."""
+    """Without a resource: also those that have not failed."""
     is_confirmed: bool = False
     """With a node: the resource, or without one all that were deleted, was stopped there by hand."""
 
@@ -111,7 +106,7 @@ class FenceNode(msgspec.Struct, frozen=True, tag="fence"):
     node: NodeId
     confirm: bool = False
     operation: str = ""
-    """One of `FENCE_OPERATIONS`, in place of stonith-action. An older daemon drops this: it needs CHOSEN_FENCING."""
+    """One of `FENCE_OPERATIONS`, in place of stonith-action."""
 
 
 class ChangeQuorum(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="change-quorum"):
@@ -125,13 +120,13 @@ class ChangeQuorum(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     last_man_standing: bool | None = None
     last_man_standing_window_ms: int | None = None
     arbiter: str | None = None
-    """The node that becomes the arbiter; empty removes the arbiter. It needs ARBITER_CHANGES, like `disk`."""
+    """The node that becomes the arbiter; empty removes the arbiter."""
     disk: str | None = None
     """The path of the new quorum disk in hashelld.toml of the node that is asked; empty removes the disk."""
 
     @property
     def is_about_arbiters(self) -> bool:
-        """Does it add or remove an arbiter or a quorum disk? An older daemon would drop that."""
+        """Does it add or remove an arbiter or a quorum disk?"""
         return self.arbiter is not None or self.disk is not None
 
 
@@ -162,7 +157,7 @@ class SetAttribute(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
 class SetTicket(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="set-ticket"):
     """Change a ticket in one step; None: as it is. Answer: `Done`, once a quorum has stored the change.
 
-    The tickets are read from `StatusIs.view`. A daemon without the feature TICKETS refuses the request.
+    The tickets are read from `StatusIs.view`.
     """
 
     ticket: str
@@ -193,7 +188,7 @@ class GetLog(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-log"):
 
     limit: int = 1_000
     resource: ResourceId | None = None
-    """Instead of the log: what the agents of this resource said last. An older daemon answers with its log."""
+    """Instead of the log: what the agents of this resource said last."""
     node: NodeId | None = None
     """The node on which they said it; by default this one."""
 
@@ -209,10 +204,7 @@ class Isolate(msgspec.Struct, frozen=True, tag="isolate"):
 
 
 class Acknowledge(msgspec.Struct, frozen=True, tag="acknowledge"):
-    """A user has taken note of these incidents, which are over. Answer: `Done`.
-
-    It needs the feature ACKNOWLEDGEMENTS: an older daemon cannot decode it.
-    """
+    """A user has taken note of these incidents, which are over. Answer: `Done`."""
 
     ids: tuple[str, ...]
 
@@ -268,7 +260,7 @@ class LinkStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     clock_ahead_ms: int = 0
     """The peer's wall clock minus that of the answering node."""
     daemon_version: str = ""
-    """Empty if it is not known: the peer is not heard or has not reported it yet, or hashelld 0.1 answers."""
+    """Empty if it is not known: the peer is not heard or has not reported it yet."""
 
 
 class QuorumStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -371,11 +363,11 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     nodes: tuple[NodeView, ...]
     """The nodes' states as last received from the DC; the answering node's own state is always current."""
     unknown: tuple[Unknown, ...] | None = None
-    """The nodes on which it is not known what is running; None: not reported (by an older daemon, or for a file)."""
+    """The nodes on which it is not known what is running; None: no hashelld has reported it."""
     in_flight: tuple[str, ...] = ()
     """Labels of the actions that the DC has ordered and that have not ended yet."""
     under_way: tuple[UnderWay, ...] = ()
-    """The operations of resources among them, as values. An older daemon or DC reports only `in_flight`."""
+    """The operations of resources among them, as values."""
     takeovers: tuple[Takeover, ...] = ()
     """The lost nodes whose resources wait before they are started elsewhere."""
     replanning: Replanning | None = None
@@ -390,19 +382,12 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The latest fencing actions of this DC, or of this node if there is no DC. The newest comes last."""
     incidents: tuple[Incident, ...] = ()
     """The incidents that are not over or ended in the last day, the oldest first."""
-    lacked_by: dict[str, tuple[NodeId, ...]] = {}
-    """For each feature of the answering daemon: the peers that lack it. Read it through `wire.lacking`."""
-    # Releases up to 0.3.0 have only the next eight fields for this. None: the answering daemon lacks the feature.
-    can_acknowledge: bool = False
-    can_choose_fencing: bool = False
-    can_take_large_commits: bool = False
-    device_callers: tuple[NodeId, ...] = ()
     can_forecast: bool = False
-    older_agents: tuple[NodeId, ...] | None = None
-    without_retries: tuple[NodeId, ...] | None = None
-    without_address: tuple[NodeId, ...] | None = None
+    """There is a DC, and the user may ask it for `GetForecast`."""
+    lacked_by: dict[str, tuple[NodeId, ...]] = {}
+    """Only the shell of 0.5.0 reads this and `refusals`. It uses no feature that is not named here without peers."""
     refusals: dict[str, str] = {}
-    """For each feature of `OF_ALL_NODES` that the answering daemon has: why it is refused; empty if it is not."""
+    """An empty text for each feature of `OF_ALL_NODES`. Without one, the shell of 0.5.0 refuses the feature."""
     pills: dict[NodeId, str] = {}
     """Why a pill does not count for a node; empty if its sbd reads it. Without nodes that are off or unknown."""
     unpromised: dict[NodeId, str] = {}
@@ -420,7 +405,7 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     is_restricted: bool = False
     """Access rights hide parts of the configuration or the status from the user who asked."""
     setup: Setup | None = None
-    """None if it is not reported: by an older daemon, or for a file."""
+    """None if no hashelld has reported it."""
     view: ClusterView | None = None
     """Further input for the policy, if it needs any. Its configuration and nodes are left empty.
 
@@ -436,10 +421,6 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     def online_checks(self) -> dict[NodeId, SelfCheck]:
         """Those of the nodes that are online, in their order."""
         return {one.node: self.checks[one.node] for one in self.nodes if one.online and one.node in self.checks}
-
-    def missing(self, feature: str) -> str:
-        """Why hashelld refuses a feature of `OF_ALL_NODES`; empty if it does not. An older daemon drops such fields."""
-        return self.refusals.get(feature, missing_text(feature, (self.node,)))
 
 
 class Committed(msgspec.Struct, frozen=True, omit_defaults=True, tag="committed"):
@@ -469,7 +450,7 @@ class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     author: Author | None = None
     edits: tuple[Edit, ...] = ()
     words: str = ""
-    """What a commit has changed, or another entry as a sentence. Empty from an older daemon, or if `text` says it."""
+    """What a commit has changed, or another entry as a sentence. Empty if `text` says it."""
     agent: str = ""
     """The resource whose agent has made the commit."""
     mark: Mark | None = None
@@ -477,12 +458,12 @@ class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
 
 
 class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):
-    """Log entries and incidents, the newest last. `incidents` is None if an older daemon answers, or if not wanted."""
+    """Log entries and incidents, the newest last. `incidents` is None if they were not wanted."""
 
     entries: tuple[HistoryEntry, ...]
     incidents: tuple[Incident, ...] | None = None
     user: str = ""
-    """For `GetHistory.with_commands`: who has asked. Empty while a daemon that is heard cannot record commands."""
+    """For `GetHistory.with_commands`: who has asked."""
     groups: tuple[str, ...] | None = None
     """The groups of that user, if access rights limit what the user may change."""
 
@@ -505,7 +486,7 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
 
     text: str = ""
     is_refreshed: bool = False
-    """A `Cleanup` was carried out as the refresh that it asked for."""
+    """A `Cleanup` was carried out as the refresh that it asked for. The shell of 0.5.0 reads this."""
     released: tuple[ResourceId, ...] = ()
     """The resources whose shutdown locks a `Cleanup` has ended. Their node is offline, so nothing was probed."""
     version: Version | None = None

@@ -1,4 +1,4 @@
-"""What has changed in the status of a node. Only a peer with the feature `differences` can read it."""
+"""What has changed in the status of a node."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """The mark with which a shell says what command an entry of the log belongs to.
 
-It is the end of a commit's id, because a new field would change the entry's digest for older daemons. The daemon does
-not check it, so no right depends on it.
+It is the end of a commit's id, because a new field would change the digests of stored entries. The daemon does not
+check it, so no right depends on it.
 """
 
 from typing import Final
@@ -44,7 +44,7 @@ class Mark(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 
 
 def read_mark(text: str) -> Mark | None:
-    """The mark at the end of an id; None if an older shell or another program has chosen the id."""
+    """The mark at the end of an id; None if it has none, as from another program or in an old entry."""
     found = _MARK.fullmatch(text)
     return found and Mark(step=found[1], number=int(found[2]), flags=found[3], undoes=int(found[4]), login=found[5])
 

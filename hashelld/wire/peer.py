@@ -40,10 +40,10 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     chooses_fencing: bool = False
     features: tuple[str, ...] = ()
     """What the daemon understands (`wire.features`), apart from the two that have a field above."""
-    is_founded: bool | None = None
-    """The founding that `cluster` names is acknowledged, and cannot be replaced any more. None: an older daemon."""
+    is_founded: bool = False
+    """The founding that `cluster` names is acknowledged, and cannot be replaced any more."""
     reads_pill: bool | None = None
-    """Its sbd reads what the poison-pill devices write. None: there is no such device, or it is an older daemon."""
+    """Its sbd reads what the poison-pill devices write. None: there is no such device."""
     unread: tuple[int, ...] = ()
     """The nodes that it last knew not to read pills, by `core.fencing.pills.mark_of`: names would not fit."""
     is_deciding: bool = False
@@ -63,9 +63,7 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""
-        if not cluster or self.cluster in ("", cluster):
-            return False
-        return self.stored.serial > 1 if self.is_founded is None else self.is_founded
+        return bool(cluster) and self.cluster not in ("", cluster) and self.is_founded
 
     @property
     def is_too_old(self) -> bool:
@@ -172,7 +170,7 @@ class Appended(msgspec.Struct, frozen=True, array_like=True, tag="appended"):
     refused: Version = NO_VERSION
     """If `matches` is False: the `previous` version of the DC's entries, which is missing in this log."""
     applied: Number | None = None
-    """The serial that the disk has as acknowledged (`core.dc.disk_wait`). None: not told, as by an older daemon."""
+    """The serial that the disk has as acknowledged (`core.dc.disk_wait`). None: this answer does not tell it."""
 
 
 class LeftRunning(msgspec.Struct, frozen=True, kw_only=True):
@@ -206,7 +204,7 @@ class WatchdogPromise(msgspec.Struct, frozen=True, array_like=True):
     timings: str = ""
     """Digest of the timings of the node that has heard it."""
     is_older: bool = False
-    """The daemon lacks the feature `watchdog-promise`."""
+    """Unused. It keeps its position, because stored promises and those from 0.5.0 have it."""
 
 
 class JoinRequest(msgspec.Struct, frozen=True, array_like=True, tag="join?"):
@@ -292,12 +290,12 @@ class Picture(msgspec.Struct, frozen=True, array_like=True, tag="picture"):
     incidents: tuple[Incident, ...] = ()
     """The incidents that are new or have changed."""
     digest: str = ""
-    """Digest of all incidents that the DC knows. Empty from a DC that does not record them."""
+    """Digest of all incidents that the DC knows."""
     memory: bytes = b""
-    """What the next DC needs to continue the record of incidents (core.dc.recorder). Empty from an older DC."""
+    """What the next DC needs to continue the record of incidents (core.dc.recorder)."""
     absences: tuple[Absence, ...] = ()
     number: Number = 0
-    """Counts the different pictures of an epoch, from 1. An older DC does not count."""
+    """Counts the different pictures of an epoch, from 1."""
 
 
 class PictureChange(msgspec.Struct, frozen=True, array_like=True, tag="picture-change"):

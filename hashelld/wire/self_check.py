@@ -13,9 +13,6 @@ UNIT: Final = "unit"
 SECRET: Final = "secret"  # noqa: S105 - the name of a kind
 INTERFACE: Final = "interface"
 
-UNREPORTED_VERSION: Final = "0.1.0"
-"""The version of a daemon that does not report one to its peers: every version from 0.2.0 on does."""
-
 
 class Lack(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Something without which a node cannot run some resources, or call some fencing devices."""
@@ -29,9 +26,9 @@ class Lack(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     why: str = ""
     """What is wrong, if it is there but cannot be used."""
     mend: str = ""
-    """In `enabled_units`, what to do on the node. Empty from 0.4.0 and before."""
+    """In `enabled_units`, what to do on the node."""
     was_never_there: bool = False
-    """The daemon has missed it ever since it was first needed. False from 0.5.0 and before."""
+    """The daemon has missed it ever since it was first needed. False from 0.5.0."""
 
 
 class SbdDisk(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -148,19 +145,17 @@ class SelfCheck(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     is_key_file_refused: bool = False
     """Its last reload was refused, so its next daemon may not start with these keys."""
     enabled_units: tuple[Lack, ...] = ()
-    """What starts resources at boot. Older shells advise to disable it if `why`, its link, is in /etc."""
+    """What starts resources at boot."""
     stray_units: tuple[Lack, ...] = ()
     """Those that run although the node's history says that they are stopped."""
     held_primaries: tuple[HeldPrimary, ...] = ()
     disk_flaw: str = ""
     """A sentence if the disk of its state directory is full or read-only."""
-    has_unit_timeouts: bool = False
-    """Its daemon has the feature UNIT_TIMEOUTS. Only the shell of 0.3.0 reads this."""
-    daemon_version: str = UNREPORTED_VERSION
+    daemon_version: str = ""
     failed_alerts: tuple[FailedAlert, ...] = ()
     networks: tuple[Network, ...] = ()
     networks_serial: int = 0
     """Rises whenever `networks` changes. Heartbeats have it, too."""
     duplicates: tuple[Duplicate, ...] = ()
     hardware: tuple[str, ...] = ()
-    """Its Ethernet addresses, to tell it from other machines. Empty from 0.4.0 and before, and on loopback."""
+    """Its Ethernet addresses, to tell it from other machines. Empty on loopback."""

@@ -59,4 +59,4 @@ class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     distrusts: tuple[Incident, ...] = ()
     """The records of devices that a node has survived. `takeover.distrust` tells which of them apply."""
     checks: dict[NodeId, SelfCheck] = {}
-    """What each node that is heard says of itself. Nodes with an older daemon are missing."""
+    """What each node that is heard says of itself."""

@@ -12,7 +12,6 @@ from hashelld.core.membership.presence import message_patience_ms
 from hashelld.core.message_checks import AHEAD_TOLERATED, MessageChecks
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Epoch, Incarnation
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute
-from hashelld.wire.features import LARGE_PACKETS
 from hashelld.wire.peer import (
     Body,
     JoinRequest,
@@ -193,17 +192,16 @@ def test_pulses_are_answered_once_in_a_deadtime() -> None:
 
 
 @pytest.mark.parametrize(
-    ("stalls", "is_narrow", "features", "is_large_needed"),
+    ("stalls", "is_narrow", "is_large_needed"),
     [
-        pytest.param(1, False, (LARGE_PACKETS,), False, id="after one stall, any message will do"),
-        pytest.param(2, False, (LARGE_PACKETS,), True, id="after the second stall"),
-        pytest.param(1, True, (LARGE_PACKETS,), True, id="after a stall on a narrow link"),
-        pytest.param(0, True, (LARGE_PACKETS,), False, id="a narrow link alone loses no peer"),
-        pytest.param(2, True, (), False, id="an older daemon cannot answer a large pulse"),
+        pytest.param(1, False, False, id="after one stall, any message will do"),
+        pytest.param(2, False, True, id="after the second stall"),
+        pytest.param(1, True, True, id="after a stall on a narrow link"),
+        pytest.param(0, True, False, id="a narrow link alone loses no peer"),
     ],
 )
 def test_a_peer_stays_lost_until_large_messages_pass_both_ways(
-    stalls: int, features: tuple[str, ...], *, is_narrow: bool, is_large_needed: bool
+    stalls: int, *, is_narrow: bool, is_large_needed: bool
 ) -> None:
     rig = Rig()
     membership = rig.state.membership
@@ -211,7 +209,7 @@ def test_a_peer_stays_lost_until_large_messages_pass_both_ways(
     membership.expect_messages(rig.now, frozenset({B}))
     for _ in range(stalls):
         rig.now += message_patience_ms(DEADTIME_MS)
-        rig.hear(B, incarnation=SECOND, features=features)
+        rig.hear(B, incarnation=SECOND)
         rig.refusal(Pulse(b"large, but only one way"))
     rig.checks.ask(rig.now, B)
     (sent,) = (effect.envelope.body for effect in rig.take() if isinstance(effect, Send))

@@ -11,7 +11,7 @@ from hashelld.core.effects import Remembered
 from hashelld.core.settings import Watchdog
 from hashelld.core.state import BEAT_UNREAD_MS
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId
-from hashelld.wire.features import TICKETS, missing_text
+from hashelld.wire.features import TICKETS
 from hashelld.wire.log import Departure, TicketChange
 from hashelld.wire.peer import WatchdogPromise
 from tests.core.log_rig import LogRig, reform, version
@@ -159,16 +159,6 @@ def test_voters_are_unseen_until_first_heard_and_full_members_are_unheard_even_i
     node = NodeRig("abcdf", log=[reform("abcd"), Departure(C, FIRST)], heard="bc", settings={"remotes": (E,)})
     node.lose("c")
     assert (node.state.unseen, node.state.unheard) == ({D}, nodes("cdf"))
-
-
-def test_a_feature_is_refused_until_all_nodes_are_known_to_have_it_or_the_log_uses_it() -> None:
-    node = NodeRig("abcd", heard="b", settings={"features": frozenset()})
-    node.hear("c", features=())
-    node.lose("b", "c")
-    assert node.state.missing(TICKETS) == missing_text(TICKETS, older=["a", "c"], unheard=["d"])
-    assert node.state.missing(TICKETS, ignored=nodes("acd")) == ""
-    node.add(TICKET)
-    assert node.state.missing(TICKETS) == ""
 
 
 def test_other_timings_are_known_from_a_peers_beat() -> None:

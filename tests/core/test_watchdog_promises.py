@@ -62,7 +62,6 @@ def test_silence_is_no_promise_but_a_node_counts_on_its_own_watchdog() -> None:
     promises = guarded().state.watchdog_promises
     assert not promises.read_beats()
     assert "no connected node has heard b promise" in promises.objection(B, OFFICE)
-    assert not promises.is_too_old(B)
     assert promises.objection(A, OFFICE) == ""
 
 
@@ -95,14 +94,12 @@ def test_a_promise_for_a_pending_entry_counts_when_that_is_acknowledged() -> Non
     ("beat", "holds"),
     [
         pytest.param({}, True, id="the daemon cannot take it back"),
-        pytest.param({"features": ()}, True, id="an older daemon cannot take it back"),
         pytest.param({"ends_itself": True, "stored": NO_VERSION}, True, id="a void promise does not replace it"),
         pytest.param({"incarnation": SECOND}, True, id="it passes to the next daemon"),
         pytest.param({"incarnation": SECOND, "timings": "other"}, False, id="the next daemon has other timers"),
-        pytest.param({"incarnation": SECOND, "features": ()}, False, id="the next daemon is of an older release"),
     ],
 )
-def test_a_promise_holds_whatever_a_daemon_that_knows_of_it_says(beat: dict[str, Any], holds: bool) -> None:
+def test_a_promise_holds_whatever_its_daemon_says(beat: dict[str, Any], holds: bool) -> None:
     rig = promised()
     is_unstored = says(rig, **{"ends_itself": False} | beat)
     assert (counts(rig), is_unstored) == (holds, not holds)
@@ -206,12 +203,3 @@ def test_a_node_without_a_watchdog_counts_on_none() -> None:
     says(rig, ends_itself=True)
     rig.state.watchdog_promises.merge({B: WatchdogPromise(FIRST, FOUNDING)})
     assert not counts(rig)
-
-
-@pytest.mark.parametrize(
-    ("is_older", "migrates", "holds"), [(True, True, False), (True, False, True), (False, True, True)]
-)
-def test_the_promise_of_an_older_daemon_does_not_cover_migrations(is_older: bool, migrates: bool, holds: bool) -> None:
-    rig = guarded(cib=f"primitive vm Dummy meta allow-migrate={migrates}")
-    says(rig, ends_itself=True, **({"features": ()} if is_older else {}))
-    assert counts(rig) == holds

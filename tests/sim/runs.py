@@ -39,8 +39,6 @@ CPU_MAX_S: Final = 60
 """Ends an endless loop. A sound run can take ten seconds on a slow machine."""
 GARBAGE_EVERY: Final = 100_000
 """Most objects live until the end of a run: Python looks for garbage only after this many new ones."""
-MIXED_EVERY: Final = 7
-"""In one of so many seeds, every other node stands in for an older release."""
 EVERYTHING: Final = Diet()
 Job = tuple[int, int, Mode]
 """Seed, size and mode."""
@@ -73,10 +71,7 @@ def make_world(
 ) -> SimWorld:
     """The world of a seed; the seed also chooses its faults."""
     faults = diet.eaten_by(faults_of(seed))
-    world = SimWorld(nodes, seed, faults, mode=mode, stonith=is_fenced(seed, mode), verbose=verbose)
-    if seed % MIXED_EVERY == 0:
-        world.downgrade(*world.names[::2])
-    return world
+    return SimWorld(nodes, seed, faults, mode=mode, stonith=is_fenced(seed, mode), verbose=verbose)
 
 
 def faults_of(seed: int) -> Faults:

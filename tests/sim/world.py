@@ -16,7 +16,7 @@ from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, FenceNode, GetCib, MakeCommit, Request
-from hashelld.wire.features import DIFFERENCES, FEATURES
+from hashelld.wire.features import FEATURES
 from hashelld.wire.log import Author, Electorate
 from hashelld.wire.peer import Envelope
 from tests.sim.checks.checkers import Checkers
@@ -153,8 +153,8 @@ class SimWorld:
             host.settings, founding=file, timings_digest=timings, file_digest=digest((file, timings))
         )
 
-    def downgrade(self, *names: str, without: str = DIFFERENCES) -> None:
-        """The next daemons of these nodes lack a feature, as older releases do."""
+    def downgrade(self, *names: str, without: str) -> None:
+        """The next daemons of these nodes do not name a feature, like those before 0.5.0. They act the same."""
         for host in map(self.host, names):
             host.settings = msgspec.structs.replace(host.settings, features=FEATURES - {without})
 

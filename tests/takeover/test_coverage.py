@@ -15,7 +15,6 @@ from hashelld.takeover.coverage import Coverage, Means
 from hashelld.takeover.distrust import marks_of
 from hashelld.takeover.hosts import Caller
 from hashelld.wire.client import GetStatus, StatusIs, WatchdogStatus
-from hashelld.wire.features import HEEDS_OWNERS
 from hashelld.wire.log import Electorate
 from hashelld.wire.setup import Setup, Timers
 from tests.shell.memory import MemoryClient
@@ -109,13 +108,6 @@ def test_pacemaker_would_use_a_fixed_plug_for_every_node(plug: str) -> None:
     assert (found.unclear, found.unfenceable()) == ((), ())
     assert [one.nodes for one in found.shared] == [("node1", "node2", "node3")]
     assert coverage(f"{PW}plug={plug} pcmk_host_list=node1", PACEMAKER).shared == ()
-
-
-@pytest.mark.parametrize("older", [(), (NodeId("node2"),)])
-def test_an_older_daemon_would_use_a_fixed_plug_for_every_node(older: tuple[NodeId, ...]) -> None:
-    status = replace(OURS, lacked_by={HEEDS_OWNERS: older})
-    assert bool(coverage(f"{PW}plug=node1", status).shared) is bool(older)
-    assert coverage(f"{PW}plug=node1 pcmk_host_list=node1", status).shared == ()
 
 
 def test_a_broken_device_leaves_the_next_level() -> None:

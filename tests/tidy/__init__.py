@@ -11,7 +11,6 @@ In the daemon and the library that both programs share:
 - Ask which nodes can be fenced, and by what: `hashelld/takeover/coverage.py`
 - Call a fencing agent: `hashelld/agents/fence.py`; the shell through `hashell/client/device_calls.py`
 - Give an agent its basic environment, and run a script without `#!`: `hashelld/config/programs.py`
-- Ask a status which daemons lack a feature: `hashelld/wire/lacking.py`
 - Read a name in a line of `blocked` or `fencing` of a status: `hashelld/wire/work.py`
 - A regular expression that a user wrote: `hashelld/model/regex/matching.py`
 - Check a name: `hashelld/model/names.py`

@@ -134,28 +134,3 @@ def test_local_times_are_written_in_one_place():
     assert [module.name for module in modules() if re.search(r"strftime\(.*localtime\(", module.text)] == [
         "hashell.views.times"
     ]
-
-
-FEATURE_FIELDS = {
-    "lacked_by",
-    "can_acknowledge",
-    "can_choose_fencing",
-    "can_take_large_commits",
-    "can_forecast",
-    "device_callers",
-    "older_agents",
-    "without_retries",
-    "without_address",
-    "refusals",
-    "has_unit_timeouts",
-}
-
-
-def test_one_module_reads_what_the_nodes_can_do():
-    filters = ("hashelld.core.clients.acl", "hashelld.core.clients.acl_filter")
-    wrong = [
-        module.at(node.lineno, f"reads {node.attr}; use hashelld.wire.lacking, or StatusIs.missing")
-        for module, node in nodes_outside("hashelld.wire.lacking", "hashelld.wire.client", *filters)
-        if isinstance(node, ast.Attribute) and node.attr in FEATURE_FIELDS
-    ]
-    assert not wrong, "\n".join(wrong)

@@ -12,7 +12,6 @@ from hashelld.core.numbering import Numbering
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
-from hashelld.wire.features import ATTRIBUTES
 
 
 PATIENCE_MS: Final = 4_000
@@ -49,13 +48,9 @@ class Questions:
         """Are too many questions open to begin another one for an agent?"""
         return len(self._open) >= AT_ONCE_MAX
 
-    def can_ask(self, peer: NodeId) -> bool:
-        """Is the peer connected, and does its daemon know these messages?"""
-        return self._state.membership.is_heard(peer) and self._state.membership.shares(peer, ATTRIBUTES)
-
     def ask(self, now: Millis, peers: Iterable[NodeId], message: ReadAttribute | WriteAttribute, then: Then) -> None:
-        """Send the message, with a ticket of its own, to those of the peers that can be asked."""
-        waiting = sorted(filter(self.can_ask, peers))
+        """Send the message, with a ticket of its own, to those of the peers that are connected."""
+        waiting = sorted(filter(self._state.membership.is_heard, peers))
         if not waiting:
             then(now, {})
             return
@@ -76,7 +71,7 @@ class Questions:
     def on_time(self, now: Millis) -> None:
         """Give up on peers that are away, and repeat what may have been lost."""
         for question in list(self._open.values()):
-            question.waiting = list(filter(self.can_ask, question.waiting))
+            question.waiting = list(filter(self._state.membership.is_heard, question.waiting))
             if not question.waiting or now >= question.until_ms:
                 self._end(now, question)
             elif now >= question.again_ms:

@@ -5,7 +5,7 @@
 - A write for a node that is away is held by all connected nodes, which deliver it when the node is back. Until then,
   that node and this one do not join each other, so that no plan sees the value from before (hashelld-safety(7),
   Attributes last as long as services).
-- Of a node that is away, or whose daemon is older, reads see what the DC has reported last.
+- Of a node that is away, reads see what the DC has reported last.
 """
 
 from __future__ import annotations
@@ -62,10 +62,6 @@ class SharedAttributes:
 
     # -- agents of this node
 
-    def is_older(self, node: NodeId) -> bool:
-        """Is the node connected, but with a daemon that only takes a forwarded `SetAttribute`?"""
-        return self._state.membership.is_heard(node) and not self.questions.can_ask(node)
-
     def read(self, now: Millis, nodes: Iterable[NodeId], name: str, then: Read) -> None:
         """Read an attribute of these nodes."""
         wanted = tuple(nodes)
@@ -86,12 +82,8 @@ class SharedAttributes:
         return Reading(value, value, is_known=value is not None)
 
     def write(self, now: Millis, change: SetAttribute, then: Written, *, is_private: bool) -> None:
-        """Change an attribute of any node.
-
-        It is not made private while an older daemon runs agents: they could not read it.
-        """
+        """Change an attribute of any node."""
         state = self._state
-        is_private = is_private and not any(self.is_older(one) for one in state.members if not state.is_arbiter(one))
         if change.node == state.node:
             then(self.own.write(now, change, is_private=is_private))
         elif flaw := flaw_of(counted_up(change, None)):
@@ -158,10 +150,10 @@ class SharedAttributes:
         return ""
 
     def _deliver(self, now: Millis, node: NodeId) -> None:
-        if self.is_older(node) or node not in self._state.configured:  # An older daemon begins without attributes.
+        if node not in self._state.configured:
             del self._held[node]
             self._held_changes += 1
-        elif self.questions.can_ask(node):
+        elif self._state.membership.is_heard(node):
             for name, write in self._held[node].items():
                 if (node, name) not in self._delivering:
                     self._delivering.add((node, name))

@@ -15,10 +15,8 @@ from hashelld.cib.rights.rules import Access, Rights
 from hashelld.cib.rights.state import reads_cluster, ticket_access, visible_nodes
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.state import NodeState
-from hashelld.model.ids import NodeId
 from hashelld.model.resource import Bundle, Clone, Group
 from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, ForecastIs, HistoryEntry, HistoryIs, StatusIs
-from hashelld.wire.lacking import HIDDEN_NODE
 from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.work import Unplanned
 
@@ -88,8 +86,8 @@ class AclFilter:
             daemon_version=status.daemon_version,
             may_change=status.may_change,
             is_restricted=True,
-            lacked_by=status.lacked_by if is_open else _without_peers(status.lacked_by),
-            refusals=status.refusals if is_open else dict.fromkeys(status.refusals, ""),
+            lacked_by=status.lacked_by,
+            refusals=status.refusals,
             view=self._view(status.view, is_open=is_open),
         )
 
@@ -207,10 +205,6 @@ def _children(item: Object) -> tuple[str, ...]:
             return (child,)
         case _:
             return ()
-
-
-def _without_peers(lacked_by: dict[str, tuple[NodeId, ...]]) -> dict[str, tuple[NodeId, ...]]:
-    return {feature: (HIDDEN_NODE,) if peers else () for feature, peers in lacked_by.items()}
 
 
 def _without_names(unplanned: Unplanned | None) -> Unplanned | None:

@@ -46,7 +46,6 @@ from hashelld.wire.client import (
     SetTicket,
     Subscribe,
 )
-from hashelld.wire.features import COMMAND_RECORDS
 from hashelld.wire.log import Author
 from hashelld.wire.peer import Forward, Forwarded
 
@@ -173,13 +172,12 @@ class Clients:
                 return None
 
     def _history(self, author: Author | None, request: GetHistory) -> HistoryIs:
-        state, peers = self._state, self._state.membership
+        state = self._state
         entries = history(
             state, min(request.limit, SHOWN_MAX), with_agents=request.with_agents, with_commands=request.with_commands
         )
-        tells_user = request.with_commands and not any(map(peers.is_heard, peers.lacking(COMMAND_RECORDS)))
-        user = author.user if author is not None and tells_user else ""
-        incidents = state.incidents.shown(can_track=state.has_failure_records) if request.with_incidents else None
+        user = author.user if author is not None and request.with_commands else ""
+        incidents = state.incidents.shown() if request.with_incidents else None
         return HistoryIs(entries, incidents, user)
 
     def _configuration(self, serial: int | None) -> CibIs:

@@ -14,25 +14,16 @@ from hashelld.core.log import members_of
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId, Version
 from hashelld.takeover.electorate import NO_ARBITER
-from hashelld.takeover.upgrades import older_nodes
 from hashelld.wire.client import ChangeQuorum, Refused
-from hashelld.wire.features import ARBITER_CHANGES, missing_text
 
 
 _EDIT = "on every node, and restart the daemons one by one"
 
 
-def lacks_feature(state: NodeState) -> str:
-    """Why arbiters and disks cannot be changed yet. The present arbiter is not asked: it can only be removed."""
-    return state.missing(ARBITER_CHANGES, {state.electorate.network_arbiter or ""})
-
-
 def refusal_before_dc(state: NodeState, request: ChangeQuorum, dc: NodeId | None) -> Refused | None:
-    """What only the node that is asked can refuse: a path is its own, and an older DC would drop the request."""
-    if not request.is_about_arbiters or dc is None:
+    """What only the node that is asked can refuse: the path of a disk is its own."""
+    if dc is None:
         return None
-    if dc != state.node and not state.membership.shares(dc, ARBITER_CHANGES):
-        return older_nodes(lacks_feature(state) or missing_text(ARBITER_CHANGES, [dc]))
     disk = state.settings.disk
     if request.disk and (disk is None or disk.path != request.disk):
         named = "no quorum disk" if disk is None else f"the quorum disk {disk.path}"
@@ -46,9 +37,6 @@ def refusal_of_dc(state: NodeState, request: ChangeQuorum) -> Refused | None:
     if not request.is_about_arbiters:
         return None
     new = NodeId(request.arbiter or "")
-    is_older = state.membership.is_heard(new) and not state.membership.shares(new, ARBITER_CHANGES)
-    if sentence := lacks_feature(state) or missing_text(ARBITER_CHANGES, [new] if is_older else []):
-        return older_nodes(sentence)
     if request.arbiter == "" and state.is_arbiter(state.node):
         text = f"the arbiter {state.node} is DC, because no other node can be at the moment; nothing was changed"
         return Refused("busy", text, ("try again when the nodes hear each other",))

@@ -14,7 +14,6 @@ from hashelld.core.state import NodeState
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.wire.client import Refused, told_outside
-from hashelld.wire.features import REMOTE_NODES, missing_text
 from hashelld.wire.log import Checkpoint
 
 
@@ -29,11 +28,7 @@ def hindrance(state: NodeState, node: NodeId) -> str:
         if is_remote:
             return f"it is a remote node in the configuration, but lacks remote = true {here}"
         return f"it has remote = true {here}, but not in the configuration (there: node {node}:remote)"
-    if not is_remote:
-        return ""
-    content = state.membership.content(node)
-    is_older = content is not None and not content.has(REMOTE_NODES)
-    return state.missing(REMOTE_NODES) or missing_text(REMOTE_NODES, [node] if is_older else [])
+    return ""
 
 
 def changed_kind(tail: Checkpoint, before: Cib, after: Cib) -> Refused | None:

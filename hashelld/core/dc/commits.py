@@ -42,7 +42,6 @@ from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
 from hashelld.model.node import Node
 from hashelld.model.unplannable import Unplannable
-from hashelld.takeover.upgrades import too_early
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 from hashelld.wire.marks import RELEASE, login_of, read_mark
@@ -287,7 +286,6 @@ class Commits:
             texts = told_objections(tail.cib, after, author, found)
             return Refused("invalid", texts[0], texts)
         flaw = watchdog_flaw(tail.cib, after, self._state.settings, is_forced=request.force)
-        flaw = flaw or too_early(tail.cib, after, self._state.missing)
         return flaw or self._misplaced(tail.cib, after) or _unsound(tail.cib, after, author, is_forced=request.force)
 
     def _misplaced(self, before: Cib, after: Cib) -> Refused | None:

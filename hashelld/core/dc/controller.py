@@ -42,7 +42,7 @@ from hashelld.core.effects import Effect, Level
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.agent_log import move_notes
 from hashelld.core.lrm.lrm import Lrm
-from hashelld.core.lrm.member import CLEANUP, CONFIRMED, REFRESH, asks_refresh
+from hashelld.core.lrm.member import CLEANUP, CONFIRMED, REFRESH
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
 from hashelld.core.relations import Relations
@@ -221,8 +221,6 @@ class Controller:
         order = self.orders.answered(peer, call)
         if order is None:
             return
-        if asks_refresh(order.action) and result.operation != REFRESH:
-            self._refresh_singly(order.ordered_ms, peer)
         is_probed = is_probe(order.action) and result.operation == "monitor"
         is_awaited = is_probed and self.nodes.reprobes.on_probed(result.resource, peer, call)
         if self.orders.is_news(order, self.transition_number) or (is_awaited and not self.orders.has_probes):
@@ -232,7 +230,6 @@ class Controller:
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
         if not is_ok and not is_probe_answer(result):
-            # A node with an earlier release has not masked the reason.
             known = Known(secrets_in(order.action), self._state.configured)
             reason = known.masked_free(result.reason)[:200]
             level = self.dc_fencing.plan_level if order.index == _SWITCH else None
@@ -590,8 +587,3 @@ class Controller:
             call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now), is_sent=True)
             self._state.send(node, Order(call, addressed))
         self.nodes.replan("a cleanup was requested")
-
-    def _refresh_singly(self, now: Millis, node: NodeId) -> None:
-        """An older daemon has taken a refresh for a cleanup of what failed. It knows cleanups by name."""
-        for resource in dict.fromkeys(result.resource for result in self.nodes.status_of(node).operations):
-            self.clean_up(now, resource, (node,))

@@ -400,7 +400,6 @@ class DcFencing:
             if waiting is not None:
                 steps.wait_for(serial, waiting)
             return
-        # A node with an earlier release has not masked the reason.
         reason = Known(secrets_in(state.log.cib), state.configured).masked_free(done.reason)
         if done.path is None:
             level = self._retries.on_failed(now, done.target, done.began_ms or now, reason)

@@ -22,7 +22,6 @@ from hashelld.core.state import NodeState
 from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.peer import ExpectMigration
 
 
@@ -79,7 +78,7 @@ class MigrationTargets:
     def holds(self, now: Millis, index: int, action: Action) -> bool:
         """Is it a migration whose target has to be told first? `take_ready` then returns it when that is done."""
         target = _target_of(action)
-        if target is None or not self._is_told(target):
+        if target is None:
             return False
         self._expecting.add(target)
         self._tell(now, target, is_expected=True)
@@ -93,9 +92,8 @@ class MigrationTargets:
         node, resource, unmanaged = action.node, action.resource, self._nodes.reprobes.told
         if node is None or resource is None or not self._nodes.arrivals.is_outdated(node, resource):
             return action
-        may_have_arrived = node in self._expecting or not self._is_told(node)
         was_unmanaged = resource in unmanaged.resources or node in unmanaged.nodes
-        if may_have_arrived or was_unmanaged or not is_probe(action):
+        if node in self._expecting or was_unmanaged or not is_probe(action):
             return action
         return msgspec.structs.replace(action, is_precaution=True)
 
@@ -120,8 +118,7 @@ class MigrationTargets:
         """Tell the nodes to which no migration can be under way any more, and repeat what was not answered."""
         for node in sorted(one for one in self._expecting if self._is_clear(now, one)):
             self._expecting.discard(node)
-            if self._is_told(node):  # Its daemon may be an older one by now.
-                self._tell(now, node, is_expected=False)
+            self._tell(now, node, is_expected=False)
             if self._nodes.kept.pop(node, None) is not None:
                 self._nodes.replan(f"no migration can arrive on {node} any more", is_routine=True)
         for node in self._expecting.intersection(self._nodes.kept):
@@ -137,12 +134,6 @@ class MigrationTargets:
         due_ms = self._state.repeats.due_ms
         current = ((node, self._current(node)) for node in self._told)
         return min((due_ms(node, told.sent) for node, told in current if told and told.sent), default=None)
-
-    def _is_told(self, node: NodeId) -> bool:
-        """An older daemon cannot be told. Its watchdog does not count while resources may migrate."""
-        state = self._state
-        is_able = node == state.node or state.membership.shares(node, WATCHDOG_PROMISE)
-        return WATCHDOG_PROMISE in state.settings.features and is_able
 
     def _is_clear(self, now: Millis, node: NodeId) -> bool:
         cluster_nodes = self._nodes

@@ -47,7 +47,6 @@ from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.model.unasked import UNANSWERED
 from hashelld.policy.graph import Transition
-from hashelld.wire.features import ENDS_HOLDS, FORECASTS
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -533,16 +532,8 @@ class ClusterNodes:
         if state.off_nodes.is_off(node) or node not in state.members:
             return NodeView(node=node, status=NodeStatus(node=node))
         if self.is_joined(node) and not self.rejoins.is_due(node):
-            leaving, is_old = node in self.leaving, not state.has_feature(node, FORECASTS)
-            return NodeView(
-                node=node,
-                online=True,
-                is_leaving=leaving,
-                fence_requested=wanted_off,
-                keeps_holds=not state.membership.shares(node, ENDS_HOLDS),
-                lacks_pauses=is_old,
-                status=status,
-            )
+            leaving = node in self.leaving
+            return NodeView(node=node, online=True, is_leaving=leaving, fence_requested=wanted_off, status=status)
         if self.is_left_out(now, node):
             return NodeView(node=node, fence_requested=wanted_off, status=status)
         left = state.absences.left_running(node)

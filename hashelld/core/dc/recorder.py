@@ -2,7 +2,7 @@
 
 - It only observes. No plan, order or fencing depends on it or waits for it.
 - A new DC continues with the `Memory` of the last one, so that an outage is measured across the change, and keeps its
-  cause. An older DC passes none on: then its last report of the nodes tells where resources are working.
+  cause. Without a memory, the last DC's report of the nodes tells where resources are working.
 - The id of a failure comes from what its node reported, so that two DCs that notice it write the same record.
 - A new DC holds results back until all connected nodes have joined, `initdead` has passed, or a node is off. Only then
   can it put them in order.
@@ -315,7 +315,7 @@ class Recorder:
             reason=result.reason,
             outcome=IGNORED if is_ignored else "",
             ended_ms=at_ms if is_ignored and not result.interval_ms else 0,
-            is_tracked=self._state.has_failure_records and not self._redefinitions.is_outdated(node, result),
+            is_tracked=not self._redefinitions.is_outdated(node, result),
         )
         lasting = self.incident_log.lasting(FAILURE, without_number(result.resource))
         same = next((incident for incident in lasting if _is_again(noticed, incident)), None)

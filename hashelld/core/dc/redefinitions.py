@@ -30,8 +30,6 @@ class Redefinitions:
         changed = [name for name in known if _definition(before, name) != _definition(self._cib, name)]
         self._changed_ms |= dict.fromkeys(changed, wall_ms)
         self._changed_ms = {name: at_ms for name, at_ms in self._changed_ms.items() if self._cib.find(name) is not None}
-        if not state.has_failure_records:
-            return ()
         return tuple(one for name in changed if name in failed for one in state.incidents.cleanups(None, name))
 
     def is_outdated(self, node: NodeId, result: ActionResult) -> bool:

@@ -29,7 +29,10 @@ class Bookmark(msgspec.Struct, frozen=True, array_like=True):
     call: int
     ended_ms: int
     highest_call: int | None = None
-    """Among all that were read: operations do not end in the order of their calls. An older DC does not tell it."""
+    """Among all that were read: operations do not end in the order of their calls.
+
+    None in a bookmark that 0.5.0 has passed on from an older DC.
+    """
 
     def is_at(self, result: ActionResult) -> bool:
         """Is this the marked result?"""

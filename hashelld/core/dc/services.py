@@ -61,7 +61,7 @@ class Service(msgspec.Struct, omit_defaults=True):
     gap: Gap | None = None
     """It was stopped while it is wanted, and has not been started again yet."""
     first: tuple[NodeId, int] | None = None
-    """Where and when it came up first since all daemons were stopped. An older DC does not pass this on."""
+    """Where and when it came up first since all daemons were stopped."""
 
     def shifted(self, by_ms: int) -> Service:
         """The same by a clock that is so much ahead."""

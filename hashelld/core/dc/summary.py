@@ -57,8 +57,8 @@ class Summary(msgspec.Struct, frozen=True):
     """The open orders for operations of resources. Times, here and below, are by the DC's wall clock."""
     takeovers: tuple[Takeover, ...] = ()
     replanning: Replanning | None = None
-    newest_order: int | None = None
-    """The number of the newest order: the state of the nodes contains all that led to it. None from an older DC."""
+    newest_order: int = 0
+    """The number of the newest order: the state of the nodes contains all that led to it."""
     unplanned: Unplanned | None = None
     is_disk_answering: bool = False
     """The DC reads the quorum disk. Said only if there are remote nodes, which cannot see that themselves."""

@@ -8,7 +8,6 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.survivors import Survivors
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.state import NodeState
-from hashelld.core.watchdog_promises import binds
 from hashelld.model.ids import Millis, NodeId
 from hashelld.takeover.devices import levels_for
 from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, WATCHDOG, Takeover
@@ -49,18 +48,16 @@ def takeovers_of(
 
 
 def unpromised_of(state: NodeState, cluster_nodes: ClusterNodes) -> dict[NodeId, str]:
-    """`StatusIs.unpromised`. A connected node that is just about to promise is left out.
+    """`StatusIs.unpromised`. A connected node is left out: it is just about to promise.
 
     A lost node is named in maintenance, too, so that the shell can tell what the end of the maintenance leads to.
     """
-    applied, promises = state.log.applied, state.watchdog_promises
-    if state.settings.watchdog is None or applied is None:
+    if state.settings.watchdog is None or state.log.applied is None:
         return {}
 
     def is_lasting(node: NodeId) -> bool:
-        if node == state.node or node in state.membership.near:
-            return binds(applied, node, state.settings) and promises.is_too_old(node)
-        return state.absences.left_running(node) is None
+        is_connected = node == state.node or node in state.membership.near
+        return not is_connected and state.absences.left_running(node) is None
 
     nodes = (node for node in cluster_nodes.places if node in state.members and not state.off_nodes.is_off(node))
     return {node: why for node in filter(is_lasting, nodes) if (why := cluster_nodes.why_not_stopped(node))}

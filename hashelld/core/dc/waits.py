@@ -159,7 +159,7 @@ class Waits:
         return "it does not answer the request; see its log, and check that TCP reaches it"
 
     def _operations(self, now: Millis) -> Iterator[Awaited]:
-        """Up to 0.3.0, a daemon reports no result for an agent that hangs in the kernel.
+        """The operations that have no result yet.
 
         Only the oldest operation of a resource counts: the others wait for it.
         """

@@ -25,7 +25,6 @@ from hashelld.core.fencing.requests import BACK, Request, invocation_of
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Millis, NodeId
 from hashelld.takeover.devices import levels_for, path_devices, steps_of
-from hashelld.wire.features import DEVICE_CALLS
 from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled
 
 
@@ -211,9 +210,7 @@ class DelegatedCalls:
 
 def device_callers(state: NodeState) -> tuple[NodeId, ...]:
     """The connected nodes that call devices for each other, this one included."""
-    if DEVICE_CALLS not in state.settings.features:
-        return ()
-    nodes = {state.node, *state.membership.heard}.difference(state.remotes, state.membership.lacking(DEVICE_CALLS))
+    nodes = {state.node, *state.membership.heard}.difference(state.remotes)
     return tuple(sorted(node for node in nodes if not state.is_arbiter(node)))
 
 

@@ -9,7 +9,6 @@
 from __future__ import annotations
 
 import zlib
-from collections.abc import Iterator
 from typing import Final
 
 from hashelld.agents.outlet import plug_of
@@ -23,7 +22,6 @@ from hashelld.model.wording import listed
 from hashelld.takeover.devices import Configured, levels_for
 from hashelld.takeover.hosts import assume, reach_of
 from hashelld.takeover.pills import disks_of, pill_devices
-from hashelld.wire.features import SBD
 
 
 LOOK_MS: Final = 1_000
@@ -32,6 +30,7 @@ CONFIRM_MS: Final = 200
 """A second look comes so soon when sbd seems gone. The reset of a machine may end sbd just before it ends this daemon,
 and a last beat that said so would void the pill that has worked.
 """
+_NOTICE: Final = "sbd"
 AWAITED: Final = (
     'sbd does not run on this node, and hashelld.toml has [watchdog] mode = "sbd": the node joins as soon as sbd runs;'
     " see: systemctl status sbd"
@@ -98,7 +97,7 @@ class Pills:
     def on_time(self, now: Millis) -> None:
         """Store what peers say of theirs, and look at sbd if that is due or the devices have changed."""
         state = self._state
-        devices = pill_devices(state.log.cib) if SBD in state.settings.features else ()
+        devices = pill_devices(state.log.cib)
         if devices is not self._devices and devices != self._devices:
             self._due_ms, self._flaw = now, self._flaw if devices else None
         self._devices = devices
@@ -124,9 +123,9 @@ class Pills:
         self._default_disks = seen.default_disks
         if self.is_awaited and seen.process:
             self.is_awaited = False
-            state.notices.pop(SBD, None)
-        elif self.is_awaited and SBD not in state.notices:
-            state.notices[SBD] = AWAITED
+            state.notices.pop(_NOTICE, None)
+        elif self.is_awaited and _NOTICE not in state.notices:
+            state.notices[_NOTICE] = AWAITED
             state.note("sbd.awaited")
         if not self._devices:
             return
@@ -156,16 +155,12 @@ class Pills:
         state, said = self._state, self._state.membership.content(target)
         if target == state.node:
             return f"{target} reads no poison pill ({self._flaw})" if self._flaw else ""
-        if SBD not in state.settings.features:
-            return ""
         if self._has_denied(target):
             return f"{target} last reported that it reads no poison pill"
         if state.membership.is_heard(target):
             return ""
         if self._witness(target):
             return f"{target} last reported to another node that it reads no poison pill"
-        if said is not None and not said.has(SBD):
-            return ""
         if said is not None and said.reads_pill is None:
             return f"{target} was lost before it could report whether it reads poison pills"
         if self._flaw and not self._knows(target):
@@ -202,16 +197,6 @@ class Pills:
             if ((why := self.objection(node)) or reads) and not state.off_nodes.is_off(node):
                 found[node] = why
         return found
-
-    def notices(self) -> Iterator[str]:
-        """Which daemons would count a pill that nobody reads."""
-        state, peers = self._state, self._state.membership
-        older = [one for one in peers.lacking(SBD) if peers.is_heard(one) and not state.is_arbiter(one)]
-        if older and any(not one.is_stopped for one in self._devices):
-            yield (
-                f"hashelld 0.1 on {listed(older)} counts a poison pill even if no sbd reads it, and does not report "
-                "whether its own sbd runs: make sure that sbd runs on all nodes, and upgrade it"
-            )
 
 
 def _flaw(device: str, disks: tuple[str, ...], slot: str, seen: SbdSeen) -> str:

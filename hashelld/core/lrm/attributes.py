@@ -41,7 +41,7 @@ class Attributes:
             self._history.set_attribute(name, value)
 
     def kept(self, since: int) -> KeptAttributes:
-        """What the next daemon begins with. A verdict on a network is private: an older daemon would never end it."""
+        """What the next daemon begins with. Verdicts on networks are stored among the private ones, as in 0.5.0."""
         effective = {name: value for name, value in self._effective.items() if name not in _OF_ACCESS}
         private = self._private | {one.name: effective.pop(one.name) for one in cut_off_from(effective)}
         return KeptAttributes(since=since, effective=effective, private=private, delayed=dict(self._delayed))

@@ -66,7 +66,7 @@ class CrashLoops:
             self._rows[resource] = _Row(
                 times, operation_of(result), risen.call, pause_ms, now + (pause_ms or PROVEN_MS)
             )
-        elif is_rising and row is not None:  # An older DC does not wait for the end of a pause.
+        elif is_rising and row is not None:  # A start or promotion ends the pause.
             row.pause_ms, row.due_ms = 0, now + PROVEN_MS
 
     def report(self, resource: ResourceId) -> None:

@@ -95,7 +95,7 @@ class HeldPrimaries:
         return min((one.due_ms for one in self._watched.values() if one.run is None), default=None)
 
     def take_records(self) -> tuple[Incident, ...]:
-        """The incidents to write. This node does that, so that a DC of any release keeps them."""
+        """The incidents that this node has to write."""
         records, self._records = tuple(self._records), []
         return records
 

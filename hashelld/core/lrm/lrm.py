@@ -124,9 +124,7 @@ class Lrm(Schedule):
 
     # Input.
 
-    def on_order(
-        self, now: Millis, wall_ms: int, key: OrderKey, action: Action, *, is_dc_older: bool = False
-    ) -> list[LrmOutput]:
+    def on_order(self, now: Millis, wall_ms: int, key: OrderKey, action: Action) -> list[LrmOutput]:
         """Carry out an order, once; if the order comes again, it gets its first answer."""
         assert action.resource is not None, action.label
         assert action.node in (None, self._settings.node), action.label
@@ -134,7 +132,6 @@ class Lrm(Schedule):
             return [OrderDone(key, answered)]
         if not self._orders.accept(key):
             return []
-        self._unasked.is_dc_older = is_dc_older
         match action.kind:
             case ActionKind.RESOURCE:
                 self._accept(now, wall_ms, key, action)
@@ -509,10 +506,7 @@ class Lrm(Schedule):
         if mark.call == run.began.call:
             self._note("agent.refused", action, {"reason": why.reason})
             self.news.append(result_of(run.began, wall_ms, OpStatus.ERROR, OCF_ERR_INSTALLED, why.reason))
-        if self._unasked.has_to_keep(job):
-            job.not_before = now + MARKED_PAUSE_MS
-            self._queue(resource).jobs.appendleft(job)
-        elif job.key is not None:
+        if job.key is not None:
             self._answer(job.key, local_result(action, wall_ms) if action.operation == "notify" else not_run(mark))
             if job.recurring is not None:
                 self._end_recurring(now, wall_ms, (resource, action.operation, action.interval_ms))

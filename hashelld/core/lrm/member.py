@@ -19,7 +19,6 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ARRIVALS, ActionResult
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId, ResourceId
 from hashelld.model.incident import Incident
-from hashelld.wire.features import RETRIES, WATCHDOG_PROMISE
 from hashelld.wire.peer import ExpectMigration, ExpectMigrationHeard, Join, LeaveRequest, OrderResult, Refusal
 
 
@@ -114,8 +113,7 @@ class Member:
         self._stop_all.end()
         self.joined, self.joined_ms = epoch, now
         self._asked = self._asked_to_leave = UNSENT
-        is_told = state.membership.shares(peer, WATCHDOG_PROMISE)  # An older DC does not tell of migrations.
-        state.expects_migration = state.may_get_migration if is_told else None
+        state.expects_migration = state.may_get_migration
         self._report(now, peer)
 
     def _ask_to_join(self, now: Millis) -> None:
@@ -155,7 +153,7 @@ class Member:
         """Carry out an order of the joined epoch; orders of other epochs are ignored."""
         if epoch != self.joined or peer != self.dc or action.node != self._state.node:
             return
-        if self._state.is_marked_arbiter(action.node):  # An older DC does not know what this node's file says.
+        if self._state.is_marked_arbiter(action.node):  # An arbiter runs nothing, whatever it is told.
             return
         if self._is_unguarded(action):  # The DC repeats the order.
             return
@@ -173,8 +171,7 @@ class Member:
                 self._lrm.confirm_stopped(now, wall_ms, action.resource)
             self.on_outcomes(now, self.clean_up(action, OrderKey(epoch, call)))
             return
-        is_older = not self._state.membership.shares(peer, RETRIES)  # The marks have come with the same release.
-        self.on_outcomes(now, self._lrm.on_order(now, wall_ms, OrderKey(epoch, call), action, is_dc_older=is_older))
+        self.on_outcomes(now, self._lrm.on_order(now, wall_ms, OrderKey(epoch, call), action))
 
     def _is_unguarded(self, action: Action) -> bool:
         """Would it make a resource active before the watchdog is armed? Others may count on an earlier promise."""
@@ -192,6 +189,7 @@ class Member:
         is_refresh = asks_refresh(action)
         outcomes = self._lrm.cleanup(action.resource, is_refresh=is_refresh)
         resource = action.resource if action.resource is not None else _ALL
+        # A DC of 0.5.0 repeats a refresh for each resource unless the result names it.
         outcomes.append(OrderDone(key, ActionResult(resource=resource, operation=REFRESH if is_refresh else CLEANUP)))
         return outcomes
 

@@ -11,7 +11,6 @@ from hashelld.core.statuses.table import StatusTable
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.incident import Incident
-from hashelld.wire.features import DIFFERENCES
 from hashelld.wire.peer import Report, Status
 
 
@@ -36,8 +35,8 @@ class Reports:
         return self._whole(now)
 
     def send(self, now: Millis, dc: NodeId) -> None:
-        """Send what has changed, if the DC can read that."""
-        change = self._table.since(self._sent_serial) if self._state.membership.shares(dc, DIFFERENCES) else None
+        """Send what has changed, or the whole status if the changes are no longer known."""
+        change = self._table.since(self._sent_serial)
         if change is None:
             self.send_whole(now, dc)
         else:

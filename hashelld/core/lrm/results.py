@@ -112,7 +112,7 @@ def rc_without_agent(action: Action, *, is_running: bool) -> int | None:
     """Without an agent: a fencing device is stopped by not using it, and probed in memory. None: an agent has to run.
 
     A removed resource of which nothing is remembered does not run here either. An agent that hashelld never runs has
-    nothing to stop; only an older DC orders that, and would fence this node for a failure.
+    nothing to stop, and a failure would have this node fenced.
     """
     if action.agent is None:
         return OCF_OK if action.operation == "stop" else OCF_NOT_RUNNING

@@ -22,7 +22,7 @@ from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Job, Run, resource_of
 from hashelld.core.lrm.results import MERELY_TOLD, RELOADS, Began, result_of
 from hashelld.core.statuses.table import operation_of
-from hashelld.core.transition import ENDING, is_probe
+from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import (
     ACTIVITIES,
@@ -67,18 +67,15 @@ class Unasked:
         self._cases: dict[ResourceId, _Case] = {}
         self._worked: dict[ResourceId, Action] = {}
         """The last call that was answered. Where that has worked, somebody may have started the resource by hand."""
-        self.is_dc_older = False
-        """The orders come from a DC that knows no marks."""
 
     def has_never_called(self, action: Action) -> bool:
         """Can nobody have started the resource here, because the node has always lacked what this call needs?
 
         A live migration may have begun with earlier secrets, if the last call was its trial (`core.dc.trials`).
-        An older DC would repeat the probe for ever, and hold up failovers. It probes only after a cleanup anyway.
         """
         self._case(resource_of(action))  # This notices a cleanup.
         worked = self._worked.get(resource_of(action))
-        if self.is_dc_older or action.is_precaution or worked is None:
+        if action.is_precaution or worked is None:
             return True
         may_have_arrived = worked.operation == TRIAL and self._expects_migration()
         return not (may_have_arrived or _is_alike(action, worked))
@@ -119,7 +116,7 @@ class Unasked:
             self._history.put(run.replaced)  # It still tells the state of the resource.
 
     def pause_ms(self, now: Millis, job: Job) -> Millis | None:
-        """How soon an order is tried again; None if it is given back. An older DC orders it again at once."""
+        """How soon an order is tried again; None if it is given back."""
         case = self._case(resource_of(job.action))
         is_in_vain = case is not None and job.action.operation == "notify"  # Its whole clone would wait each time.
         if job.key is None or job.is_outdated or is_in_vain:
@@ -128,14 +125,7 @@ class Unasked:
             return backoff_ms(FIRST_PAUSE_MS, min(job.repeats, ORDER_REPEATS))
         if job.repeats >= ORDER_REPEATS or _has_lasted(now, job):
             return None
-        return backoff_ms(
-            FIRST_PAUSE_MS, job.repeats + (case.repeats if case and self.is_dc_older else 0), MARKED_PAUSE_MS
-        )
-
-    def has_to_keep(self, job: Job) -> bool:
-        """Must the order stay open? With on-fail=ignore, an older DC starts a second copy after any answer."""
-        is_ignored = job.action.on_fail == "ignore" and job.action.operation in ENDING
-        return self.is_dc_older and is_ignored and not job.is_outdated
+        return backoff_ms(FIRST_PAUSE_MS, job.repeats)
 
     def on_absent(self, now: Millis, began: Began, wall_ms: int, why: NoAnswer) -> ActionResult:
         """The result of such a probe, for the history. It is taken back when the agent can be called."""

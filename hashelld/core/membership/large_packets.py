@@ -12,7 +12,6 @@ from collections.abc import Sequence
 from typing import Final
 
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.features import LARGE_PACKETS
 from hashelld.wire.peer import Beat
 from hashelld.wire.setup import Link
 
@@ -43,7 +42,7 @@ class LargePackets:
         return link in self._narrow_out or (link < len(self.missed) and self.missed[link] >= MISSED_IF_NARROW)
 
     def take_turn(self, now: Millis) -> bool:
-        """Does the beat that is sent now get a copy? Only for a peer that counts them: an older one logs them."""
+        """Does the beat that is sent now get a copy? Only once the peer has told its count of them."""
         if not self._told or self._hurry_until_ms <= now < self._due_ms:
             return False
         self._due_ms = now + COPY_EVERY_MS
@@ -51,10 +50,6 @@ class LargePackets:
 
     def on_beat(self, now: Millis, link: int, beat: Beat) -> None:
         """A beat or its copy has arrived over this link."""
-        if not beat.content.has(LARGE_PACKETS):
-            self.missed[link], self._told = _UNKNOWN, ()
-            self._narrow_out.clear()
-            return
         if beat.padding:
             self.missed[link], self._copied[link] = 0, beat.sequence
         elif beat.has_copy and self._copied[link] != beat.sequence:

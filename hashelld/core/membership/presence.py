@@ -13,7 +13,6 @@ from hashelld.core.membership.large_packets import narrow_peers
 from hashelld.core.membership.silences import Silences
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
-from hashelld.wire.features import LARGE_PACKETS
 from hashelld.wire.peer import BeatContent
 from hashelld.wire.setup import Link
 
@@ -257,15 +256,6 @@ class Membership:
         found = self._peers.get(peer)
         return found.content if found is not None else None
 
-    def shares(self, peer: NodeId, feature: str) -> bool:
-        """Do this daemon and the newest one heard of the peer both have the feature? Not if it was never heard."""
-        content = self.content(peer)
-        return content is not None and content.has(feature) and feature in self._settings.features
-
-    def lacking(self, feature: str) -> tuple[NodeId, ...]:
-        """The peers that are not known to have a feature. What needs all nodes is refused while there are any."""
-        return tuple(peer for peer in self._peers if not self.shares(peer, feature))
-
     def quorate_dc(self) -> NodeId | None:
         """The connected peer that says that it is DC and has a quorum; if there are several, the one with the highest
         epoch.
@@ -379,7 +369,7 @@ class Membership:
         found = self._peers.get(peer)
         if found is None or not found.is_still:
             return False
-        return (peer in self.narrow or found.stalls > 1) and self.shares(peer, LARGE_PACKETS)
+        return peer in self.narrow or found.stalls > 1
 
     def on_message(self, now: Millis, peer: NodeId, *, answers_large_pulse: bool = False) -> None:
         """A message of the peer was accepted."""

@@ -25,7 +25,6 @@ from hashelld.model.cut_off import NONE, cut_off_from
 from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import Primitive
-from hashelld.wire.features import WATCHES_NETWORKS
 from hashelld.wire.self_check import Network, SelfCheck
 from hashelld.wire.setup import Link
 
@@ -45,7 +44,7 @@ class NetworkWatch:
         self._basis: tuple[object, object] = (None, None)
         self._watched = self._asked = WatchNetworks()
         self._seen: NetworksSeen | None = None
-        self._published: tuple[int, bool] | None = None
+        self._published: int | None = None
         """When the attributes last agreed with `_seen`: their number of changes, and whether all peers watched."""
 
     def on_seen(self, seen: NetworksSeen) -> None:
@@ -73,19 +72,11 @@ class NetworkWatch:
             self._state.emit(asked)
 
     def publish(self, now: Millis) -> None:
-        """Make the attributes say what was seen. Until that is known, those of the last daemon stay.
-
-        Beside an older daemon they say nothing: the address might move there, although that node is cut off too.
-        """
-        if self._seen is None:
-            return
-        membership = self._state.membership
-        peers = membership.heard if self._seen.cut_off else ()
-        do_all_watch = all(membership.shares(peer, WATCHES_NETWORKS) for peer in peers)
-        if self._published == (self._lrm.transient.changes, do_all_watch):
+        """Make the attributes say what was seen. Until that is known, those of the last daemon stay."""
+        if self._seen is None or self._published == self._lrm.transient.changes:
             return
         before = {one.name: one for one in cut_off_from(self._lrm.table.attributes.items)}
-        for one in self._seen.cut_off if do_all_watch else ():
+        for one in self._seen.cut_off:
             if (known := before.pop(one.name, None)) is None:
                 self._state.note("network.cut-off", interface=one.interface, reason=one.why)
             if known != one:
@@ -93,7 +84,7 @@ class NetworkWatch:
         for one in before.values():
             self._state.note("network.back", interface=one.interface)
             self._attributes.set_own(now, one.name, None)
-        self._published = self._lrm.transient.changes, do_all_watch
+        self._published = self._lrm.transient.changes
 
     def _question(self) -> WatchNetworks:
         membership = self._state.membership

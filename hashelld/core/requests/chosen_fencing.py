@@ -4,16 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hashelld.cib.properties import properties
 from hashelld.core.properties import counts_on_watchdogs
 from hashelld.model.ids import NodeId
-from hashelld.model.wording import listed
 from hashelld.takeover.devices import levels_for, why_unread
 from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import has_watchdog_level
 from hashelld.takeover.watchdog import by_hand
 from hashelld.wire.client import FENCE_OPERATIONS, FenceNode
-from hashelld.wire.features import CHOSEN_FENCING
 
 
 if TYPE_CHECKING:
@@ -21,10 +18,7 @@ if TYPE_CHECKING:
 
 
 def objection(machines: Machines, request: FenceNode) -> str:
-    """Why the node might be fenced in another way than the request says; empty if it would not.
-
-    An older daemon drops the operation, and any peer can become DC before the node is fenced. So all have to know it.
-    """
+    """Why the node might be fenced in another way than the request says; empty if it would not."""
     state, node, operation = machines.state, request.node, request.operation
     if not request.confirm and (unread := _unread(machines, node)):
         return f"no device can fence {node}: {unread}; {START_SBD}"
@@ -34,9 +28,6 @@ def objection(machines: Machines, request: FenceNode) -> str:
         return ""
     if operation not in FENCE_OPERATIONS:
         return f"'{operation}' is not a fencing operation: use off or reboot"
-    usual, older = properties(state.log.cib).fence_operation, older_peers(machines)
-    if older and operation != usual:
-        return f"hashelld 0.1 on {listed(older)} fences only by stonith-action ({usual}): upgrade it first"
     if operation != "off" or node not in state.members:
         return ""
     if state.off_nodes.is_off(node):
@@ -63,9 +54,3 @@ def _unpromised(machines: Machines, node: NodeId) -> str:
     if dc is None or node not in state.members or state.off_nodes.is_off(node):
         return ""
     return "" if levels_for(state.log.cib, node, machines.fencer.agents.caller) else dc.nodes.why_not_stopped(node)
-
-
-def older_peers(machines: Machines) -> tuple[NodeId, ...]:
-    """The peers that are heard and cannot choose. Their release also lacks the agents Track and Vrrp."""
-    state, peers = machines.state, machines.state.membership
-    return tuple(one for one in peers.lacking(CHOSEN_FENCING) if peers.is_heard(one) and not state.is_arbiter(one))

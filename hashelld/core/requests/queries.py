@@ -113,8 +113,6 @@ class Queries:
         summary = last_summary(machines.role.summary)
         if summary.version.epoch != order.epoch:
             return True
-        if summary.newest_order is None:
-            return False
         return summary.newest_order < order.call or summary.version > machines.state.log.acknowledged
 
     def _needs_report(self, ask: AgentAsk) -> bool:

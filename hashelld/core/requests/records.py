@@ -18,8 +18,7 @@ def write_records(machines: Machines, now: Millis, records: tuple[Incident, ...]
 
 def record_cleanup(machines: Machines, now: Millis, node: NodeId | None, primitive: str | None) -> None:
     """Fail counts cannot tell that somebody has repaired a resource: they also expire, and are lost in a reboot."""
-    if machines.state.has_failure_records:
-        write_records(machines, now, machines.state.incidents.cleanups(node, primitive), is_urgent=True)
+    write_records(machines, now, machines.state.incidents.cleanups(node, primitive), is_urgent=True)
 
 
 def record_output(machines: Machines, now: Millis) -> None:
@@ -29,7 +28,6 @@ def record_output(machines: Machines, now: Millis) -> None:
     """
     if found := machines.held.take_records():
         write_records(machines, now, found, is_urgent=True)
-    words = machines.lrm.last_words.take_failures()
-    if words and machines.state.has_failure_records:
+    if words := machines.lrm.last_words.take_failures():
         is_urgent = any(one.operation == "stop" for one in words)
         write_records(machines, now, tuple(map(output_record, words)), is_urgent=is_urgent)

@@ -7,9 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hashelld.agents.shims.requests import Get, Set
-from hashelld.cib.edit import EditRefused, apply
 from hashelld.cib.properties import properties
-from hashelld.core.attributes.own import counted_up, flaw_of
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.new_arbiters import refusal_before_dc
@@ -26,12 +24,11 @@ from hashelld.core.requests.forecasts import Forecasts
 from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.records import record_cleanup, write_records
 from hashelld.core.requests.sizes import oversize
-from hashelld.core.requests.status import can_forecast, status_of
+from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import ID_LENGTH_MAX, Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import DISTRUST
 from hashelld.model.wording import counted
-from hashelld.takeover.upgrades import may_need_features, too_early
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
     ISOLATION_MAX_MS,
@@ -62,7 +59,6 @@ from hashelld.wire.client import (
     SetTicket,
     Subscribe,
 )
-from hashelld.wire.features import COMMAND_RECORDS
 from hashelld.wire.log import BY_TOOL, Author, Operation
 from hashelld.wire.marks import read_mark
 from hashelld.wire.work import MEND_PLANNING
@@ -168,33 +164,16 @@ class Requests:
             machines.clients.reply(event.client, event.ticket, self._without_dc(event.author, request))
 
     def _not_for_dc(self, request: Request) -> Refused | None:
-        """Why a request does not go to the DC, which may be an older one."""
+        """Why a request does not go to the DC."""
         match request:
             case FenceNode() if self._machines.role.dc is None and (why := objection(self._machines, request)):
                 return Refused("invalid", why)
-            case MakeCommit():
-                return self._too_early(request)
             case SetTicket():
                 return self._ticket_refusal(request)
-            case GetForecast() if not can_forecast(self._machines):
+            case GetForecast() if self._machines.role.heard is None:
                 return Refused("invalid", "there is no DC that makes forecasts")
-            case RecordCommand() if self._machines.role.heard in self._machines.state.membership.lacking(
-                COMMAND_RECORDS
-            ):
-                return Refused("invalid", "the DC runs hashelld 0.1, and does not record commands")
             case _:
                 return None
-
-    def _too_early(self, request: MakeCommit) -> Refused | None:
-        """Why a commit is not sent to another node. That may be an older DC, which would take it."""
-        state, role = self._machines.state, self._machines.role
-        is_sent = role.dc is None and role.heard is not None
-        if not is_sent or not any(map(may_need_features, request.edits)):
-            return None
-        try:
-            return too_early(state.log.cib, apply(state.log.cib, request.edits), state.missing)
-        except EditRefused:
-            return None  # The DC says what is wrong.
 
     def pass_on(self) -> None:
         """This node was to be fenced while it was DC, and has handed over: ask the new DC."""
@@ -223,15 +202,15 @@ class Requests:
                 return self._force_start(now, event, request)
             case SetAttribute(node=owner) if owner == self._machines.state.node:
                 return self._set_attribute(now, event.author, request)
-            case SetAttribute() if refused := self._not_forwarded(request):
-                return refused
+            case SetAttribute(node=owner) if not self._machines.state.membership.is_heard(owner):
+                return Refused("unknown-node", f"node '{owner}' is not online")
             case _:
                 return self._machines.clients.answer_locally(event.client, event.ticket, request)
 
     def _ticket_refusal(self, request: SetTicket) -> Refused | None:
         """Why the change of a ticket is not even tried. booth ignores that, so it is logged."""
         state = self._machines.state
-        refused = _NO_QUORUM if self._machines.role.heard is None else ticket_refusal(state, request)
+        refused = _NO_QUORUM if self._machines.role.heard is None else ticket_refusal(request)
         if refused is not None:
             state.note("ticket.refused", ticket=request.ticket[:80], reason=refused.text)
         return refused
@@ -241,13 +220,6 @@ class Requests:
             return Refused("invalid", AWAITED)
         origin = Origin(event.ticket, event.client)
         return self._machines.force.on_request(now, event.author, request, origin, self._machines.role.heard)
-
-    def _not_forwarded(self, request: SetAttribute) -> Refused | None:
-        """Why a change is not sent to its node. That may have an older daemon, which takes any value."""
-        if not self._machines.state.membership.is_heard(request.node):
-            return Refused("unknown-node", f"node '{request.node}' is not online")
-        flaw = flaw_of(counted_up(request, None))
-        return Refused("invalid", flaw) if flaw else None
 
     def _set_attribute(self, now: Millis, author: Author, request: SetAttribute) -> Answer:
         refusal = self._machines.attributes.own.write(now, request)

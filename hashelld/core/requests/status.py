@@ -13,17 +13,14 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.cib.view import ClusterView, NodeView
-from hashelld.core.consensus.new_arbiters import lacks_feature
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.consensus.remotes import told_of_remotes
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
-from hashelld.core.fencing.delegates import device_callers
 from hashelld.core.fencing.failed_stops import told_of_failed_stops
 from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import counts_on_watchdogs, self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
-from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import is_disk_answering, setup_of
 from hashelld.core.requests.unknown import is_told, nodes_of, unknown_of
@@ -39,21 +36,12 @@ from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import (
-    ADDRESS_AND_PROCESS,
-    ARBITER_CHANGES,
-    FORECASTS,
-    OF_ALL_NODES,
-    OLDEST_VERSION,
-    RETRIES,
-    refusal_text,
-)
+from hashelld.wire.features import FEATURES, OF_ALL_NODES
 from hashelld.wire.work import UnderWay
 
 
 if TYPE_CHECKING:
     from hashelld.core.machines import Machines
-    from hashelld.core.state import NodeState
 
 
 def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, str], ...]:
@@ -69,20 +57,6 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
         if address := parameters.get(name):
             found.append((address.partition("/")[0], parameters.get("nic", "")))
     return tuple(found)
-
-
-def _lacked_by(state: NodeState) -> dict[str, tuple[NodeId, ...]]:
-    """For each feature of this daemon: the peers whose last heartbeat did not name it."""
-    own, peers = state.settings.features, state.membership
-    lacked_by: dict[str, tuple[NodeId, ...]] = dict.fromkeys(sorted(own), ())
-    for peer in sorted(peers.heard.union(state.members)):
-        content = peers.content(peer)
-        if content is None or state.is_arbiter(peer):
-            continue
-        for feature in own.difference(content.features):
-            if not content.has(feature):
-                lacked_by[feature] += (peer,)
-    return lacked_by
 
 
 def _told_phase(machines: Machines, now: Millis, under_way: tuple[UnderWay, ...]) -> str:
@@ -105,12 +79,6 @@ def _phase(machines: Machines, now: Millis) -> str:
     if machines.claim.is_wanted():
         return Phase.CLAIMING.value
     return Phase.STARTING.value if machines.state.log.is_empty else Phase.ELECTING.value
-
-
-def can_forecast(machines: Machines) -> bool:
-    """Is there a DC that takes `GetForecast`? An older one could not decode it."""
-    state, dc = machines.state, machines.role.heard
-    return dc is not None and FORECASTS in state.settings.features and dc not in state.membership.lacking(FORECASTS)
 
 
 def summary_of(machines: Machines) -> Summary:
@@ -136,7 +104,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
     fenced = summary.fenced or machines.fencer.history.told(state.wall_offset_ms)
     unsafe = (*_survived(machines, fenced), *unsafe_reasons(cib, two_node=electorate.two_node, settings=settings))
     quorum = quorum_status(electorate, _verdict(machines), has_quorum=has_quorum, unsafe=unsafe)
-    lacked_by, under_way = _lacked_by(state), under_way_of(machines, now, nodes, summary)
+    under_way = under_way_of(machines, now, nodes, summary)
     return StatusIs(
         cluster=state.settings.cluster_name,
         node=state.node,
@@ -163,17 +131,10 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         blocked=blocked_of(machines, summary),
         fencing=summary.fencing or machines.fencer.in_progress(),
         fenced=fenced,
-        incidents=state.incidents.recent(now + state.wall_offset_ms, can_track=state.has_failure_records),
-        lacked_by=lacked_by,
-        can_acknowledge=True,
-        can_choose_fencing=True,
-        can_take_large_commits=True,
-        device_callers=device_callers(state),
-        can_forecast=can_forecast(machines),
-        older_agents=older_peers(machines),
-        without_address=lacked_by.get(ADDRESS_AND_PROCESS),
-        without_retries=lacked_by.get(RETRIES),
-        refusals={name: _refusal(machines, name) for name in OF_ALL_NODES if name in state.settings.features},
+        incidents=state.incidents.recent(now + state.wall_offset_ms),
+        can_forecast=has_quorum,
+        lacked_by=dict.fromkeys(sorted(FEATURES), ()),
+        refusals=dict.fromkeys(OF_ALL_NODES, ""),
         pills=machines.pills.known(),
         unpromised=summary.unpromised,
         notices=_notices(machines, now, summary),
@@ -190,7 +151,6 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ..
     state, picture = machines.state, machines.role.picture
     return (
         *state.notices.values(),
-        *machines.pills.notices(),
         *notices_of_stores(machines),
         *machines.slowness.notices(now),
         *state.ping_nodes.notices(now),
@@ -221,10 +181,6 @@ def view_of(machines: Machines, now: Millis, cib: Cib, nodes: tuple[NodeView, ..
         can_unfence=True,
         new=last_summary(machines.role.summary).new,
     )
-
-
-def _refusal(machines: Machines, feature: str) -> str:
-    return lacks_feature(machines.state) if feature == ARBITER_CHANGES else machines.state.missing(feature)
 
 
 def _watchdog(machines: Machines) -> WatchdogStatus:
@@ -381,8 +337,7 @@ def _unpromised(machines: Machines, summary: Summary) -> Iterator[str]:
     state = machines.state
     values = properties(state.log.cib)
     for node, why in () if values.has_fencing or values.is_in_maintenance else summary.unpromised.items():
-        advice = way_out(node, is_connected=node == state.node or state.membership.is_heard(node))
-        yield f"nothing starts while {node} is lost, because {why}; {advice}"
+        yield f"nothing starts while {node} is lost, because {why}; {way_out(node)}"
 
 
 def _cut_off(nodes: tuple[NodeView, ...]) -> Iterator[str]:

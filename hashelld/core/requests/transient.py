@@ -37,7 +37,7 @@ class TransientCommands:
         self._machines = machines
         self._shared = machines.attributes
 
-    def begin(self, now: Millis, event: ClientAsked, wish: Get | Set) -> FenceNode | SetAttribute | None:
+    def begin(self, now: Millis, event: ClientAsked, wish: Get | Set) -> FenceNode | None:
         """Answer the agent, now or later; or return the request to carry out instead."""
         reply = partial(self._machines.clients.reply, event.client, event.ticket, is_prompt=True)
         node = NodeId(wish.slot.owner) or self._machines.state.node
@@ -50,8 +50,6 @@ class TransientCommands:
             return FenceNode(node)
         else:
             change = SetAttribute(node=node, name=wish.slot.name, value=wish.value, delay_ms=wish.delay_ms)
-            if self._shared.is_older(node):
-                return change
             self._shared.write(now, change, lambda refusal: reply(done(change, refusal)), is_private=wish.is_private)
         return None
 

@@ -169,7 +169,6 @@ class OwnCheck:
             stray_units=lacks_of(self._needs.users, strays)[0],
             held_primaries=self._held.found,
             disk_flaw=self._found.disk_flaw,
-            has_unit_timeouts=True,
             daemon_version=__version__,
             failed_alerts=self._alerts.failed(now),
             networks=self.networks,

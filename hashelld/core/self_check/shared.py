@@ -18,9 +18,8 @@ from hashelld.core.self_check.needs import basis_of
 from hashelld.core.self_check.own import OwnCheck
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.wire.features import SELF_CHECK
 from hashelld.wire.peer import CheckHeard, CheckTold, Envelope
-from hashelld.wire.self_check import UNREPORTED_VERSION, SelfCheck
+from hashelld.wire.self_check import SelfCheck
 
 
 class _Sent(NamedTuple):
@@ -45,8 +44,6 @@ class SelfChecks:
     def known(self) -> dict[NodeId, SelfCheck]:
         """`Setup.checks`."""
         state = self._state
-        if SELF_CHECK not in state.settings.features:
-            return {}
         basis = state.log.cib.derived(basis_of)
         reports = {peer: self._report_of(peer) for peer in state.membership.heard} | {state.node: self._told}
         return {
@@ -59,12 +56,8 @@ class SelfChecks:
 
     def daemon_version(self, peer: NodeId) -> str:
         """`LinkStatus.daemon_version`. A peer that is not heard has none: it may have been upgraded since."""
-        membership = self._state.membership
-        content = membership.content(peer)
-        if content is None or peer not in membership.heard:
+        if peer not in self._state.membership.heard:
             return ""
-        if not content.has(SELF_CHECK):
-            return UNREPORTED_VERSION
         return told.check.daemon_version if (told := self._report_of(peer)) else ""
 
     def takes(self, now: Millis, event: Event) -> bool:
@@ -84,8 +77,6 @@ class SelfChecks:
     def on_time(self, now: Millis) -> None:
         """Renew this node's report, and send it to the peers that do not have it."""
         state = self._state
-        if SELF_CHECK not in state.settings.features:
-            return
         self._own.on_time(now)
         check, told = self._own.report(now), self._told
         basis = self._own.basis
@@ -94,15 +85,15 @@ class SelfChecks:
         if check != told.check or (basis != told.basis and not is_implied):
             self._told = CheckTold(told.serial + 1, basis, check)
             self.changes += 1
-        self._sent = {peer: sent for peer in sorted(state.membership.heard) if (sent := self._tell(now, peer))}
+        self._sent = {peer: self._tell(now, peer) for peer in sorted(state.membership.heard)}
         self._pass_keys_on()
 
-    def _tell(self, now: Millis, peer: NodeId) -> _Sent | None:
+    def _tell(self, now: Millis, peer: NodeId) -> _Sent:
         state, sent, serial = self._state, self._sent.get(peer), self._told.serial
         incarnation = state.membership.incarnation(peer)
         if sent is None or sent.serial != serial or sent.incarnation != incarnation:
-            sent = _Sent(incarnation, serial, UNSENT) if state.membership.shares(peer, SELF_CHECK) else None
-        if sent is None or sent.last is None or now < state.repeats.due_ms(peer, sent.last):
+            sent = _Sent(incarnation, serial, UNSENT)
+        if sent.last is None or now < state.repeats.due_ms(peer, sent.last):
             return sent
         state.send(peer, self._told)
         return sent._replace(last=sent.last.again(now))
@@ -110,8 +101,7 @@ class SelfChecks:
     def _on_message(self, envelope: Envelope, body: CheckTold | CheckHeard) -> None:
         state, peer = self._state, envelope.sender
         is_for_this = (envelope.receiver, envelope.receiver_incarnation) == (state.node, state.incarnation)
-        is_known = state.membership.shares(peer, SELF_CHECK)
-        if not (is_for_this and is_known) or envelope.sender_incarnation != state.membership.incarnation(peer):
+        if not is_for_this or envelope.sender_incarnation != state.membership.incarnation(peer):
             return
         if isinstance(body, CheckHeard):
             if (sent := self._sent.get(peer)) is not None and sent.serial == body.serial:

@@ -161,7 +161,7 @@ def main(root: str, path: str, *words: str) -> int:
     """Send the command to the socket, print the answer and return the exit code. `root` contains the packages."""
     request = request_for(words)
     answer = None if request is None else answer_to(path, request, is_queried=words[0] in QUERIED)
-    # A daemon of an earlier release knows fewer options of crm_resource than the shell.
+    # After an update, the daemon may know fewer options of crm_resource than the shell.
     if answer is None or (words[0] == "crm_resource" and answer.get("code") == USAGE):
         command = [sys.executable, "-P", "-m", "hashell.compat.pacemaker", path, *words]
         posix.execve(sys.executable, command, {**posix.environ, b"PYTHONPATH": root.encode(errors="surrogateescape")})
@@ -222,7 +222,7 @@ def _nameless_file() -> int:
 
 
 def answer_to(path: str, request: dict[str, object], *, is_queried: bool) -> dict[str, object] | None:
-    """The daemon's answer; None if the shell has to answer. A daemon of an earlier release refuses `QUERIED`."""
+    """The daemon's answer; None if the shell has to answer. It answers each call of `QUERIED` that is refused."""
     until, timeout = time.monotonic() + LIMIT_S, variable("OCF_RESKEY_CRM_meta_timeout")
     half_s = int(timeout) / 2_000 if timeout.isdecimal() and len(timeout) < _TIMEOUT_DIGITS_MAX else 0
     answered_by = until + max(0, half_s - LIMIT_S)

@@ -49,7 +49,7 @@ def is_hung_primary(situation: Situation, item: Item, node: Node, result: Action
         return False
     if situation.view.is_of_pacemaker or not truth(item.meta.get("fence-hung-primary"), default=False):
         return False
-    # An operation that has succeeded since then, perhaps under an older DC, shows that it no longer hangs.
+    # An operation that has succeeded since then shows that it no longer hangs.
     later = (one for one in item.results.get(node.index, ()) if one.call > result.call and not one.is_failed)
     if any(one.operation != "notify" and one.status is OpStatus.COMPLETE for one in later):
         return False

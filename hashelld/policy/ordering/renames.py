@@ -95,8 +95,8 @@ class Renames:
         """The events that an item waits for, and that do not happen in this plan."""
         self._late: set[int] = set()
         """The probes that come after a stop of this plan."""
-        self.renamed: dict[Item, None] = {}
-        """The old ids that stop now, and for which there is a likely new id."""
+        self._is_renaming = False
+        """An old id stops now, and there is a likely new id for it."""
         olds = [item for item in situation.primitives() if item.old_on]
         for at in sorted({at for old in olds for at in old.old_on}):
             self._order(at, [old for old in olds if at in old.old_on])
@@ -108,7 +108,7 @@ class Renames:
 
         In a rename, what needs the service has to stop before the old id, and so before the probe of the new one.
         """
-        probes = [probe for probe in self._graph.probes(item) if not (self.renamed and probe.index in self._late)]
+        probes = [probe for probe in self._graph.probes(item) if not (self._is_renaming and probe.index in self._late)]
         return probes + self._held.get(item, [])
 
     def _order(self, at: int, olds: list[Item]) -> None:
@@ -218,7 +218,7 @@ class Renames:
         """While nothing may start, the service goes on under its old id."""
         situation = self._situation
         if situation.view.may_start or old.is_failed or not old.is_removed or not situation.nodes[at].is_usable:
-            self.renamed[old] = None
+            self._is_renaming = True
             return
         for task in DOWN:
             if (step := self._graph.find_on(old, task, at)) is not None:

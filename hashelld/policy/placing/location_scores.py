@@ -434,7 +434,5 @@ def may_retry(situation: Situation, item: Item, at: int) -> bool:
     """Is the fail count all that its failures hold against this node, and may that be set aside?"""
     if not item.keeps_trying or item.is_removed or not item.is_managed or item.target is Stage.STOPPED:
         return False
-    if (view := situation.nodes[at].view) is not None and view.lacks_pauses:
-        return False
     is_banned = any(at in one.bans or one.banned_everywhere for one in (item, item.top))
     return situation.nodes[at].is_usable and not is_banned and is_threshold_reached(item, at)

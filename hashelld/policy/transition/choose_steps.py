@@ -13,7 +13,6 @@ from hashelld.model.ids import ResourceId
 from hashelld.policy.graph import Placed, Transition
 from hashelld.policy.ordering.former_order import former_order
 from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN
-from hashelld.policy.ordering.order_by_age import order_by_age
 from hashelld.policy.ordering.probe_waits import add_restart_waits
 from hashelld.policy.ordering.renames import OLD_STOPPED, Renames
 from hashelld.policy.ordering.steps import BUSY, MIGRATABLE, OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
@@ -45,7 +44,7 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
         _drop_announcements(kept)
     renames = Renames(situation, graph, kept)
     add_restart_waits(situation, graph, kept, renames.before_restarts)
-    former = former_order(situation, graph, kept) + order_by_age(situation, kept, renames.renamed)
+    former = former_order(situation, graph, kept)
     before = _predecessors(situation, kept, former)
     closing = [step for step in kept.values() if step.task == "notify" and step.meta["notify_type"] == "post"]
     while hold_back(kept, before):

@@ -50,7 +50,6 @@ from hashelld.wire.client import (
 )
 from hashelld.wire.drops import DROPS, Dropped
 from hashelld.wire.features import FEATURES, FORECASTS
-from hashelld.wire.lacking import can_use, lacking
 from hashelld.wire.log import Author
 from tests.core.alone import ANNA, EVE, N1, ROOT, Alone
 from tests.core.clients.acl_rig import BASE, cluster
@@ -84,13 +83,14 @@ def text_of(answer: object) -> str:
 def test_forecasts_are_offered_only_to_those_who_may_ask_for_them() -> None:
     alone = cluster("write cib")
     assert [alone.ask(author, GetStatus()).can_forecast for author in (ROOT, ANNA)] == [True, False]
-    assert [can_use(alone.ask(author, GetStatus()), FORECASTS) for author in (ROOT, ANNA)] == [True, False]
+    assert [FORECASTS in alone.ask(author, GetStatus()).lacked_by for author in (ROOT, ANNA)] == [True, False]
 
 
-def test_a_daemon_does_not_seem_older_to_a_user_who_may_not_read_the_status() -> None:
+def test_a_daemon_does_not_seem_older_to_a_shell_of_0_5_0_whose_user_may_not_read_the_status() -> None:
     status = cluster("write ref:vip").ask(ANNA, GetStatus())
     assert status.is_restricted
-    assert [one for one in FEATURES if lacking(status, one)] == [FORECASTS]
+    assert status.lacked_by == dict.fromkeys(FEATURES - {FORECASTS}, ())
+    assert status.refusals == dict.fromkeys(("sbd", "arbiter-changes", "remote-nodes", "tickets"), "")
 
 
 def test_every_request_has_a_permission() -> None:

@@ -30,12 +30,10 @@ ADD_C, REMOVE_ARBITER, OTHER = ChangeQuorum(arbiter=C), ChangeQuorum(arbiter="")
 EPOCH = Epoch(2, A)
 
 
-def pair(*, older: str = "", disk: DiskSettings | None = None, **more: Any) -> NodeRig:
-    """Nodes a and b, whose files name c as arbiter. The `older` nodes cannot follow a change of the arbiter."""
+def pair(*, disk: DiskSettings | None = None, **more: Any) -> NodeRig:
+    """Nodes a and b, whose files name c as arbiter."""
     usual: dict[str, Any] = {"electorate": "ab", "heard": "bc", "settings": {"founding": ARBITRATED, "disk": disk}}
-    rig = NodeRig(**usual | more)
-    rig.hear(*older, features=())
-    return rig
+    return NodeRig(**usual | more)
 
 
 def assert_refused(refused: Refused | None, reason: str | None) -> None:
@@ -54,13 +52,10 @@ def assert_reason(found: list[str], reason: str | None) -> None:
 @pytest.mark.parametrize(
     ("cluster", "wish", "dc", "reason"),
     [
-        pytest.param({}, ADD_C, B, None, id="a current DC gets the request"),
+        pytest.param({}, ADD_C, B, None, id="the DC gets the request"),
         pytest.param({}, ADD_C, A, None, id="this node may be the DC"),
         pytest.param({}, ADD_C, None, None, id="without a DC there is nothing to check"),
-        pytest.param({"older": "b"}, OTHER, B, None, id="an older DC gets other changes"),
-        pytest.param({"older": "b"}, ADD_C, B, "upgrade hashelld on b;", id="an older DC would drop it"),
-        pytest.param({"older": "bc", "electorate": "abc"}, ADD_C, B, "on b and c;", id="all older nodes are named"),
-        pytest.param({"older": "c", "electorate": ARBITRATED}, REMOVE_ARBITER, C, "on c;", id="an older arbiter is DC"),
+        pytest.param({}, OTHER, B, None, id="the DC gets other changes"),
         pytest.param({"disk": QUORUM_DISK}, ChangeQuorum(disk="/dev/q"), B, None, id="the file names this disk"),
         pytest.param({"disk": QUORUM_DISK}, ChangeQuorum(disk="/dev/r"), B, "disk /dev/q;", id="it names another"),
         pytest.param({}, ChangeQuorum(disk="/dev/q"), B, "with no quorum disk;", id="it names none"),
@@ -79,12 +74,10 @@ def test_the_node_that_is_asked_refuses_what_the_dc_cannot_check(
         pytest.param({}, ADD_C, None, id="a host of the file may become the arbiter"),
         pytest.param({"heard": "b"}, ADD_C, None, id="it may be started later"),
         pytest.param({}, ChangeQuorum(arbiter=D), "does not know d", id="the file has to name it"),
-        pytest.param({"older": "c"}, ADD_C, "upgrade hashelld on c;", id="it must not be older"),
-        pytest.param({"older": "b"}, ADD_C, "upgrade hashelld on b;", id="no node may be older"),
-        pytest.param({"heard": "c"}, ADD_C, "start hashelld on b,", id="the version of every node must be known"),
-        pytest.param({"older": "b"}, OTHER, None, id="other changes need no upgrade"),
+        pytest.param({"heard": "c"}, ADD_C, None, id="a node may be away"),
+        pytest.param({}, OTHER, None, id="other changes are not checked"),
         pytest.param({}, ChangeQuorum(disk="/dev/q"), None, id="a disk names no host"),
-        pytest.param({"electorate": ARBITRATED, "older": "c"}, REMOVE_ARBITER, None, id="an older arbiter may go"),
+        pytest.param({"electorate": ARBITRATED}, REMOVE_ARBITER, None, id="the arbiter may go"),
         pytest.param({"electorate": ARBITRATED}, ADD_C, None, id="the present arbiter is not taken for a node"),
         pytest.param(
             {"electorate": voters("ab", arbiter=DISK + "u1")},

@@ -117,22 +117,6 @@ def test_the_log_decides_the_kind_and_differences_are_reported(file: str, cib: s
     assert [told in text for text in told_of_remotes(state, state.log.applied)] == ([True] if told else [])
 
 
-@pytest.mark.parametrize(
-    ("kind", "older", "cure"),
-    [
-        pytest.param("remote", "", "", id="all daemons know remote nodes"),
-        pytest.param("remote", "b", "upgrade hashelld on b", id="a member is older"),
-        pytest.param("remote", "c", "upgrade hashelld on c", id="the new node is older"),
-        pytest.param("full", "bc", "", id="a full node needs no upgrade"),
-    ],
-)
-def test_a_remote_node_is_added_only_when_no_daemon_is_older(kind: str, older: str, cure: str) -> None:
-    rig = with_c(file=kind, cib=kind)
-    rig.hear(C)
-    rig.hear(*older, features=())
-    assert hindrance(rig.state, C).rpartition(": ")[2] == cure
-
-
 def test_only_a_configured_node_that_is_no_member_can_be_held_back() -> None:
     rigs = (NodeRig(is_empty=True), with_c(file="remote", cib=""), with_c(file="remote", cib="full", log="full"))
     assert [hindrance(rig.state, C) for rig in rigs] == ["", "", ""]

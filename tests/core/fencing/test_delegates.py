@@ -14,7 +14,6 @@ from hashelld.core.fencing.delegates import DelegatedCalls, Delegates, device_ca
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import BACK, LOST_QUORUM
 from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Version
-from hashelld.wire.features import DEVICE_CALLS
 from hashelld.wire.fencing import AskDeviceCall, CallDevice, DeviceCalled
 from tests.core.dc.dc_rig import IPMI, SAN
 from tests.core.fencing.fencing_rig import Rig
@@ -88,16 +87,14 @@ def test_a_member_calls_a_fabric_device_if_the_dc_expects_no_more():
     assert Member(replace(CALL, device="san", ends_daemon=False)).take().of(RunAgent)
 
 
-def test_neither_an_arbiter_nor_a_daemon_without_the_feature_calls_devices():
+def test_an_arbiter_calls_no_devices():
     rig = NodeRig(voters("abc", network_arbiter=C))
-    rig.hear("b", "c", features=(DEVICE_CALLS,))
+    rig.hear("b", "c")
     assert device_callers(rig.state) == (A, B)
-    assert device_callers(NodeRig(settings={"features": frozenset()}).state) == ()
 
 
-def failed_here(features=(DEVICE_CALLS,), *, allowed=True, is_writing=False):
+def failed_here(*, allowed=True, is_writing=False):
     node, rig = NodeRig(cib=IPMI, heard="bc"), Rig()
-    node.hear("b", features=features)
     node.joined = {A, B, C}
     node.delegates = delegates = Delegates(node.state, node.joined.__contains__)
     if is_writing:
@@ -109,9 +106,9 @@ def failed_here(features=(DEVICE_CALLS,), *, allowed=True, is_writing=False):
     return node, rig
 
 
-def test_no_member_is_asked_by_a_deposed_dc_or_if_it_is_older():
-    for (node, rig), reason in ((failed_here(allowed=False), LOST_QUORUM), (failed_here(()), "ipmi: said 1")):
-        assert (node.take().sent, rig.results) == ([], [(False, reason)])
+def test_no_member_is_asked_by_a_deposed_dc():
+    node, rig = failed_here(allowed=False)
+    assert (node.take().sent, rig.results) == ([], [(False, LOST_QUORUM)])
 
 
 def test_the_dc_cancels_a_call_for_an_ended_incarnation_and_does_not_wait_for_ever():

@@ -15,7 +15,7 @@ from tests.core.fencing.pills_rig import DEVICE, GONE, RUNNING, PillsRig
 from tests.core.node_rig import FIRST, A, B, C, voters
 
 
-READS, DENIES, OLDER = {"reads_pill": True}, {"reads_pill": False}, {"features": ()}
+READS, DENIES = {"reads_pill": True}, {"reads_pill": False}
 KNOWS = {"unread": (mark_of(A),)}
 """The peer has noticed that a reads no pills."""
 ARBITER = {"electorate": voters("abc", network_arbiter=B)}
@@ -35,7 +35,6 @@ def remembering(*, is_unread: bool) -> dict[str, Any]:
         pytest.param(GONE, None, "a reads no poison pill, and b", id="the whole cluster may have booted without sbd"),
         pytest.param(GONE, READS, "a reads no poison pill, and b", id="it has not spoken since sbd ended here"),
         pytest.param(GONE, READS | KNOWS, "", id="it has spoken since sbd ended here"),
-        pytest.param(GONE, OLDER, "", id="its daemon lacks the feature"),
     ],
 )
 def test_a_pill_counts_for_a_lost_node_unless_there_is_a_doubt(
@@ -48,12 +47,6 @@ def test_a_pill_counts_for_a_lost_node_unless_there_is_a_doubt(
         rig.lose(B)
     assert objection in rig.pills.objection(B)
     assert bool(rig.pills.objection(B)) == bool(objection)
-
-
-def test_a_daemon_without_the_feature_counts_every_pill() -> None:
-    rig = PillsRig(settings={"features": frozenset()})
-    rig.hear(B, **DENIES)
-    assert rig.pills.objection(B) == ""
 
 
 def test_a_node_that_was_away_learns_from_a_peer_who_reads_no_pills() -> None:
@@ -125,20 +118,3 @@ def test_the_status_names_the_nodes_that_have_said_whether_they_read_and_are_not
     rig.hear(C, **DENIES)
     rig.lose("d")
     assert rig.pills.known() == {A: "", B: "", C: "c last reported that it reads no poison pill"}
-
-
-@pytest.mark.parametrize(
-    ("node", "beat", "named"),
-    [
-        pytest.param({}, OLDER, ["hashelld 0.1 on b"], id="the daemon lacks the feature"),
-        pytest.param({}, {}, [], id="it has the feature"),
-        pytest.param(ARBITER, OLDER, [], id="it is an arbiter"),
-        pytest.param({"cib": f"{DEVICE} meta target-role=Stopped"}, OLDER, [], id="the device is stopped"),
-    ],
-)
-def test_a_notice_names_connected_daemons_that_count_every_pill(
-    node: dict[str, Any], beat: dict[str, Any], named: list[str]
-) -> None:
-    rig = PillsRig(**node)
-    rig.hear(B, **beat)
-    assert [text.partition(" counts")[0] for text in rig.pills.notices()] == named

@@ -11,7 +11,6 @@ from hashelld.core.effects import LookAtSbd
 from hashelld.core.events import SbdSeen
 from hashelld.core.fencing.pills import AWAITED, CONFIRM_MS, LOOK_MS
 from hashelld.model.device import SBD_DEVICE
-from hashelld.wire.features import SBD
 from tests.core.fencing.pills_rig import DEVICE, GONE, RUNNING, PillsRig
 from tests.core.node_rig import A, commit, voters
 
@@ -27,7 +26,6 @@ ARBITER, NEEDS_SBD = {"electorate": voters("abc", network_arbiter=A)}, {"setting
         pytest.param({"cib": "", **NEEDS_SBD}, [LookAtSbd(())], id="the node waits for sbd"),
         pytest.param({"cib": ""}, [], id="there is no device"),
         pytest.param(ARBITER, [], id="an arbiter is never fenced"),
-        pytest.param({"settings": {"features": frozenset()}}, [], id="the daemon lacks the feature"),
     ],
 )
 def test_a_node_looks_at_sbd_every_second_if_it_matters(node: dict[str, Any], looks: list[LookAtSbd]) -> None:
@@ -133,6 +131,6 @@ def test_the_second_look_comes_soon_when_sbd_seems_gone() -> None:
 def test_a_node_that_needs_sbd_waits_until_it_has_run_once() -> None:
     rig = PillsRig("", **NEEDS_SBD)
     assert [rig.see(GONE), rig.see(GONE)] == [["sbd.awaited"], []]
-    assert (rig.pills.is_awaited, rig.state.notices) == (True, {SBD: AWAITED})
+    assert (rig.pills.is_awaited, list(rig.state.notices.values())) == (True, [AWAITED])
     assert [rig.see(RUNNING), rig.see(GONE)] == [[], []]
     assert (rig.pills.is_awaited, rig.state.notices, rig.pills.reads) == (False, {}, None)

@@ -28,7 +28,7 @@ def test_a_crash_that_two_monitors_find_counts_once() -> None:
     assert told(rig) == [(2, 1_000)]
 
 
-def test_the_node_obeys_an_older_dc_that_knows_no_pause() -> None:
+def test_a_start_that_is_ordered_during_a_pause_ends_it() -> None:
     rig = Rig()
     for _ in range(4):
         start_and_crash(rig, 10_000)

@@ -51,6 +51,6 @@ def test_a_run_that_succeeds_keeps_only_what_it_has_logged() -> None:
     assert output_of(0, "cannot tune\ndone\n", "") == ()
 
 
-def test_a_record_has_the_output_in_no_field_that_an_older_daemon_would_show() -> None:
+def test_a_record_has_the_output_only_in_the_field_that_access_rights_hide() -> None:
     record = output_record(Said(NODE, START.resource, "start", 0, 1, ("scott/tiger failed", "bye")))
     assert (record.reason, record.output) == ("", ("scott/tiger failed", "bye"))

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.lrm.queues import OrderKey
 from hashelld.model.action import MONITOR_RETRIES
 from hashelld.model.history import OpStatus
 from hashelld.model.resource import Agent
 from hashelld.model.unasked import is_not_run
-from tests.core.lrm.lrm_rig import DUMMY, EPOCH, VIP, Rig, act, probe, watch
+from tests.core.lrm.lrm_rig import DUMMY, VIP, Rig, act, probe, watch
 
 
 def refuse(rig: Rig, label: str) -> None:
@@ -69,15 +68,3 @@ def test_systemd_is_not_asked_in_place_of_an_init_script_that_has_vanished():
     files.clear()
     rig.order(act("stop", agent=agent))
     assert [run.argv for run in rig.running.values()] == [("/etc/init.d/app", "stop")]
-
-
-def test_an_older_dc_gets_no_answer_that_it_would_take_for_a_stop():
-    rig = Rig()
-    rig.started()
-    rig.take(rig.lrm.on_order(0, 0, OrderKey(EPOCH, 2), act("stop", on_fail="ignore"), is_dc_older=True))
-    refuse(rig, "vip_stop")
-    assert 2 not in rig.done
-    assert "vip_cannot-manage_0" in rig.shown()
-    rig.at(5_000)
-    rig.end("vip_stop")
-    assert (rig.done[2].is_failed, list(rig.shown())) == (False, ["vip_start_0", "vip_stop_0"])

@@ -7,14 +7,13 @@ from msgspec.structs import replace
 
 from hashelld.core.membership.large_packets import LargePackets, narrow_peers
 from hashelld.io.beats import pack_copy, unpack
-from hashelld.wire.features import LARGE_PACKETS
 from hashelld.wire.peer import Beat
 from hashelld.wire.setup import Link
 from tests.core.node_rig import FIRST, A, B
 from tests.io.build import KEY, content
 
 
-BEAT = Beat(B, FIRST, 1, FIRST, 0, content(features=(LARGE_PACKETS,)), 0)
+BEAT = Beat(B, FIRST, 1, FIRST, 0, content(), 0)
 
 
 class Ends:
@@ -58,14 +57,6 @@ def test_a_new_daemon_does_not_make_its_peer_forget_the_fault() -> None:
     ends.run(5_000, "large")
     ends.far = LargePackets(2)
     assert ends.run(400, "large") == [True, False]
-
-
-def test_an_older_daemon_gets_no_copies_and_its_links_are_not_narrow() -> None:
-    ends = Ends()
-    ends.run(5_000, "large")
-    for end in (ends.near, ends.far):
-        end.on_beat(ends.now, 0, replace(BEAT, content=content()))
-        assert (end.is_narrow(0), end.take_turn(ends.now + 9_000)) == (False, False)
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,6 @@ from hashelld.cib.edit import Put
 from hashelld.core.dc.pictures.sender import BURST_MS, MESSAGE_MS, REFRESH_MS
 from hashelld.model.ids import NodeId
 from hashelld.wire.codec import encode_envelope
-from hashelld.wire.features import ATTRIBUTES, DIFFERENCES
 from hashelld.wire.peer import Envelope, Picture, PictureChange, PictureMissed, Report, ReportMissed, Status
 from tests.sim.checks.convergence import converge
 from tests.sim.configuration import primitive, with_attribute, with_target_role
@@ -102,11 +101,8 @@ def test_after_the_last_change_was_lost_a_whole_copy_follows(
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("older", [(), ("n1",), ("n2", "n3")])
-def test_copies_are_true_under_loss_with_new_dcs_and_older_daemons(older: tuple[str, ...]) -> None:
+def test_copies_are_true_under_loss_with_new_dcs() -> None:
     world = SimWorld(3, 5, Faults(message_loss=0.1, duplicate=0.1, reorder=0.1))
-    world.downgrade(*older)
-    heard = overheard(world)
     world.boot()
     configure(world)
     for name in world.names:
@@ -115,20 +111,7 @@ def test_copies_are_true_under_loss_with_new_dcs_and_older_daemons(older: tuple[
         world.run(5_000)
         finish(world)
     world.until(lambda: is_told_everywhere(world), 2 * REFRESH_MS, "all pictures are true")
-    with_older = [one for one in heard if {one.sender, one.receiver} & {*older}]
-    assert set(kinds(with_older)) == ({Status, Picture} if older else set())
-    assert older or world.pictures.compared
-
-
-def test_every_node_knows_the_features_of_each_incarnation() -> None:
-    world = settled(3)
-    membership = world.daemon("n1").node.state.membership
-    assert membership.lacking(DIFFERENCES) == ()
-    assert membership.lacking("telepathy") == ("n2", "n3")
-    world.downgrade("n3")
-    world.host("n3").power_cut()
-    finish(world)
-    assert (membership.lacking(DIFFERENCES), membership.lacking(ATTRIBUTES)) == (("n3",), ())
+    assert world.pictures.compared
 
 
 @pytest.mark.gate

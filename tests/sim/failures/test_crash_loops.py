@@ -184,15 +184,6 @@ def test_a_restarted_daemon_begins_anew() -> None:
     assert loop.until_paused().pauses_s() == [0, 1, 2, 4, 8]
 
 
-def test_the_pause_reaches_a_dc_that_takes_only_whole_statuses() -> None:
-    loop = Loop()
-    loop.world.downgrade("n1", "n3")
-    for name in ("n3", "n1"):
-        loop.world.host(name).crash_daemon(200)
-        loop.world.run(5_000)
-    assert loop.begin().pauses_s() == [0, 1, 2, 4, 8]
-
-
 def test_in_a_group_only_the_later_members_wait() -> None:
     text = f"primitive disk Dummy\nprimitive web Dummy {WATCHED}\nprimitive ip Dummy\ngroup site disk web ip"
     loop = Loop(f"{text}\nlocation home site 100: n2").begin()

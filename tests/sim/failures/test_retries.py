@@ -12,7 +12,6 @@ from hashelld.core.backoff import PAUSE_MAX_MS
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import OUTAGE, Incident
 from hashelld.policy.incident_text import by_service
-from hashelld.wire.features import FORECASTS
 from tests.sim.machines.agents import Process
 from tests.sim.options.trial import CHANGES, REST_MS, WATCHED, Trial, outcomes, services, web
 from tests.sim.scenarios.steps import say, status_of
@@ -93,15 +92,6 @@ def test_the_attempts_move_nothing_that_works(others: str) -> None:
     mend(trial)
     assert {call.resource for call in trial.called(*CHANGES)} == {"web"}
     assert trial.places("web")
-
-
-def test_a_daemon_that_knows_no_pauses_gets_one_attempt() -> None:
-    trial = Trial(web(WATCHED))
-    trial.world.downgrade("n3", without=FORECASTS)
-    trial.world.host("n3").crash_daemon(200)
-    trial.world.run(5_000)
-    nodes = [call.node for call in break_web(trial).called("start")]
-    assert nodes.count("n3") == 1 < nodes.count("n2")
 
 
 def test_the_address_of_a_service_follows_the_attempts() -> None:

@@ -366,7 +366,7 @@ def without(guard: Guard | None) -> Iterator[None]:
 
 
 def without_disk_wait() -> AbstractContextManager[None]:
-    """Let plans begin at once, as under an older DC. The wait is no guard, and must not hide that one is missing."""
+    """Let plans begin at once. The wait is no guard, and must not hide that one is missing."""
     return _replacing((DiskWait, "on_plan", lambda *_, **__: None))
 
 

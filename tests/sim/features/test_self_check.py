@@ -10,7 +10,6 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.core.events import KeysLoaded
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import GetStatus, SetAttribute, StatusIs
-from hashelld.wire.features import SELF_CHECK
 from hashelld.wire.self_check import AGENT, SECRET, Lack, SelfCheck
 from tests.sim.checks.convergence import converge
 from tests.sim.features.sbd.world import DISK as PILLS
@@ -147,16 +146,15 @@ def test_a_lost_report_is_repeated() -> None:
     assert lacks(world) == {"n2": (DEVICE,)}
 
 
-def test_an_older_daemon_is_sent_nothing_and_the_cluster_acts_the_same() -> None:
+def test_the_cluster_acts_the_same_without_the_reports_of_a_node() -> None:
     world = SimWorld(3)
-    world.downgrade("n2", without=SELF_CHECK)
+    world.network.check_tongues[NodeId("n2")] = lambda _: []
     assert started(world).timeline.trace_hash == settled(3).timeline.trace_hash
     assert list(checks_on(world, "n1")) == ["n1", "n3"]
-    assert not [one for one in world.network.checks_sent if "n2" in (one.sender, one.receiver)]
-    assert versions_on(world, "n1") == {"n2": "0.1.0", "n3": __version__}
+    assert versions_on(world, "n1") == {"n2": "", "n3": __version__}
     world.isolate("n1")
     world.run(world.host("n1").settings.deadtime_ms * 2)
-    assert versions_on(world, "n3") == {"n1": "", "n2": "0.1.0"}
+    assert versions_on(world, "n3") == {"n1": "", "n2": ""}
 
 
 def test_each_node_tells_its_own_sight_of_ping_nodes() -> None:

@@ -7,10 +7,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from hashelld import __version__
 from hashelld.cib.edit import Put
 from hashelld.core.events import KeysLoaded, SbdSeen
 from hashelld.model.ids import NodeId
-from hashelld.wire.features import FEATURES, SELF_CHECK
+from hashelld.wire.peer import CheckTold, Envelope
 from hashelld.wire.self_check import AGENT, SECRET
 from tests.shell.status.findings.situations import DUMMY, SITUATIONS, Scene
 from tests.sim.configuration import device, properties
@@ -95,10 +96,16 @@ def _keys(*keys: str) -> Step:
     return lambda scene: [scene.world.daemon(n).take(KeysLoaded(keys, new=keys[0])) for n in scene.world.names]
 
 
-def _install(features: frozenset[str]) -> Step:
+def _install(version: str) -> Step:
+    def with_version(envelope: Envelope) -> list[Envelope]:
+        told = envelope.body
+        if isinstance(told, CheckTold):
+            told = replace(told, check=replace(told.check, daemon_version=version))
+        return [replace(envelope, body=told)]
+
     def install(scene: Scene) -> None:
         host = scene.world.host(scene.peer())
-        host.settings = replace(host.settings, features=features)
+        scene.world.network.check_tongues[host.name] = with_version
         host.crash_daemon(restart_after_ms=200)
 
     return install
@@ -255,7 +262,7 @@ TROUBLES: dict[str, Trouble] = {
     ),
     "the old key is still there": Trouble(_after(_keys("new", "old")), "KEY,key", {"remove the old key": _keys("new")}),
     "a node is not upgraded": Trouble(
-        _after(_install(FEATURES - {SELF_CHECK})), "VERSION,version", {"finish the upgrade": _install(FEATURES)}
+        _after(_install("0.5.0")), "VERSION,version", {"finish the upgrade": _install(__version__)}
     ),
     "the check of a node hangs": Trouble(
         _after(_slow_checks, _UNIT), "unexamined", {"see the log of hashelld": _repair}

@@ -11,7 +11,6 @@ from hashelld.core.consensus.two_node import ISOLATED_WAIT_MS
 from hashelld.core.events import NetworksSeen
 from hashelld.model.cut_off import CutOffFrom, cut_off_from
 from hashelld.model.incident import OUTAGE
-from hashelld.wire.features import FEATURES, WATCHES_NETWORKS
 from hashelld.wire.self_check import Network, Reached
 from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import finish, other, say, settled, shots, status_of
@@ -87,20 +86,6 @@ def test_the_address_moves_and_its_outage_counts_from_the_silence():
     world.daemon(first).take(NetworksSeen())
     world.run(1_000)
     assert links_in(world) == []
-
-
-def test_no_address_moves_until_every_node_could_say_that_it_is_cut_off():
-    world = with_address(3)
-    [first] = world.active_on("vip")
-    older = world.host(next(name for name in world.names if name not in (first, world.dc())))
-    for features, is_moved in ((FEATURES - {WATCHES_NETWORKS}, False), (FEATURES, True)):
-        older.settings = replace(older.settings, features=features)
-        older.crash_daemon(restart_after_ms=100)
-        world.run(3_000)
-        if not is_moved:
-            cut_off(world, first)
-        world.run(3_000)
-        assert (world.active_on("vip") != [first]) is is_moved
 
 
 def test_an_address_without_another_node_stays_and_is_critical():
@@ -199,7 +184,7 @@ def test_a_switch_that_is_back_soon_costs_no_fencing():
 
 
 def test_a_node_does_not_wait_for_a_peer_that_would_never_wait():
-    """That has no gateway, or an older daemon. It would win whenever the whole switch is silent."""
+    """That has no gateway. It would win whenever the whole switch is silent."""
     world = with_address()
     world.boots_fenced = False
     say(world, "resource param fencing set pcmk_delay_base n1:5s --force")
@@ -210,7 +195,7 @@ def test_a_node_does_not_wait_for_a_peer_that_would_never_wait():
     assert shots(world) == [("n1", "n2")]
 
 
-def test_a_new_daemon_inherits_the_verdict_but_an_older_one_would_not_show_it():
+def test_a_new_daemon_inherits_the_verdict():
     world = with_address()
     cut_off(world, "n1")
     world.run(500)

@@ -62,6 +62,8 @@ class Network:
         self.ears: list[Callable[[Envelope], None]] = []
         """Functions that get every message but those of the self-check."""
         self.checks_sent: list[Envelope] = []
+        self.check_tongues: dict[NodeId, Callable[[Envelope], list[Envelope]]] = {}
+        """The same as `tongues`, for the messages of the self-check."""
         self._check_random = Random(0)
 
     # -- who reaches whom
@@ -166,6 +168,11 @@ class Network:
     def send_check(self, envelope: Envelope) -> None:
         """Send a message of the self-check. These have their own random numbers, so that they move no other fault."""
         self.checks_sent.append(envelope)
+        tongue = self.check_tongues.get(envelope.sender)
+        for said in [envelope] if tongue is None else tongue(envelope):
+            self._travel_check(said)
+
+    def _travel_check(self, envelope: Envelope) -> None:
         pair, faults, random = (envelope.sender, envelope.receiver), self._faults, self._check_random
         if pair in self._cut[MESSAGES] or (not self.calm and random.random() < faults.message_loss):
             return

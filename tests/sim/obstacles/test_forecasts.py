@@ -19,13 +19,9 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.core.requests.forecasts import TRIED_MAX
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, ForecastIs, GetForecast, Refused, Request
-from hashelld.wire.features import FORECASTS
-from hashelld.wire.lacking import can_use
 from tests.sim.checks.witness import SimClient
-from tests.sim.faults.settings import NO_FAULTS
 from tests.sim.obstacles.site import NODES, Site
 from tests.sim.snapshots import built_once
-from tests.sim.world import SimWorld
 
 
 pytestmark = pytest.mark.gate
@@ -121,15 +117,3 @@ def test_without_an_answer_a_command_plans_and_says_the_same(answer: Answer | No
     helped, alone = on_member(new_site()), on_member(new_site(), Unhelped)
     assert run_line(helped, "resource stop store") == run_line(alone, "resource stop store")
     assert (helped.has_planned, alone.has_planned) == (False, True)
-
-
-def test_an_older_dc_is_not_asked() -> None:
-    world = SimWorld(len(NODES), 1, NO_FAULTS, stonith=False)
-    for node in NODES:
-        world.downgrade(node, without=FORECASTS)
-    world.boot()
-    world.run(10_000)
-    for node in NODES:
-        assert not Session(SimClient(world, NodeId(node))).status().can_forecast
-        assert not can_use(Session(SimClient(world, NodeId(node))).status(), FORECASTS)
-        assert isinstance(world.answer(node, GetForecast(state="", now_ms=0, edits=())), Refused)

@@ -3,17 +3,12 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
 
 from hashell.outcomes import Message, Planned
-from hashelld.cib.edit import Delete, Put, apply
-from hashelld.policy.plan import plan
-from hashelld.wire.client import view_of
-from tests.build import configuration
 from tests.sim.machines.agents import Running
 from tests.sim.options.trial import CHANGES, DATABASE, FENCED_MS, REST_MS
 from tests.sim.plans.renaming import Renaming, service
-from tests.sim.scenarios.steps import leave, say, status_of
+from tests.sim.scenarios.steps import leave, say
 
 
 pytestmark = pytest.mark.gate
@@ -95,20 +90,6 @@ def test_a_group_keeps_its_order(renamed: str, expected: str) -> None:
     trial.change(renamed, "".join(service(name, of=name[0]) for name in names) + f"group g {' '.join(names)}")
     assert trial.done() == expected
     assert [trial.places(name) for name in "abc"] == ["n2"] * 3
-
-
-def test_a_group_keeps_its_order_on_a_node_whose_daemon_is_too_old_to_remember_it() -> None:
-    world = Renaming("".join(service(name, of=name) for name in "abc") + "group g a b c").world
-    new = configuration("".join(service(f"{name}2", of=name) for name in "abc") + "group g a2 b2 c2").objects
-    view = view_of(
-        status_of(world, world.dc()),
-        apply(world.daemon(world.dc()).node.state.log.cib, (*map(Delete, "abc"), *map(Put, new))),
-    )
-    older = tuple(replace(node, status=replace(node.status, started={})) for node in view.nodes)
-    actions = plan(replace(view, nodes=older)).actions
-    stops = {one.resource: at for at, one in enumerate(actions) if one.operation == "stop"}
-    assert stops["c"] in actions[stops["b"]].after
-    assert stops["b"] in actions[stops["a"]].after
 
 
 def test_a_promotable_clone_is_demoted_after_what_needs_it_has_stopped() -> None:

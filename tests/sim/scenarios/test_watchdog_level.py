@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import pytest
-from msgspec.structs import replace
 
 from hashell.errors import Failed, HashellError
 from hashell.outcomes import Outcome
@@ -12,7 +11,6 @@ from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashelld.core.fencing.requests import VERIFY_TIMEOUT_MS
 from hashelld.model.ids import NodeId
-from hashelld.wire.features import FEATURES, WATCHDOG_LEVEL
 from tests.shell.status.findings.situations import Scene
 from tests.sim.options.trial import WATCHDOG, Trial, web
 from tests.sim.scenarios.steps import confirmations, status_of
@@ -207,12 +205,3 @@ def test_readiness_notes_a_device_that_dies_with_its_node_and_keeps_its_verdict(
     found = ask(made(text, nodes), "cluster readiness")
     told = " ".join(one for one in found.notes if "cannot fence it" in one)
     assert (found.is_ready, note in told, bool(told)) == (True, True, bool(note)), found.notes
-
-
-def test_readiness_does_not_count_on_the_level_while_an_older_daemon_may_become_dc() -> None:
-    trial = made(GUESTS + COUNTS)
-    host = trial.world.host("n3")
-    host.settings = replace(host.settings, features=FEATURES - {WATCHDOG_LEVEL})
-    host.crash_daemon(restart_after_ms=100)
-    trial.world.run(SPARE_MS)
-    assert "once all nodes are upgraded" in screen(trial, "cluster readiness n2")

@@ -10,7 +10,6 @@ from hashelld.cib.edit import Put
 from hashelld.core.events import Terminate
 from hashelld.takeover.coverage import Coverage
 from hashelld.wire.client import FenceNode, Refused
-from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.work import CONFIRMATION
 from tests.build import configuration
 from tests.sim.configuration import properties, watched, with_attribute
@@ -426,34 +425,3 @@ def test_no_node_is_reset_when_one_after_the_other_leaves(first: int) -> None:
         leave(world, name)
     assert world.active_on("vm") == []
     assert resets(world) == []
-
-
-# -- older daemons
-
-
-def with_older(world: SimWorld) -> tuple[str, str]:
-    old, resource = member(world)
-    world.downgrade(old, without=WATCHDOG_PROMISE)
-    world.host(old).crash_daemon(100)
-    world.run(3_000)
-    return old, resource
-
-
-def test_the_promise_of_an_older_daemon_counts() -> None:
-    world = made()
-    old, resource = with_older(world)
-    assert status_of(world, world.dc()).unpromised == {}
-    switch_off(world, old)
-    taken_over(world, resource, old)
-
-
-def test_but_not_while_a_resource_may_migrate() -> None:
-    world = made()
-    old, _ = with_older(world)
-    with_vm(world)
-    dc = world.dc()
-    (cover,) = Coverage(shown_by(world, dc).cib, status_of(world, dc)).unfenceable()
-    assert (cover.node, cover.advice) == (old, f"upgrade hashelld on {old}, or add a fencing device")
-    resource = resource_of(world, old)
-    world.isolate(old)
-    waits_for_the_administrator(world, resource, old)

@@ -18,7 +18,6 @@ from hashelld.core.events import Terminate
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import AttributeSet, Clone, Group, NvPair, Primitive, value_of
 from hashelld.wire.client import CibIs, Cleanup, Committed, GetCib, MakeCommit, Refused
-from hashelld.wire.features import FEATURES
 from tests.sim.configuration import mark, properties, with_attribute
 from tests.sim.features.tickets.steps import GUARDED
 from tests.sim.machines.clients import Asked
@@ -242,17 +241,15 @@ class Administrators:
         for host in hosts:
             delay_ms = self._schedule.fault_ms(0.8) if host is late else random.randint(1, 1_500)
             if delay_ms != FOR_EVER_MS:
-                self._world.timeline.after(delay_ms, partial(self._start, host, is_upgraded=random.random() < 0.5))
+                self._world.timeline.after(delay_ms, partial(self._start, host))
             elif host.daemon is None:
                 self._occurred.add(Feature.LASTING_FAULTS)
 
-    def _start(self, host: Host, *, is_upgraded: bool) -> None:
+    def _start(self, host: Host) -> None:
         """As systemd does, wait for a daemon that is still leaving."""
         if host.daemon is not None and host.daemon.node.state.is_leaving:
-            self._world.timeline.after(RETRY_MS, partial(self._start, host, is_upgraded=is_upgraded))
+            self._world.timeline.after(RETRY_MS, partial(self._start, host))
         elif host.daemon is None and host.is_powered:
-            if is_upgraded:
-                host.settings = replace(host.settings, features=FEATURES)
             self._occurred.add(Feature.RESTARTS)
             host.start_daemon()
 

@@ -11,7 +11,6 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.core.settings import Watchdog
 from hashelld.model.device import SBD_AGENT
 from hashelld.model.ids import Millis, NodeId, ResourceId
-from hashelld.wire import features as offered
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.faults.settings import NO_FAULTS, WORK_MAX_MS, Faults, random_faults
 from tests.sim.features.arbiters.world import ChangingWorld
@@ -42,13 +41,6 @@ _KINDS: Final = {
     Feature.GROUPS: "group",
     Feature.MIGRATION: "guest",
 }
-_NEEDS: Final = {
-    Feature.SBD: offered.SBD,
-    Feature.ARBITER_CHANGES: offered.ARBITER_CHANGES,
-    Feature.REMOTE_NODES: offered.REMOTE_NODES,
-    Feature.TICKETS: offered.TICKETS,
-}
-"""These are refused while a daemon lacks them."""
 
 
 class ChangingSbdWorld(SbdWorld, ChangingWorld):
@@ -140,9 +132,3 @@ def _vary_machines(world: SimWorld, setup: Setup) -> None:
     if Feature.SBD in setup and setup.random("needs sbd").random() < 0.4:
         for host in map(world.host, places(world)):
             host.settings = replace(host.settings, needs_sbd=True)
-    if Feature.OLDER_DAEMONS in setup:
-        random = setup.random("older")
-        lacking = offered.FEATURES - {name for feature, name in _NEEDS.items() if feature in setup}
-        lacking -= {offered.SELF_CHECK}  # A run is the same without it.
-        older = random.sample(places(world), random.randint(1, len(places(world)) - 1))
-        world.downgrade(*older, without=random.choice((offered.DIFFERENCES, random.choice(sorted(lacking)))))

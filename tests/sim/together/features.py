@@ -27,7 +27,6 @@ class Feature(Enum):
     MIGRATION = "migration"
     TICKETS = "tickets"
     REMOTE_NODES = "remote-nodes"
-    OLDER_DAEMONS = "older-daemons"
     LONG_TIMERS = "long-timers"
 
     STOP = "policy-stop"
@@ -116,7 +115,6 @@ _CHANCES: Final = {
     Feature.MIGRATION: 0.5,
     Feature.TICKETS: 0.15,
     Feature.REMOTE_NODES: 0.2,
-    Feature.OLDER_DAEMONS: 0.2,
     Feature.LONG_TIMERS: 0.2,
     Feature.VOTE_CHANGES: 0.12,
     Feature.MAINTENANCE: 0.6,

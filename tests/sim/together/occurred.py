@@ -10,7 +10,6 @@ from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.model.device import SBD_AGENT
 from hashelld.model.history import OCF_OK
 from hashelld.model.ids import NodeId
-from hashelld.wire.features import FEATURES
 from hashelld.wire.log import Confirmation, ElectorateChange
 from tests.sim.features.arbiters.world import ChangingWorld
 from tests.sim.features.tickets.steps import GUARDED
@@ -74,8 +73,6 @@ class Occurrences:
         node, content = host.daemon.node, host.disk.content
         if node.no_quorum.is_applied and host.daemon.node.state.log.cib.resources:
             self._found.add(Feature(f"policy-{properties(node.state.log.cib).no_quorum_policy}"))
-        if node.state.settings.features != FEATURES:
-            self._found.add(Feature.OLDER_DAEMONS)
         if host.name not in self._world.dcs():
             return
         electorate = content.settled_electorate

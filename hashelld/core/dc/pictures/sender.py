@@ -1,7 +1,7 @@
 """Sends the DC's pictures to the members.
 
 - Pictures are numbered in each epoch. A member that was sent the last one gets only what has changed.
-- A whole picture goes to a member that has joined, has missed one, or lacks the feature `differences`.
+- A whole picture goes to a member that has joined, or has missed one.
 - Whatever is sent is encoded once for all receivers.
 """
 
@@ -19,7 +19,6 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.comparison import changed_values
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.incident import CLEANUP, DISTRUST, Incident
-from hashelld.wire.features import DIFFERENCES
 from hashelld.wire.peer import Picture, PictureChange
 
 
@@ -123,7 +122,7 @@ class PictureSender:
         change: PictureChange | None = None
         whole: Picture | None = None
         for peer in receivers:
-            if peer in self._whole and state.membership.shares(peer, DIFFERENCES):
+            if peer in self._whole:
                 change = change or PictureChange(
                     base, self.number, msgspec.msgpack.encode(news), state.incidents.digest
                 )
@@ -137,6 +136,6 @@ class PictureSender:
         state, nodes = self._state, msgspec.msgpack.encode(self.views)
         memory, absences = self._recorder.memory(), state.absences.all()
         # A node that has missed a cleanup would warn of repaired failures until the copies are compared.
-        cleanups = state.incidents.of_kind(CLEANUP) if state.has_failure_records else ()
+        cleanups = state.incidents.of_kind(CLEANUP)
         incidents = (*news.incidents, *self._distrusts, *cleanups)
         return Picture(nodes, self.summary, incidents, state.incidents.digest, memory, absences, self.number)

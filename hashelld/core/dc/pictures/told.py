@@ -34,8 +34,6 @@ class Told:
         self._tables: dict[NodeId, StatusTable] = {}
         """The statuses that have changed since they came whole. They stand in for those in `_views`."""
         self._memory: Memory | bytes = b""
-        self._encoded = b""
-        """The nodes as they came, if they have not changed since. An older DC sends the same ones often."""
 
     def nodes(self) -> tuple[NodeView, ...]:
         """The views of all nodes."""
@@ -59,7 +57,7 @@ class Told:
         """Take a picture that this node has made as DC."""
         self.edition, self.summary = (NO_EPOCH, 0), summary
         if nodes is not self._nodes:
-            self._replace(nodes, b"")
+            self._replace(nodes)
         if memory is not None:
             self._memory = memory
 
@@ -72,8 +70,7 @@ class Told:
             news = _NEWS.decode(message.news)
             return news, self._apply(epoch, message, news)
         fields_of(message.plan)
-        if not self._encoded or message.nodes != self._encoded:
-            self._replace(_VIEWS.decode(message.nodes), message.nodes)
+        self._replace(_VIEWS.decode(message.nodes))
         self.edition, self.summary, self._memory = (epoch, message.number), message.plan, message.memory
         return News(absences=message.absences, incidents=message.incidents), True
 
@@ -91,8 +88,8 @@ class Told:
             self._change_memory(news.memory)
         return True
 
-    def _replace(self, nodes: tuple[NodeView, ...], encoded: bytes) -> None:
-        self._nodes, self._encoded = nodes, encoded
+    def _replace(self, nodes: tuple[NodeView, ...]) -> None:
+        self._nodes = nodes
         self._views, self._tables = {view.node: view for view in nodes}, {}
 
     def _fits(self, one: NodeChange) -> bool:
@@ -107,7 +104,7 @@ class Told:
             if node not in self._tables:
                 self._tables[node] = StatusTable(self._views[node].status, edits_max=0)
             self._tables[node].apply(one.change)
-        self._views[node], self._nodes, self._encoded = one.view, None, b""
+        self._views[node], self._nodes = one.view, None
 
     def _change_memory(self, change: MemoryChange) -> None:
         memory = decoded_memory(self._memory) if isinstance(self._memory, bytes) else self._memory

@@ -17,9 +17,7 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.core.tickets.changes import changed, excess_of, expires_ms, flaw_of, lapsed, told_change, told_lapse
 from hashelld.model.ids import Millis, NodeId, Version
-from hashelld.takeover.upgrades import older_nodes
 from hashelld.wire.client import Answer, Done, Refused, SetTicket
-from hashelld.wire.features import TICKETS
 from hashelld.wire.log import Author, Entry, Ticket, TicketChange
 from hashelld.wire.peer import Lease
 
@@ -27,9 +25,9 @@ from hashelld.wire.peer import Lease
 QUEUE_MAX: Final = 500
 
 
-def refusal(state: NodeState, request: SetTicket) -> Refused | None:
-    """Why no DC takes a request. A member asks this, too: its DC may be an older one."""
-    return older_nodes(state.missing(TICKETS)) or _invalid(flaw_of(request))
+def refusal(request: SetTicket) -> Refused | None:
+    """Why no DC takes a request. A member asks this, too, so that its own log has the refusal."""
+    return _invalid(flaw_of(request))
 
 
 class TicketOffice:
@@ -61,7 +59,7 @@ class TicketOffice:
     def on_request(self, now: Millis, author: Author, request: SetTicket, origin: Origin) -> Answer | None:
         """An answer at once, or None: the answer comes when a quorum has stored the entry."""
         state, name = self._state, request.ticket
-        if refused := refusal(state, request):
+        if refused := refusal(request):
             return refused
         if len(self._waiting) >= QUEUE_MAX:
             return Refused("busy", f"{QUEUE_MAX} changes of tickets are waiting; nothing was changed, try again")

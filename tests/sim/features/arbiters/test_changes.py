@@ -10,7 +10,6 @@ from hashelld.core.settings import Watchdog
 from hashelld.model.ids import Epoch, NodeId
 from hashelld.model.node import Node
 from hashelld.wire.client import ChangeQuorum, ForceStart, Refused
-from hashelld.wire.features import ARBITER_CHANGES
 from hashelld.wire.log import LOWEST
 from hashelld.wire.sector import BLOCK_BYTES, Sector, encode_sector, offset_of
 from tests.sim.configuration import mark
@@ -348,27 +347,3 @@ def test_an_arbiter_without_a_vote_cannot_be_configured_as_a_node() -> None:
     world.run(1_000)
     assert commit.answer is not None
     assert "n3 is an arbiter in hashelld.toml" in refusal_text(commit.answer)
-
-
-def test_every_node_and_a_new_arbiter_need_the_feature() -> None:
-    """Whichever of the two is DC; an arbiter that is removed does not need it."""
-    world = running()
-    world.downgrade("n2", "n3", without=ARBITER_CHANGES)
-    prepare(world, Kind.ARBITER)
-    wish = Kind.ARBITER.on(world)
-    for dc, restarted in (("n1", "n2"), ("n2", "n1")):
-        for _ in range(10):
-            if world.dc() != dc:
-                restart(world, restarted)
-        assert world.dc() == dc
-        assert "upgrade hashelld on n2" in refusal_text(world.answer("n1", wish))
-    world.downgrade("n2", without="")
-    restart(world, "n2")
-    assert "upgrade hashelld on n3" in refused(world, wish, "older-nodes")
-    world.downgrade("n3", without="")
-    restart(world, "n3")
-    done(world, wish)
-    world.downgrade("n3", without=ARBITER_CHANGES)
-    restart(world, "n3")
-    assert not status_of(world, "n1").missing(ARBITER_CHANGES)
-    done(world, Kind.ARBITER.off())

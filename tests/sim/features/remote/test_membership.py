@@ -12,8 +12,7 @@ from hashell.compat.pacemaker.run import answered
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import NodeId
 from hashelld.takeover.coverage import Coverage
-from hashelld.wire.client import AgentAsk, AgentTold, ChangeQuorum, Committed, MakeCommit, Refused
-from hashelld.wire.features import FEATURES, REMOTE_NODES
+from hashelld.wire.client import AgentAsk, AgentTold, ChangeQuorum, MakeCommit, Refused
 from tests.sim.features.remote.steps import APP, REST_MS, Site
 from tests.sim.modes import Mode
 from tests.sim.runs import configure
@@ -136,36 +135,6 @@ def test_it_gets_no_part_in_a_quorum(wish: ChangeQuorum, reason: str) -> None:
     refused = Site().world.answer("n1", wish)
     assert isinstance(refused, Refused)
     assert reason in refused.text
-
-
-@pytest.mark.parametrize("is_dc_older", [True, False])
-def test_it_is_refused_until_all_nodes_have_the_feature(*, is_dc_older: bool) -> None:
-    site = Site(is_added=False)
-    world, (dc, peer) = site.world, site.roles()
-    older = dc if is_dc_older else peer
-    world.downgrade(older, without=REMOTE_NODES)
-    world.host(older).crash_daemon(restart_after_ms=100)
-    world.run(REST_MS)
-    if (world.dc() == older) != is_dc_older:
-        leave(world, world.dc())
-        finish(world)
-    assert (world.dc() == older) == is_dc_older
-    refused = site.commit("node n3:remote", next(name for name in site.full if name != older))
-    assert isinstance(refused, Refused)
-    assert (refused.code, f"upgrade hashelld on {older}" in refused.text) == ("older-nodes", True)
-    world.host(older).settings = replace(world.host(older).settings, features=FEATURES)
-    site.rewrite(is_remote=True)
-    assert isinstance(site.commit("node n3:remote"), Committed)
-
-
-def test_its_own_daemon_needs_the_feature() -> None:
-    site = Site(is_added=False)
-    site.rewrite(is_remote=True)
-    site.world.downgrade(N3, without=REMOTE_NODES)
-    site.configure("node n3:remote")
-    site.boot_remote()
-    assert status_of(site.world, "n1").quorum.remotes == ()
-    assert "upgrade hashelld on n3" in site.notices()
 
 
 def test_clones_run_on_it_and_fencing_devices_do_not() -> None:

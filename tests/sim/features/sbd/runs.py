@@ -7,7 +7,6 @@ from typing import Final
 
 from hashelld.core.fencing.pills import CONFIRM_MS, LOOK_MS
 from hashelld.model.device import SBD_AGENT
-from hashelld.wire.features import SBD
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.faults.nemesis import Nemesis
@@ -15,7 +14,7 @@ from tests.sim.features.play import Play
 from tests.sim.features.sbd.world import MSGWAIT_MS, SbdWorld
 from tests.sim.machines.clients import Workload
 from tests.sim.modes import Mode
-from tests.sim.runs import CONVERGE_MS, MIXED_EVERY, configure, faults_of
+from tests.sim.runs import CONVERGE_MS, configure, faults_of
 from tests.sim.world import SimWorld
 
 
@@ -39,10 +38,7 @@ def make_world(seed: int, nodes: int, *, verbose: bool = False) -> SimWorld:
     """The seed chooses the quorum mode, and whether nodes need sbd to join."""
     mode = MODES[seed % len(MODES)]
     mode = Mode.PLAIN if mode is Mode.ARBITER and nodes == 2 else mode
-    world = SbdWorld(nodes, seed, faults_of(seed), mode=mode, verbose=verbose, needs_sbd=seed % 3 == 0)
-    if seed % MIXED_EVERY == 0 and seed % 3:
-        world.downgrade(*world.names[::2], without=SBD)
-    return world
+    return SbdWorld(nodes, seed, faults_of(seed), mode=mode, verbose=verbose, needs_sbd=seed % 3 == 0)
 
 
 def _act(world: SimWorld) -> None:
@@ -52,9 +48,7 @@ def _act(world: SimWorld) -> None:
     world.boot()
     configure(world, device_agent=SBD_AGENT)
     world.run(NOTICED_MS)
-    # An older daemon is safe only while sbd runs everywhere.
-    is_mixed = any(SBD not in host.settings.features for host in world.hosts.values())
-    ended = [] if is_mixed else random.sample(world.names, random.randint(0, len(world.names)))
+    ended = random.sample(world.names, random.randint(0, len(world.names)))
     world.end_sbd(*ended)
     world.run(NOTICED_MS)
     if ended and random.random() < 0.5:  # Few cuts of the nemesis last for msgwait.

@@ -8,19 +8,15 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import HashellError
-from hashell.run import run_line
-from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.model.device import SBD_AGENT, SBD_PLUGIN
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
-from hashelld.wire.client import AgentAsk, AgentTold, Committed, FenceNode, ForceStart, GetCib, Refused
-from hashelld.wire.features import SBD
+from hashelld.wire.client import AgentAsk, AgentTold, FenceNode, ForceStart, Refused
 from tests.searches import tiered
 from tests.sim.checks.convergence import converge
 from tests.sim.checks.violation import Violation
-from tests.sim.checks.witness import SimClient
-from tests.sim.configuration import device, mark, properties
+from tests.sim.configuration import device, properties
 from tests.sim.faults.guards import Guard, without
 from tests.sim.features.sbd.runs import NOTICED_MS, PILLS
 from tests.sim.features.sbd.world import DISK, MSGWAIT_MS, SbdWorld, pill
@@ -36,9 +32,8 @@ LONG_MS = 30_000
 
 
 @built_once
-def with_pills(nodes: int, *, older: tuple[str, ...] = (), agent: str = SBD_AGENT, **named: Any) -> SbdWorld:
+def with_pills(nodes: int, *, agent: str = SBD_AGENT, **named: Any) -> SbdWorld:
     world = SbdWorld(nodes, **named)
-    world.downgrade(*older, without=SBD)
     world.boot()
     configure(world, device_agent=agent)
     converge(world, START_MS)
@@ -276,14 +271,6 @@ def test_an_arbiter_needs_no_sbd() -> None:
     assert not unsafe(world, "n1")
 
 
-def test_an_older_node_is_fenced_as_before_and_the_status_warns_of_it() -> None:
-    world = with_pills(3, older=("n3",))
-    assert any(told.startswith("hashelld 0.1 on n3 counts") for told in status_of(world, "n1").notices)
-    assert not unsafe(world, "n1")
-    world.host("n3").pause()
-    world.until(lambda: any(one.node == "n3" for one in confirmations(world, "n1")), LONG_MS, "n3 is fenced")
-
-
 @pytest.mark.parametrize(
     ("given", "seconds"), [({}, 60), ({"stonith_timeout": "2min"}, 120), ({"fencing_timeout": "90000ms"}, 90)]
 )
@@ -301,32 +288,6 @@ def test_the_plugin_is_told_the_timeout_that_is_in_force_also_without_a_dc(given
 def plugin(world: SbdWorld, name: str = "plugin") -> Put:
     stopped = (AttributeSet((NvPair("target-role", "Stopped"),)),)
     return Put(replace(device(world.names, SBD_PLUGIN), id=ResourceId(name), meta=stopped))
-
-
-def test_the_plugin_is_refused_until_all_nodes_can_run_it() -> None:
-    world = with_pills(3, older=("n3",))
-    for name in ("n1", "n2"):
-        world.answer(name, GetCib())
-        asked = world.commit(name, plugin(world))
-        world.run(1_000)
-        assert isinstance(asked.answer, Refused)
-        assert (asked.answer.code, "upgrade hashelld on n3" in asked.answer.text) == ("older-nodes", True)
-    for name, option in (("n1", "--dry-run"), ("n3", "--force")):
-        with pytest.raises(HashellError, match="upgrade hashelld on n3"):
-            run_line(Session(SimClient(world, NodeId(name))), f"configure primitive p stonith:{SBD_PLUGIN} {option}")
-
-    world.downgrade("n3")
-    world.host("n3").crash_daemon(200)
-    finish(world)
-    world.committed("n1", plugin(world))
-
-    world.downgrade("n3", without=SBD)
-    world.host("n3").crash_daemon(200)
-    finish(world, tidy=False)
-    world.committed("n1", mark("other"))
-    asked = world.commit("n1", plugin(world, "second"))
-    world.run(1_000)
-    assert not isinstance(asked.answer, Committed)
 
 
 @pytest.mark.release

@@ -8,7 +8,6 @@ from hashelld.cib.view import EXPIRED
 from hashelld.core.log import COMPACT_AT
 from hashelld.model.incident import STOPPED
 from hashelld.wire.client import AgentAsk, AgentTold, CibIs, Committed, Conflict, GetCib, Refused, SetTicket
-from hashelld.wire.features import TICKETS
 from tests.sim.configuration import mark
 from tests.sim.features.tickets.steps import (
     GUARDED,
@@ -121,31 +120,6 @@ def test_nothing_changes_without_quorum() -> None:
     world.run(3_000)
     late = world.ask(dc, REVOKE)
     assert [one.answer.code for one in (early, late) if isinstance(one.answer, Refused)] == ["lost", "no-quorum"]
-
-
-def test_it_is_refused_until_all_nodes_have_the_feature_and_then_never() -> None:
-    world = site()
-    dc = world.dc()
-    older = other(world, dc)
-
-    def restart() -> None:
-        world.host(older).crash_daemon(200)
-        world.run(5_000)
-
-    world.downgrade(older, without=TICKETS)
-    restart()
-    answer = world.answer(other(world, dc, older), SetTicket(ticket=TICKET, is_granted=True))
-    assert isinstance(answer, Refused)
-    assert (answer.code, f"upgrade hashelld on {older}" in answer.text) == ("older-nodes", True)
-    world.downgrade(older, without="nothing")
-    restart()
-    grant(world, 100)
-    world.host(older).is_wanted = False
-    world.host(older).power_cut()
-    world.run(10_000)
-    world.host(dc).crash_daemon(200)
-    world.run(30_000)
-    assert grant(world, 100) == "ticket site is granted"
 
 
 def renew(world: SimWorld, times: int, *, is_granted: bool = True) -> None:
