@@ -33,7 +33,7 @@ def told(letters: str) -> dict[NodeId, tuple[str, ...]]:
     ],
 )
 def test_only_a_skipped_step_is_refused(own: str, peer: str, file: str, objection: str) -> None:
-    """An older peer tells no keys. It sends with a."""
+    """A peer that has not reported yet tells no keys. It sends with a."""
     changes = KeyChanges(keys(own), 600, lambda _: own.index(peer[:1] or "a"))
     changes.accepted = told(peer)
     changes.offer(0, keys(file))

@@ -9,9 +9,8 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError
 from hashelld.cib.edit import Put
-from hashelld.model.device import SBD_AGENT, SBD_PLUGIN
+from hashelld.model.device import SBD_AGENT
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import AgentAsk, AgentTold, FenceNode, ForceStart, Refused
 from tests.searches import tiered
 from tests.sim.checks.convergence import converge
@@ -283,11 +282,6 @@ def test_the_plugin_is_told_the_timeout_that_is_in_force_also_without_a_dc(given
     words = ("crm_attribute", "-t", "crm_config", "-G", "-n", "stonith-timeout", "-d", "20s", "-q")
     assert not world.dcs()
     assert world.answer("n1", AgentAsk(words, "")) == AgentTold(out=f"{seconds}s\n")
-
-
-def plugin(world: SbdWorld, name: str = "plugin") -> Put:
-    stopped = (AttributeSet((NvPair("target-role", "Stopped"),)),)
-    return Put(replace(device(world.names, SBD_PLUGIN), id=ResourceId(name), meta=stopped))
 
 
 @pytest.mark.release
