@@ -17,7 +17,7 @@ from hashelld.wire.said import Said
 from hashelld.wire.self_check import SelfCheck
 from hashelld.wire.setup import Setup
 from hashelld.wire.unknown import Unknown
-from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
+from hashelld.wire.work import Block, Notice, Replanning, Takeover, UnderWay, Unplanned
 
 
 PROTOCOL = 1
@@ -377,6 +377,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     pending: int = 0
     """How many actions of the current transition have not begun."""
     blocked: tuple[str, ...] = ()
+    blocks: tuple[Block, ...] = ()
+    """`blocked` as values, without the line for `unplanned`. Empty if this node or the DC is of 0.5.0."""
     fencing: tuple[str, ...] = ()
     fenced: tuple[Fenced, ...] = ()
     """The latest fencing actions of this DC, or of this node if there is no DC. The newest comes last."""
@@ -394,6 +396,12 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The nodes whose watchdogs would not count although the configuration relies on them, each with the reason."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
+    known_notices: tuple[Notice, ...] = ()
+    """Some of `notices`, with what they are about. This and the next two are empty from 0.5.0."""
+    outside: tuple[NodeId, ...] = ()
+    """The nodes that the answering node's hashelld.toml names, but that are not in the cluster."""
+    left_out: tuple[NodeId, ...] = ()
+    """The nodes that are up again but have not joined, so that the DC goes on without them."""
     watchdog: WatchdogStatus | None = None
     """None if it is unknown because no daemon answered."""
     drops: tuple[Dropped, ...] = ()
@@ -556,7 +564,7 @@ class Tell(msgspec.Struct, frozen=True, array_like=True):
 
 
 def told_outside(name: str) -> str:
-    """How the notice about a node that only hashelld.toml names begins. Shells recognise it, so keep the words."""
+    """How the notice about a node that only hashelld.toml names begins. Shells search for it, so keep the words."""
     return f"hashelld.toml on this node names {name}, which is not in the cluster"
 
 

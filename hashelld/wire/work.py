@@ -86,15 +86,49 @@ class Unplanned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         return f"{what}; resources stay as they are: nothing is started, stopped, recovered or fenced"
 
 
+class Block(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A resource for which the DC cannot do what is needed, or a node that cannot leave."""
+
+    name: str
+    """The resource instance, or the node."""
+    reason: str
+    is_unfenced: bool = False
+    """The reason says why a node is not fenced for it."""
+
+    @property
+    def text(self) -> str:
+        """Its line in `StatusIs.blocked`."""
+        return f"{self.name}: {self.reason}"
+
+
+# What a notice says: `Notice.kind`.
+FENCING_FAILED: Final = "fencing-failed"
+NO_PROMISE: Final = "no-promise"
+"""Nothing starts while the node is lost, because its watchdog does not count."""
+SILENT_PINGS: Final = "silent-pings"
+NO_CLAIM: Final = "no-claim"
+"""The answering node does not take over from the other one of its pair, because ping nodes do not answer."""
+
+
+class Notice(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A line of `StatusIs.notices` that a shell may tell in its own words instead."""
+
+    kind: str
+    """One of the constants above. A newer daemon may report others."""
+    text: str
+    node: NodeId | None = None
+    """The node of which it speaks, if it is about a fencing or a promise."""
+
+
 FAIL_COUNTS_CHANGED: Final = "fail counts changed on"
 EARLIER_ACTION_FAILED: Final = "an action of an earlier plan failed"
 """Two of `Replanning.reasons`; a node follows the first. Shells match the texts."""
 UNPLANNED: Final = "cluster: "
-"""`Unplanned.text` also stands in `blocked` after this, because older daemons and shells know only that."""
+"""`Unplanned.text` also stands in `blocked` after this, because the shell of 0.5.0 shows it from there."""
 PLANNING_FAILED: Final = "planning has failed"
 MEND_PLANNING: Final = "undo the last change with configure rollback -2, or commit a correction"
 LEFT_OUT: Final = "is up again, but has not joined, so the cluster goes on without it"
-"""In a notice, after the name of the node."""
+"""In a notice, after the name of the node. Shells search for it, because 0.5.0 has no `StatusIs.left_out`."""
 
 
 def read_fencing(line: str) -> tuple[NodeId, str]:

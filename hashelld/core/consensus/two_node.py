@@ -41,7 +41,7 @@ from hashelld.takeover.devices import Device, leaves_running, levels_for
 from hashelld.wire import work
 
 
-_SILENT: Final = "claim-ping"
+SILENT_NOTICE: Final = "claim-ping"
 TIE_WAIT_MS: Final[Millis] = 10_000
 """On a one-way link, both nodes begin together. If no delay parts them, the one that still hears waits so long."""
 ISOLATED_WAIT_MS: Final[Millis] = 20_000
@@ -234,15 +234,15 @@ class TwoNodeClaim:
         state, reach = self._state, self._reach
         if reach is Reach.NO:
             self._unqualified_ms = now
-        if reach is Reach.NO and _SILENT not in state.notices:
+        if reach is Reach.NO and SILENT_NOTICE not in state.notices:
             state.note("claim.unqualified", peer=peer)
-            state.notices[_SILENT] = (
+            state.notices[SILENT_NOTICE] = (
                 f"{peer} is lost, and ping nodes do not answer: this node does not take over, because "
                 "it may be the one that is"
                 f" cut off; if you know that {peer} is off: node fence {peer} --confirm"
             )
         elif reach is Reach.YES:
-            state.notices.pop(_SILENT, None)
+            state.notices.pop(SILENT_NOTICE, None)
         return reach is Reach.YES
 
     def deadline(self, now: Millis) -> Millis | None:
@@ -259,7 +259,7 @@ class TwoNodeClaim:
         """What a claim that is wanted waits for (`Takeover.waits_for`), and until when if time ends the wait."""
         if self.confirmed is not None:
             return work.ELECTION, None
-        if _SILENT in self._state.notices:
+        if SILENT_NOTICE in self._state.notices:
             return work.CONFIRMATION, None
         if properties(self._state.log.cib).has_fencing:
             until_ms = max(self._yields_until_ms, self._tie_ends_ms)
@@ -356,7 +356,7 @@ class TwoNodeClaim:
         self._drop_notices()
 
     def _drop_notices(self) -> None:
-        for key in ("claim", _SILENT):
+        for key in ("claim", SILENT_NOTICE):
             self._state.notices.pop(key, None)
 
     @property

@@ -58,7 +58,7 @@ from hashelld.policy.recoveries import Recoveries
 from hashelld.policy.unfinished import Restarts
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
-from hashelld.wire.work import EARLIER_ACTION_FAILED, PLAN, Takeover
+from hashelld.wire.work import EARLIER_ACTION_FAILED, PLAN, UNPLANNED, Takeover
 
 
 _SWITCH: Final = -2
@@ -159,12 +159,15 @@ class Controller:
         offset_ms = self._state.wall_offset_ms
         pending = self._execution.remaining if self._execution is not None else 0
         unplanned = self.attempts.report(now)
+        blocks = self.nodes.blocks(self._transition, unplanned)
+        without_plan = () if unplanned is None else (UNPLANNED + unplanned.text,)
         return Summary(
             phase=self.phase(now).value,
             version=self._state.log.acknowledged,
             in_flight=tuple(order.action.label for order in self.orders),
             pending=pending,
-            blocked=self.nodes.told_blocked(self._transition, unplanned),
+            blocked=(*without_plan, *(one.text for one in blocks)),
+            blocks=blocks,
             fencing=self._fencer.in_progress(),
             fenced=self._fencer.history.told(offset_ms),
             starting=self.orders.starting(),

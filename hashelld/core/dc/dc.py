@@ -263,7 +263,8 @@ class Dc:
             return
         state = self._state
         view = self.nodes.view(now, now + state.wall_offset_ms, self._lrm.status(), is_leaving=state.is_leaving)
-        told = msgspec.structs.replace(self.controller.summary(now), waits=self._waits.told)
+        waits = self._waits
+        told = msgspec.structs.replace(self.controller.summary(now), waits=waits.told, left_out=waits.left_out)
         if state.remotes and self._quorum_disk.is_answering:
             told = msgspec.structs.replace(told, is_disk_answering=True)
         summary = msgspec.msgpack.encode(told)

@@ -42,7 +42,7 @@ from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
-from hashelld.model.action import Action, ActionKind
+from hashelld.model.action import NOT_FENCED, Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.model.unasked import UNANSWERED
@@ -62,7 +62,7 @@ from hashelld.wire.log import (
 )
 from hashelld.wire.marks import is_command_record
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
-from hashelld.wire.work import MEND_PLANNING, UNPLANNED, Unplanned
+from hashelld.wire.work import MEND_PLANNING, Block, Unplanned
 
 
 COMMITTED = "the configuration changed"
@@ -439,17 +439,17 @@ class ClusterNodes:
         self.leaving[node] = self._state.membership.incarnation(node)
         self.replan(f"{node} wants to leave")
 
-    def told_blocked(self, transition: Transition, unplanned: Unplanned | None) -> tuple[str, ...]:
-        """What cannot be done. Without a plan, that is everything, and what the last plan said may be untrue."""
+    def blocks(self, transition: Transition, unplanned: Unplanned | None) -> tuple[Block, ...]:
+        """What cannot be done. Without a plan, what the last plan said may be untrue."""
         if unplanned is None:
-            return (*self.told_kept(), *(f"{b.resource}: {b.reason}" for b in transition.blocked))
+            planned = (Block(one.resource, one.reason, NOT_FENCED in one.reason) for one in transition.blocked)
+            return (*self.told_kept(), *planned)
         own = (self._state.node,) if self._state.is_leaving else ()
         leaving = sorted({*own, *self.leaving}) if unplanned.failure else ()
-        kept = (f"{node}: {CANNOT_LEAVE}: planning has failed; {MEND_PLANNING}" for node in leaving)
-        return (UNPLANNED + unplanned.text, *kept)
+        return tuple(Block(node, f"{CANNOT_LEAVE}: planning has failed; {MEND_PLANNING}") for node in leaving)
 
-    def told_kept(self) -> tuple[str, ...]:
-        """A line for people about each node that cannot leave, with the reason."""
+    def told_kept(self) -> tuple[Block, ...]:
+        """Each node that cannot leave, with the reason."""
         stuck = {node: why for node in self.leaving if (why := self._why_stuck(node))}
         held = {
             node: f"{CANNOT_LEAVE}: it cannot call the agent of {one.resource} ({one.reason}); correct that"
@@ -457,7 +457,7 @@ class ClusterNodes:
             for one in self.status_of(node).operations
             if one.operation == UNANSWERED
         }
-        return tuple(f"{node}: {why}" for node, why in {**stuck, **self.kept, **held}.items())
+        return tuple(Block(node, why) for node, why in {**stuck, **self.kept, **held}.items())
 
     def _why_stuck(self, node: NodeId) -> str:
         """Why a node cannot leave, if the stop of a resource failed there; otherwise empty."""

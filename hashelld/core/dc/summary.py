@@ -17,7 +17,7 @@ from hashelld.cib.view import Unmanaged
 from hashelld.model.ids import NO_VERSION, NodeId, ResourceId, Version
 from hashelld.policy.recoveries import Recoveries
 from hashelld.wire.client import Fenced
-from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
+from hashelld.wire.work import Block, Replanning, Takeover, UnderWay, Unplanned
 
 
 class Phase(Enum):
@@ -72,6 +72,10 @@ class Summary(msgspec.Struct, frozen=True):
     recoveries: Recoveries = Recoveries()
     new: tuple[ResourceId, ...] = ()
     """`ClusterView.new`."""
+    blocks: tuple[Block, ...] = ()
+    """`StatusIs.blocks`."""
+    left_out: tuple[NodeId, ...] = ()
+    """The nodes that `waits` tells of as left out."""
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

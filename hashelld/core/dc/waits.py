@@ -41,6 +41,8 @@ class Awaited(msgspec.Struct, frozen=True):
     text: str
     """What is awaited, and the way out. It names no time, so that it stays the same."""
     patience_ms: Millis
+    left_out: NodeId | None = None
+    """The node, if the cluster goes on without it."""
 
 
 class Waits:
@@ -57,6 +59,7 @@ class Waits:
         self._running: tuple[UnderWay, ...] = ()
         """What nodes were running when `ClusterNodes.changes` was `_changes`. At rest, statuses are not searched."""
         self.told: tuple[str, ...] = ()
+        self.left_out: tuple[NodeId, ...] = ()
         self._logged: tuple[str, ...] = ()
 
     def on_time(self, now: Millis) -> None:
@@ -66,7 +69,9 @@ class Waits:
         self._next_ms = now + self._state.settings.again_ms
         found = (*self._entries(), *self._joins(now), *self._operations(now), *self._leaves(), *self._transition())
         self._since_ms = {one.key: self._since_ms.get(one.key, now) for one in found}
-        told = tuple(one.text for one in found if now - self._since_ms[one.key] >= one.patience_ms)[:SHOWN_MAX]
+        overdue = [one for one in found if now - self._since_ms[one.key] >= one.patience_ms][:SHOWN_MAX]
+        told = tuple(one.text for one in overdue)
+        self.left_out = tuple(one.left_out for one in overdue if one.left_out is not None)
         logged = (*told, *self._takeovers(now))
         for text in logged:
             if text not in self._logged:
@@ -124,7 +129,7 @@ class Waits:
             is_late = node in nodes.latecomers.late and nodes.latecomers.is_present(node)
             if nodes.is_left_out(now, node) or (state.off_nodes.is_off(node) and self._is_heard_by_others(node)):
                 text = f"{node} {LEFT_OUT}: {self._why(node)}"
-                yield Awaited(("left out", node), text, 0 if is_late else state.settings.initdead_ms)
+                yield Awaited(("left out", node), text, 0 if is_late else state.settings.initdead_ms, left_out=node)
             elif is_late and node in state.members:
                 text = f"the DC waits for {node} to join, and starts nothing meanwhile: {self._why(node)}"
                 yield Awaited(("join", node), f"{text}; to continue without it: {self._way_out(node)}", 0)

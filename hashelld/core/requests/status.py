@@ -15,9 +15,11 @@ from hashelld.cib.resources import effective_agent, parameters_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.consensus.remotes import told_of_remotes
+from hashelld.core.consensus.two_node import SILENT_NOTICE
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
 from hashelld.core.fencing.failed_stops import told_of_failed_stops
 from hashelld.core.fencing.watchdog_options import remarks
+from hashelld.core.log import members_of
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import counts_on_watchdogs, self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
@@ -37,11 +39,12 @@ from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
 from hashelld.wire.features import FEATURES, OF_ALL_NODES
-from hashelld.wire.work import UnderWay
+from hashelld.wire.work import FENCING_FAILED, NO_CLAIM, NO_PROMISE, SILENT_PINGS, Notice, UnderWay
 
 
 if TYPE_CHECKING:
     from hashelld.core.machines import Machines
+    from hashelld.core.state import NodeState
 
 
 def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, str], ...]:
@@ -105,6 +108,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
     unsafe = (*_survived(machines, fenced), *unsafe_reasons(cib, two_node=electorate.two_node, settings=settings))
     quorum = quorum_status(electorate, _verdict(machines), has_quorum=has_quorum, unsafe=unsafe)
     under_way = under_way_of(machines, now, nodes, summary)
+    notices = _notices(machines, now, summary)
     return StatusIs(
         cluster=state.settings.cluster_name,
         node=state.node,
@@ -129,6 +133,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         unplanned=unplanned_of(machines, summary),
         pending=summary.pending,
         blocked=blocked_of(machines, summary),
+        blocks=summary.blocks,
         fencing=summary.fencing or machines.fencer.in_progress(),
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),
@@ -137,7 +142,10 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         refusals=dict.fromkeys(OF_ALL_NODES, ""),
         pills=machines.pills.known(),
         unpromised=summary.unpromised,
-        notices=_notices(machines, now, summary),
+        notices=tuple(one.text if isinstance(one, Notice) else one for one in notices),
+        known_notices=tuple(one for one in notices if isinstance(one, Notice)),
+        outside=_outside(state),
+        left_out=summary.left_out if is_told(machines) else (),
         watchdog=_watchdog(machines),
         drops=drops_of(machines),
         wall_ms=now + state.wall_offset_ms,
@@ -147,13 +155,13 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
     )
 
 
-def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ...]:
+def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[Notice | str, ...]:
     state, picture = machines.state, machines.role.picture
     return (
-        *state.notices.values(),
+        *(Notice(NO_CLAIM, text) if key == SILENT_NOTICE else text for key, text in state.notices.items()),
         *notices_of_stores(machines),
         *machines.slowness.notices(now),
-        *state.ping_nodes.notices(now),
+        *(Notice(SILENT_PINGS, text) for text in state.ping_nodes.notices(now)),
         *remarks(state.log.cib, state.settings, is_pair=state.electorate.two_node),
         *_unpromised(machines, summary),
         *_cut_off(picture),
@@ -236,6 +244,16 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
                 "no-quorum-policy=ignore keeps resources running, but does not take over from a lost node;"
                 " for that, run: cluster quorum set two_node on"
             )
+
+
+def _outside(state: NodeState) -> tuple[NodeId, ...]:
+    """The full and remote nodes of hashelld.toml that are neither members nor configured."""
+    applied, file = state.log.applied, state.settings.founding
+    if applied is None:
+        return ()
+    known = {*members_of(applied), file.network_arbiter, applied.electorate.network_arbiter}
+    named = sorted({*file.votes, *state.settings.remotes})
+    return tuple(name for name in named if name not in known and applied.cib.node(name) is None)
 
 
 def _waits_for(machines: Machines) -> Iterator[str]:
@@ -332,12 +350,12 @@ def _disk_here(machines: Machines) -> AbstractSet[NodeId]:
     return frozenset({NodeId(arbiter)}) if arbiter is not None and is_here else NOBODY
 
 
-def _unpromised(machines: Machines, summary: Summary) -> Iterator[str]:
+def _unpromised(machines: Machines, summary: Summary) -> Iterator[Notice]:
     """Which nodes are not taken over without fencing. With fencing, they are among the nodes that cannot be fenced."""
     state = machines.state
     values = properties(state.log.cib)
     for node, why in () if values.has_fencing or values.is_in_maintenance else summary.unpromised.items():
-        yield f"nothing starts while {node} is lost, because {why}; {way_out(node)}"
+        yield Notice(NO_PROMISE, f"nothing starts while {node} is lost, because {why}; {way_out(node)}", node)
 
 
 def _cut_off(nodes: tuple[NodeView, ...]) -> Iterator[str]:
@@ -359,14 +377,15 @@ def _survived(machines: Machines, fenced: tuple[Fenced, ...]) -> Iterator[str]:
     yield from dict.fromkeys(one.unsafe for one in machines.fencer.distrust.all())
 
 
-def _vain(nodes: tuple[NodeView, ...], summary: Summary) -> Iterator[str]:
+def _vain(nodes: tuple[NodeView, ...], summary: Summary) -> Iterator[Notice]:
     """Why the fencing of nodes has failed."""
     newest = {one.target: one for one in summary.fenced if one.operation != "on"}
     for view in nodes:
         tried = newest.get(view.node)
         is_wanted = view.unclean or (view.online and view.node in summary.to_fence)
         if is_wanted and tried is not None and not tried.ok:
-            yield f"fencing of {view.node} failed ({tried.reason}); its resources are not started elsewhere"
+            text = f"fencing of {view.node} failed ({tried.reason}); its resources are not started elsewhere"
+            yield Notice(FENCING_FAILED, text, view.node)
 
 
 def _link(machines: Machines, now: Millis, peer: NodeId) -> LinkStatus:

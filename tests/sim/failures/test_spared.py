@@ -25,6 +25,9 @@ def test_a_new_resource_that_has_never_worked_fences_nobody_and_starts_when_it_i
     trial = never_worked()
     assert (trial.fenced(), trial.places("web")) == ([], "")
     assert NEW in trial.critical()
+    status = trial.session().status()
+    assert tuple(one.text for one in status.blocks) == status.blocked
+    assert [(one.name, NEW in one.reason) for one in status.blocks if one.is_unfenced] == [("web", True)]
     trial.agents("n2").broken.clear()
     trial.do(rest_ms=20_000)
     assert (trial.fenced(), trial.places("web")) == ([], "n3")

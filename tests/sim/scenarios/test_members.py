@@ -120,6 +120,7 @@ def test_the_dc_leaves_and_is_deleted(nodes: int) -> None:
     assert starts(world, "alpha", began) == [] or dc not in starts(world, "alpha", began)
     assert shots(world, began) == []
     assert any(f"names {dc}, which is not in the cluster" in notice for notice in status_of(world, rest[0]).notices)
+    assert status_of(world, rest[0]).outside == (dc,)
     leave(world, dc, 60_000)
     world.host(dc).is_wanted = False
     finish(world)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.core.settings import Watchdog
+from hashelld.wire.work import NO_CLAIM, SILENT_PINGS
 from tests.searches import tiered
 from tests.sim.modes import Mode
 from tests.sim.scenarios.steps import (
@@ -67,7 +68,10 @@ def test_the_node_without_a_gateway_neither_fences_nor_takes_over(cut_off: str, 
     world.lose_gateway(cut_off)
     world.isolate(cut_off)
     world.until(lambda: not running(world, cut_off), 10_000, f"{cut_off} stops everything")
-    assert "may be the one that is cut off" in " ".join(status_of(world, cut_off).notices)
+    status = status_of(world, cut_off)
+    known = {one.kind: one.text for one in status.known_notices}
+    assert "may be the one that is cut off" in known[NO_CLAIM]
+    assert {*known.values()} <= {*status.notices}
     world.host(winner).agents.broken.clear()
     stand_alone(world, winner, 20_000)
     world.until(lambda: world.active_on("alpha") == [winner], 20_000, f"{winner} took over")
@@ -132,7 +136,10 @@ def test_ping_lost_after_claim(seed: int) -> None:
     world.run(20_000)
     assert is_alone(world, sole)
     assert world.active_on("alpha") == [sole]
-    assert "no answer" in " ".join(status_of(world, sole).notices)
+    status = status_of(world, sole)
+    (silent,) = (one.text for one in status.known_notices if one.kind == SILENT_PINGS)
+    assert "no answer" in silent
+    assert silent in status.notices
     world.host(sole).crash_daemon(500)
     world.run(1_000)
     stand_alone(world, sole)

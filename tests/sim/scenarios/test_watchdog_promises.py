@@ -10,7 +10,7 @@ from hashelld.cib.edit import Put
 from hashelld.core.events import Terminate
 from hashelld.takeover.coverage import Coverage
 from hashelld.wire.client import FenceNode, Refused
-from hashelld.wire.work import CONFIRMATION
+from hashelld.wire.work import CONFIRMATION, FENCING_FAILED, NO_PROMISE, Notice
 from tests.build import configuration
 from tests.sim.configuration import properties, watched, with_attribute
 from tests.sim.machines.network import MESSAGES
@@ -75,6 +75,8 @@ def waits_for_the_administrator(world: SimWorld, resource: str, lost: str) -> No
         assert [(one.node, one.waits_for) for one in status.takeovers] == [(lost, CONFIRMATION)]
         assert any(f"node fence {lost} --confirm" in text for text in status.notices), status.notices
         assert list(status.unpromised) == [lost]
+        kind = FENCING_FAILED if status.fenced else NO_PROMISE
+        assert [(one.kind, one.node) for one in status.known_notices] == [(kind, lost)]
         assert all(cover.node == lost and "--confirm" in cover.advice for cover in Coverage(cib, status).unfenceable())
     switch_off(world, lost)
     confirm_off(world, other(world, lost), lost)
@@ -265,6 +267,7 @@ def test_the_status_says_why_a_connected_node_is_not_fenced_after_a_failed_stop(
     world.host(sick).agents.broken.update({(resource, "monitor"), (resource, "stop")})
     world.run(10_000)
     (notice,) = (text for text in status_of(world, dc).notices if text.startswith(f"fencing of {sick} failed"))
+    assert status_of(world, dc).known_notices == (Notice(FENCING_FAILED, notice, world.host(sick).name),)
     assert f"switch {sick} off by hand" in notice
 
 

@@ -25,7 +25,7 @@ from tests.sim.machines.work import Effort, Work
 from tests.sim.modes import Mode
 from tests.sim.plans.steps import put
 from tests.sim.readiness.clusters import session_on
-from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, shots
+from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, shots, status_of
 from tests.sim.unplannable import ENDLESS, Troubled
 from tests.sim.waits.steps import await_notice, notices, restart_with_other_timings
 from tests.sim.world import SimWorld
@@ -176,6 +176,7 @@ def rejoin() -> None:
     world.run(1_000)
     put(world, "primitive more ocf:heartbeat:Dummy")
     is_told(world, f"{odd} is up again, but has not joined, so the cluster goes on without it")
+    assert {status_of(world, name).left_out for name in world.names if name != odd} == {(odd,)}
     assert world.active_on("more")
     assert shown(world, "OFFLINE") == f"{odd} is reachable but has not joined"
     assert (world.dc(), shots(world)) == (dc, [])
