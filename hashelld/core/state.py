@@ -22,7 +22,6 @@ from hashelld.core.membership.presence import Membership, Presence
 from hashelld.core.off_nodes import OffNodes
 from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
-from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.repeats import Repeats
 from hashelld.core.settings import Settings
 from hashelld.core.tickets.leases import Leases

@@ -34,10 +34,8 @@ def stops_without_quorum(cib: Cib) -> bool:
     return properties(cib).no_quorum_policy in STOPPING and not properties(cib).is_in_maintenance
 
 
-def way_out(node: NodeId, *, is_connected: bool = False) -> str:
-    """What helps if the watchdog of a node does not count."""
-    if is_connected:
-        return f"upgrade hashelld on {node}, or add a fencing device"
+def way_out(node: NodeId) -> str:
+    """What helps if the watchdog of a lost node does not count."""
     return f"bring {node} back, or switch it off and run: node fence {node} --confirm"
 
 

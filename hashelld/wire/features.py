@@ -8,11 +8,10 @@ A name is never reused, and a daemon ignores the names that it does not know.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
 
 from hashelld import __version__
-from hashelld.model.cut_off import PING_NODES
-from hashelld.model.resource import RETRIES_META
 from hashelld.model.wording import listed
 
 
@@ -25,16 +24,8 @@ FLAGGED: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING})
 """Heartbeats have a field for each of these, in place of its name."""
 FORECASTS: Final = "forecasts"
 """The status leaves it out for users who may not ask for forecasts, so that the shell of 0.5.0 does not ask."""
-REMOTE_NODES: Final = "remote-nodes"
-TICKETS: Final = "tickets"
-
-OF_ALL_NODES: Final = {
-    "sbd": "SBD",
-    "arbiter-changes": "changing the arbiter or the quorum disk",
-    REMOTE_NODES: "a remote node",
-    TICKETS: "a ticket",
-}
-"""The features that the shell of 0.5.0 looks up in `StatusIs.refusals`, with their names in messages."""
+OF_ALL_NODES: Final = ("sbd", "arbiter-changes", "remote-nodes", "tickets")
+"""The features that the shell of 0.5.0 looks up in `StatusIs.refusals`."""
 FEATURES: Final = frozenset(
     {
         "address-and-process",
@@ -56,3 +47,11 @@ FEATURES: Final = frozenset(
     }
 )
 """Those of 0.5.0, and of this release."""
+
+
+def refusal_text(node: str, too_old: Sequence[str]) -> str:
+    """Why a node does not join a cluster with daemons that are too old, and what to do."""
+    return (
+        f"{node} cannot join: hashelld {__version__} does not work with that on {listed(too_old)}, which is older than"
+        f" {OLDEST_VERSION}; go through {OLDEST_VERSION}: install it on {node} and on all other nodes, arbiters too"
+    )

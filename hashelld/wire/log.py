@@ -228,15 +228,6 @@ Change = (
     | TicketChange
 )
 
-NEWER_CHANGES: Final = (Admission, TicketChange)
-"""The kinds that the first releases cannot decode (`io.stored.tables`)."""
-
-
-def is_newer(change: Change) -> bool:
-    """Would the first releases get this change wrong? They do not take the remote nodes of a founding for members."""
-    has_remotes = isinstance(change, Founding) and any(node.is_remote for node in change.cib.nodes)
-    return has_remotes or isinstance(change, NEWER_CHANGES)
-
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
     """An entry of the log."""

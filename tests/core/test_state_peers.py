@@ -11,8 +11,8 @@ from hashelld.core.effects import Remembered
 from hashelld.core.settings import Watchdog
 from hashelld.core.state import BEAT_UNREAD_MS
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId
-from hashelld.wire.features import TICKETS
-from hashelld.wire.log import Departure, TicketChange
+from hashelld.wire.features import FEATURES
+from hashelld.wire.log import Departure
 from hashelld.wire.peer import WatchdogPromise
 from tests.core.log_rig import LogRig, reform, version
 from tests.core.node_rig import FIRST, SECOND, START_MS, A, B, C, D, E, NodeRig, nodes
@@ -20,7 +20,6 @@ from tests.core.node_rig import FIRST, SECOND, START_MS, A, B, C, D, E, NodeRig,
 
 THIRD = Incarnation(3, "third")
 KNOWN = Remembered(SECOND, version("13"))
-TICKET = TicketChange(name="site")
 
 
 def remembering(known: Remembered = KNOWN, **settings: Any) -> LogRig:
@@ -70,8 +69,8 @@ def test_a_peer_that_was_not_heard_has_lost_nothing() -> None:
     [
         pytest.param({}, {"is_voter": False}, True, id="it says that it has no vote"),
         pytest.param({"is_empty": True}, {"is_voter": False}, False, id="nobody has one before the creation"),
-        pytest.param({"log": [TICKET]}, {"features": ()}, True, id="it lacks a feature that the log uses"),
-        pytest.param({"log": [TICKET]}, {"features": (TICKETS,)}, False, id="other features do not matter"),
+        pytest.param({}, {"features": ("tickets",)}, True, id="it is too old"),
+        pytest.param({}, {"features": (*FEATURES, "of a later release")}, False, id="more features do not matter"),
     ],
 )
 def test_a_peers_beat_can_show_that_its_copies_do_not_count(

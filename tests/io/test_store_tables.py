@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sqlite3
 from collections.abc import Iterator
 from contextlib import closing
 from hashlib import blake2b
@@ -16,7 +15,7 @@ from hashelld.core.effects import Persist, Stored
 from hashelld.io.stored.files import Damaged, connect
 from hashelld.io.stored.tables import Tables
 from hashelld.model.ids import Incarnation
-from hashelld.wire.log import Admission, Entry
+from hashelld.wire.log import Entry
 from tests.io.store_steps import A, checkpoint, log, version
 
 
@@ -138,25 +137,3 @@ def test_dropping_the_tail_sets_nothing_else_aside(tables: Tables) -> None:
     put(tables, truncate_after=TWO.version)
     assert tables.load().entries == (TWO,)
     assert tables.database.execute("select reason from aside").fetchall() == [(b"tail",)]
-
-
-@pytest.mark.parametrize(
-    ("fields", "is_refused"),
-    [
-        pytest.param({"checkpoint": checkpoint(ONE), "entries": (TWO,)}, False, id="they know all of it"),
-        pytest.param({"entries": (ONE, replace(TWO, change=Admission(A)))}, True, id="an entry is of a newer kind"),
-        pytest.param({"checkpoint": replace(checkpoint(ONE), tickets={})}, True, id="the checkpoint has tickets"),
-    ],
-)
-def test_the_first_releases_cannot_open_a_log_that_they_would_get_wrong(
-    tmp_path: Path, tables: Tables, fields: dict[str, Any], is_refused: bool
-) -> None:
-    put(tables, **fields)
-    tables.load()
-    tables.database.close()
-    with closing(sqlite3.connect(tmp_path / "store")) as older:
-        if is_refused:
-            with pytest.raises(sqlite3.Error, match="needs_a_newer_hashelld"):
-                older.execute("pragma quick_check")
-        else:
-            assert older.execute("pragma quick_check").fetchall() == [("ok",)]

@@ -222,7 +222,7 @@ class Cluster:
         node = next((node for node in lost if node in self.status.unpromised), None)
         if node is None:
             return None
-        return Obstacle("fencing", self.status.unpromised[node], way_out(node, is_connected=True))
+        return Obstacle("fencing", self.status.unpromised[node], way_out(node))
 
     def fallen_apart(self) -> Takeover:
         """All nodes run on, but no side has a quorum."""

@@ -11,6 +11,7 @@ from hashell.status.missing_votes import way_to_quorum
 from hashell.views.times import since
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.model.wording import listed, times
+from hashelld.wire.features import OLDEST_VERSION
 from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
 
 
@@ -96,7 +97,7 @@ def settings(facts: Facts) -> Iterator[Finding]:
 
 
 def versions(facts: Facts) -> Iterator[Finding]:
-    """Different versions of hashelld. Every upgrade passes through this state, so it is only a note."""
+    """A daemon that is too old for this shell, or different versions. Every upgrade has those, so they are a note."""
     status = facts.status
     if facts.is_file or not facts.view.is_of_hashelld:
         return
@@ -105,11 +106,19 @@ def versions(facts: Facts) -> Iterator[Finding]:
     for node, version in sorted(running.items()):
         nodes.setdefault(version, []).append(node)
     unknown = nodes.pop("", [])
-    if len(nodes) > 1:
+    if status.daemon_version and _numbers(status.daemon_version) < _numbers(OLDEST_VERSION):
+        text = f"this shell does not work with hashelld {status.daemon_version} on {status.node}"
+        advice = f"go through {OLDEST_VERSION}: install it on all nodes, and restart their daemons"
+        yield Finding(WARNING, "version", "VERSION", text, advice=advice)
+    elif len(nodes) > 1:
         each = "; ".join(f"{version} on {listed(names)}" for version, names in sorted(nodes.items()))
         text = f"the nodes run different versions of hashelld: {each}"
         text += f"; not known for {listed(unknown)}" if unknown else ""
         yield Finding(NOTE, "version", "VERSION", text, advice="finish the upgrade: see hashell-upgrading(7)")
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(part) for part in version.split(".") if part.isdecimal()]
 
 
 def _by_cause(unsafe: tuple[str, ...]) -> list[str]:

@@ -92,7 +92,6 @@ def devices(facts: Facts) -> Iterator[Finding]:
                 text = "no fencing device is visible with your access rights: a lost node may not be fenced"
             advice = "to configure one, see: help fencing"
             yield Finding(WARNING, "device", "NO FENCE", text, resources=facts.within(facts.services), advice=advice)
-        yield from _too_old(facts)
         return
     for name in fencing_devices(cib):
         if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
@@ -117,18 +116,6 @@ def devices(facts: Facts) -> Iterator[Finding]:
     for one in coverage.strangers():
         command = f"configure edit {one.device}"
         yield Finding(WARNING, "device", "NO FENCE", f"{one.text}; {one.advice}", one.device, command=command)
-
-
-def _too_old(facts: Facts) -> Iterator[Finding]:
-    """Connected nodes whose watchdogs would not count. Without fencing, the daemon has a notice for them."""
-    for one in facts.status.nodes if properties(facts.cib).has_fencing else ():
-        if one.online and (why := facts.status.unpromised.get(one.node)):
-            from hashelld.takeover.watchdog import way_out
-
-            advice = way_out(one.node, is_connected=True)
-            text = f"if {one.node} is lost, its resources do not start elsewhere: {why}; {advice}"
-            there = tuple(found.resource for found in facts.instances if one.node in found.nodes)
-            yield Finding(WARNING, "device", "NO FENCE", text, node=one.node, resources=there, advice=advice)
 
 
 def counts_on_watchdogs(status: StatusIs) -> bool:

@@ -38,7 +38,7 @@ from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status, waits
 from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import FEATURES, OF_ALL_NODES
+from hashelld.wire.features import FEATURES, OF_ALL_NODES, OLDEST_VERSION, refusal_text
 from hashelld.wire.work import FENCING_FAILED, NO_CLAIM, NO_PROMISE, SILENT_PINGS, Notice, UnderWay
 
 

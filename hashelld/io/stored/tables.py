@@ -16,14 +16,13 @@ import msgspec
 from hashelld.cib.digest import digest
 from hashelld.config.limits import ASIDE_ROWS_MAX
 from hashelld.core.effects import KeepTokens, Persist, Record, Remembered, Stored
-from hashelld.core.quorum.upgrades import in_use
 from hashelld.io.stored.files import Damaged
 from hashelld.io.stored.mark import Position
 from hashelld.model.checksum import checksum
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import AccessToken
-from hashelld.wire.log import Checkpoint, Entry, is_newer
+from hashelld.wire.log import Checkpoint, Entry
 
 
 _COLUMNS: Final = {
@@ -36,8 +35,7 @@ _COLUMNS: Final = {
 _SEAL: Final = "seal"
 _SET_ASIDE: Final = "set_aside"
 _NEWER: Final = "this_store_needs_a_newer_hashelld"
-"""A function that the first releases lack. Their check of a table that uses it fails, so they do not start, and leave
-the store as it is. Otherwise they would take an entry that they cannot decode for damage, and start without a log."""
+"""Stores of earlier releases may have an empty table whose check calls this function. SQLite cannot open them without."""
 
 _Value = TypeVar("_Value")
 
@@ -220,8 +218,6 @@ class Tables:
         self.database.executemany("delete from tokens where hash = ?", [(name,) for name in job.ended])
 
     def _put_log(self, job: Persist) -> None:
-        if in_use(job.checkpoint) or any(is_newer(entry.change) for entry in job.entries):
-            self.database.execute(f"create table if not exists newer (mark check ({_NEWER}(mark)))")
         for entry in job.entries:
             name, body = f"entry {entry.version.serial}", msgspec.msgpack.encode(entry)
             self.database.execute(

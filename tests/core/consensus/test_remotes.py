@@ -10,9 +10,7 @@ from hashelld.cib.digest import digest
 from hashelld.cib.edit import Put
 from hashelld.core.consensus.remotes import changed_kind, hindrance, told_of_remotes
 from hashelld.core.log import advance
-from hashelld.core.quorum.upgrades import in_use
 from hashelld.model.ids import NO_VERSION, Epoch, NodeId, Version
-from hashelld.wire.features import REMOTE_NODES, TICKETS
 from hashelld.wire.log import (
     Admission,
     Author,
@@ -22,8 +20,6 @@ from hashelld.wire.log import (
     Electorate,
     Entry,
     Founding,
-    TicketChange,
-    is_newer,
 )
 from tests.build import configuration
 from tests.core.node_rig import C, NodeRig, commit, founding, voters
@@ -45,19 +41,9 @@ def test_the_type_alone_makes_no_node_a_remote_member() -> None:
     founding = Founding("c", PAIR, configuration("node n1\nnode n2"))
     edits = tuple(map(Put, configuration("node n2:remote\nnode far:remote").objects))
     state = after(founding, Commit(id="old", author=Author(user="root"), edits=edits, base=NO_VERSION))
-    assert (state.remotes, state.members, in_use(state), is_newer(founding)) == ((), PAIR.votes, frozenset(), False)
+    assert (state.remotes, state.members) == ((), PAIR.votes)
     assert changed_kind(state, state.cib, state.cib) is None
     assert changed_kind(state, state.cib, configuration("node n1\nnode n2\nnode far")) is None
-
-
-def test_a_founding_with_a_remote_node_keeps_older_daemons_out() -> None:
-    founding = Founding("c", PAIR, configuration("node n1\nnode n2\nnode far:remote"))
-    assert (in_use(after(founding)), is_newer(founding)) == ({REMOTE_NODES}, True)
-
-
-def test_a_log_needs_the_feature_of_tickets_from_its_first_entry_about_one() -> None:
-    assert in_use(None) == frozenset()
-    assert in_use(after(founding(PAIR), TicketChange(name="forgotten"))) == {TICKETS}
 
 
 @pytest.mark.parametrize(

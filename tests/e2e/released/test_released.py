@@ -47,8 +47,21 @@ VALUES = {
     "hashell.cluster.config_files:Token": Token,
 }
 """Everything that both versions read or write, by its name in the last release: messages, stores, disks, drafts."""
-NEVER_SENT = {"hashelld.cib.view.ClusterView": "lost"}
-"""Fields that only the DC's own plans had. A message leaves out an empty field, and so does a digest."""
+DROPPED = {
+    "hashelld.cib.view.ClusterView": ("lost",),
+    "hashelld.cib.view.NodeView": ("keeps_holds", "lacks_pauses"),
+    "hashelld.wire.client.StatusIs": (
+        "can_acknowledge",
+        "can_choose_fencing",
+        "can_take_large_commits",
+        "device_callers",
+        "older_agents",
+        "without_address",
+        "without_retries",
+    ),
+    "hashelld.wire.self_check.SelfCheck": ("has_unit_timeouts",),
+}
+"""Fields of maps that are not stored, and that the last release has only for older ones, or never sends."""
 COMMANDS = """
 import json
 from hashell.grammar.registry import all_commands
@@ -67,8 +80,9 @@ def told_by(root: Path, *words: str) -> object:
 
 def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> None:
     before = told_by(released, str(HERE / "shapes.py"), *VALUES)
-    for struct, field in NEVER_SENT.items():
-        del before["structs"][struct]["fields"][field]
+    for struct, fields in DROPPED.items():
+        for field in fields:
+            del before["structs"][struct]["fields"][field]
     now = Shapes()
     shapes = [now.of(inspect.type_info(kind)) for kind in VALUES.values()]
     comparison = Comparison(before["structs"], now.structs)

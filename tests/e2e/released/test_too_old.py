@@ -82,6 +82,7 @@ def test_the_new_daemon_ends_before_the_others_have_heard_it(pair: LoopbackClust
     await_refusal(node2)
     assert running(pair) == ["node1"]
     assert "event=peer.restarted" not in node1.log.read_text()
+    assert "does not work with hashelld 0.4.0 on node1; go through 0.5.0" in " ".join(node1.shell("status").out.split())
     shell(node1, "configure", "location", "mark", "app", "0:", "node1").ok()
 
     replace(node2, previous)

@@ -6,7 +6,6 @@ import pytest
 
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import FenceNode
-from hashelld.wire.features import TICKETS
 from tests.sim.configuration import with_attribute
 from tests.sim.features.tickets.steps import owner
 from tests.sim.machines.disk import Trouble
@@ -81,7 +80,7 @@ def test_an_older_daemon_on_a_node_that_had_left_holds_nothing_up() -> None:
     world = owner()
     older = other(world, world.dc())
     leave(world, older)
-    world.downgrade(older, without=TICKETS)
+    world.downgrade(older, without="tickets")
     world.host(older).start_daemon()
     world.run(1_000)
     put(world, "primitive more ocf:heartbeat:Dummy")

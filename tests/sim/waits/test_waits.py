@@ -16,7 +16,6 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.plan import Made
 from hashelld.wire.client import AgentAsk, Cleanup
-from hashelld.wire.features import TICKETS
 from tests.sim.configuration import mark, with_target_role
 from tests.sim.features.tickets.steps import owner
 from tests.sim.machines import qdisk
@@ -90,7 +89,7 @@ def barrier() -> None:
     """One voter is lost just after the election. The other one is heard, but is too old to store the log."""
     world = owner()
     older = other(world, world.dc())
-    world.downgrade(older, without=TICKETS)
+    world.downgrade(older, without="tickets")
     world.host(older).crash_daemon(200)
     voters = [name for name in world.names if name != older]
     for name in voters:
