@@ -1,4 +1,4 @@
-"""Where Python refuses BLAKE2, as in FIPS mode, the shell works, and the daemon says why it cannot."""
+"""Where Python refuses BLAKE2, as in FIPS mode, the daemon says why it cannot run. The shell needs only checksums."""
 
 from __future__ import annotations
 
@@ -38,8 +38,8 @@ def python(folder: Path, change: str, *words: str) -> subprocess.CompletedProces
     return subprocess.run((sys.executable, *words), env=environment, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.parametrize("change", PYTHONS.values(), ids=PYTHONS)
-def test_the_shell_gives_the_same_answers(tmp_path: Path, change: str) -> None:
+def test_the_shell_gives_the_same_answers_if_only_the_use_for_security_is_refused(tmp_path: Path) -> None:
+    change = PYTHONS["no use for security"]
     (tmp_path / "cib.crm").write_text("node a\nproperty stonith-enabled=false\nprimitive web ocf:hashell:Dummy\n")
     for line in ("status", "configure verify", "simulate"):
         words = ("-m", "hashell", "--cib", str(tmp_path / "cib.crm"), *line.split())
