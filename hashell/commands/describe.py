@@ -6,7 +6,6 @@ from typing import Annotated
 
 from hashell.errors import Refused, Usage, message_of
 from hashell.grammar.kinds import Kind, node_candidates, object_candidates, resource_candidates
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -15,6 +14,7 @@ from hashell.problems import Problem
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashell.status.description import NODE, OBJECT, RESOURCE, commands_for, described
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.ids import without_number
 from hashelld.wire.client import StatusIs
 
@@ -70,7 +70,7 @@ def _find(session: Session, own: Session, report: StatusReport, wanted: str, nam
             return kind, meant
     if name in session.uncommitted_ids():
         raise Refused(f"{name} is only in the draft. Commit it first, or see: configure show {name}")
-    hint = did_you_mean(name, (one for names in known.values() for one in names)) or "see: status"
+    hint = suggest(name, (one for names in known.values() for one in names)) or "see: status"
     text = f"no {wanted or 'resource, node or other object'} '{name}'; {hint}"
     raise Usage(text, problems=[Problem(code="not-found", object=name, text=text)])
 

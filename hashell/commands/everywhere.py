@@ -9,11 +9,11 @@ from hashell.grammar.bind import level_named
 from hashell.grammar.helptext import level_help
 from hashell.grammar.kinds import Kind
 from hashell.grammar.lookup import help_for, subjects
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session.session import Session
+from hashelld.cib.lang.diagnostic import suggest
 
 
 def _levels(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
@@ -42,7 +42,7 @@ def cd(session: Session, level: LevelPath = "..") -> Outcome:
         if part == "..":
             place = ""
         elif place or part not in LEVELS or part == EVERYWHERE:
-            hint = did_you_mean(part, LEVELS)
+            hint = suggest(part, LEVELS)
             raise Usage(f"there is no level '{part}'{' below ' + place if place else ''}{'; ' + hint if hint else ''}")
         else:
             place = part

@@ -8,13 +8,13 @@ from typing import Annotated
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.grammar import machine
 from hashell.grammar.kinds import Kind, OnOff, choice, program, user
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import FILES, Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session.session import Session
 from hashell.settings import KNOWN, read_settings, settings_path, unused_settings, write_settings
+from hashelld.cib.lang.diagnostic import suggest
 
 
 LEVEL = "options"
@@ -47,7 +47,7 @@ def options_show(session: Session, *names: OptionName) -> Outcome:
     for name in names or KNOWN:
         known = KNOWN.get(name)
         if known is None:
-            raise NoSuch(f"There is no option '{name}'. {did_you_mean(name, KNOWN)}".strip())
+            raise NoSuch(f"There is no option '{name}'. {suggest(name, KNOWN)}".strip())
         value = os.environ.get(known.variable)
         origin = "default" if value is None else "file" if kept.get(name) == known.read(value) else "environment"
         rows.append((name, known.default if value is None else known.read(value), origin, known.help))
@@ -83,7 +83,7 @@ def options_reset(session: Session, *names: OptionName) -> Outcome:
     path = _path()
     kept = read_settings(path)
     if unknown := next((name for name in names if name not in KNOWN), None):
-        raise NoSuch(f"There is no option '{unknown}'. {did_you_mean(unknown, KNOWN)}".strip())
+        raise NoSuch(f"There is no option '{unknown}'. {suggest(unknown, KNOWN)}".strip())
     session.intend(f"delete {' '.join(names) or 'all preferences'} from {path}")
     for name in names or tuple(KNOWN):
         if name in kept:
@@ -147,7 +147,7 @@ def options_user(session: Session, name: UserName) -> Outcome:
 def _set(session: Session, name: str, value: str) -> Message:
     known = KNOWN.get(name)
     if known is None:
-        raise NoSuch(f"There is no option '{name}'. {did_you_mean(name, KNOWN)}".strip())
+        raise NoSuch(f"There is no option '{name}'. {suggest(name, KNOWN)}".strip())
     if known.values and value not in known.values:
         raise Usage(f"{name} is {' or '.join(known.values)}, not '{value}'")
     where = "until this shell ends" if session.level == LEVEL else f"in {_path()}"

@@ -8,7 +8,6 @@ from typing import Annotated
 from hashell.configuration.agents import agents_of, described, validate
 from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import AgentName, Kind, agent_candidates, choice
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -17,6 +16,7 @@ from hashell.grammar.value_kinds import AgentParameter
 from hashell.grammar.values import SET_BY_CLUSTER
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session.session import Session
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.verify.agents import is_needed
 from hashelld.model.abilities import abilities_of, is_board
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
@@ -73,7 +73,7 @@ def ra_list(session: Session, class_: AgentClass, provider: Provider | None = No
     wanted = {agent: title for agent, title in agents.items() if provider in (None, agent.provider)}
     chosen = sorted((str(agent), title) for agent, title in described(session, wanted).items())
     if not chosen:
-        hint = did_you_mean(provider or "", {agent.provider for agent in agents})
+        hint = suggest(provider or "", {agent.provider for agent in agents})
         which = f"{class_}:{provider}" if provider else class_
         raise Refused(f"There are no agents of '{which}' here. {hint or 'ra classes lists what there is.'}")
     return Table(columns=("agent", "what it is for"), rows=tuple(chosen))
@@ -85,7 +85,7 @@ def ra_providers(session: Session, type_: AgentType) -> Outcome:
     agents = agents_of(session, "ocf")
     rows = tuple((agent.provider, str(agent)) for agent in agents if agent.type == type_)
     if not rows:
-        hint = did_you_mean(type_, {agent.type for agent in agents})
+        hint = suggest(type_, {agent.type for agent in agents})
         raise Refused(f"There is no OCF agent '{type_}' here. {hint}".strip())
     return Table(columns=("provider", "agent"), rows=rows)
 
@@ -108,7 +108,7 @@ def ra_info(
         if found is not None and found.standard in ("ocf", "stonith") and found in agents_of(session, found.standard):
             how = how_to_ask(found.standard, found.type)
             raise Refused(f"{found} is installed, but its metadata cannot be read. To see why, {how}.")
-        hint = did_you_mean(agent, {one.type for one in agents_of(session, "ocf")})
+        hint = suggest(agent, {one.type for one in agents_of(session, "ocf")})
         what = f"{found} has no metadata." if found is not None and found.standard not in ("ocf", "stonith") else ""
         raise Refused(
             what or f"There is no agent '{agent}' here. {hint or 'ra classes and ra list show what there is.'}"

@@ -20,10 +20,11 @@ from hashell.compat.pcs.table import Row, find
 from hashell.errors import HashellError
 from hashell.grammar.bind import COMMON, DRY_RUN, PROGRAMS, Call, call_at, resolve
 from hashell.grammar.elsewhere import namesakes, same_as
-from hashell.grammar.mistake import BadLine, Mistake, nearest, render
+from hashell.grammar.mistake import BadLine, Mistake, render
 from hashell.grammar.registry import LEVELS, Command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import quote, split
+from hashelld.cib.lang.diagnostic import nearest
 from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
 from hashelld.model.secrecy.texts import masked_command

@@ -10,10 +10,10 @@ import msgspec
 
 from hashell.errors import Usage
 from hashell.grammar.kinds import Kind, node_candidates
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.pattern import pattern
@@ -95,7 +95,7 @@ def read_lifetime_request(session: Session, words: tuple[str, ...]) -> LifetimeR
         words, is_on = words[:-1], words[-1] == "on"
     for word in words:
         if word not in known:
-            raise Usage(f"no node '{word}'. {did_you_mean(word, known)}".strip())
+            raise Usage(f"no node '{word}'. {suggest(word, known)}".strip())
     return LifetimeRequest(
         nodes=tuple(NodeId(word) for word in dict.fromkeys(words)),
         is_on=is_on,

@@ -8,13 +8,13 @@ from typing import Annotated, Final
 
 from hashell.errors import NoSuch, Usage
 from hashell.grammar.kinds import Kind, object_candidates
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Stem
 from hashell.grammar.scope import Scope
 from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate
 from hashell.session.session import Session
 from hashelld.cib.document import Cib, key_of
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.references import names_in, referrers
 from hashelld.cib.resources import is_promotable
 from hashelld.model.resource import Primitive, Tag
@@ -114,22 +114,20 @@ def _one(session: Session, cib: Cib, word: str) -> set[str]:
         if name in ("ms", "master"):
             return {o.id for o in cib.resources if type_of(o) == "clone" and is_promotable(cib, o.id)}
         if name not in TYPES:
-            raise NoSuch(f"There is no type '{name}'. {did_you_mean(name, TYPES)}".strip())
+            raise NoSuch(f"There is no type '{name}'. {suggest(name, TYPES)}".strip())
         return {o.id for o in cib.objects if type_of(o) == name}
     if colon and kind == "tag":
         tag = cib.find(name)
         if not isinstance(tag, Tag):
             known = [o.id for o in cib.objects if isinstance(o, Tag)]
-            raise NoSuch(f"There is no tag '{name}'. {did_you_mean(name, known)}".strip(), about=name)
+            raise NoSuch(f"There is no tag '{name}'. {suggest(name, known)}".strip(), about=name)
         return {name, *tag.members}
     if colon and kind == "related" and (related := _related(cib, name) if name in ids else _of_agent(cib, name)):
         return related
     if any(sign in word for sign in "*?["):
         return {one for one in ids if fnmatch.fnmatchcase(one, word)}
     if word not in ids:
-        raise NoSuch(
-            f"There is no object '{word}' in this configuration. {did_you_mean(word, ids)}".strip(), about=word
-        )
+        raise NoSuch(f"There is no object '{word}' in this configuration. {suggest(word, ids)}".strip(), about=word)
     return {word}
 
 

@@ -13,13 +13,13 @@ from hashell.grammar.complete import names_offered
 from hashell.grammar.daily import usual_for
 from hashell.grammar.elsewhere import aliased, elsewhere, named
 from hashell.grammar.helptext import all_help, command_help, continued, help_of, level_help, wrapped
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, exact_command, summaries
 from hashell.grammar.scope import Scope
 from hashell.grammar.search import options_named, search
 from hashell.grammar.topics import TOPICS, Topic, topic_of
 from hashell.outcomes import Candidate, Help, HelpPart
+from hashelld.cib.lang.diagnostic import suggest
 
 
 ALL: Final = "all"
@@ -168,7 +168,7 @@ def _searched(words: list[str], scope: Scope, width: int) -> Parts:
         found.setdefault(entry.line, entry.summary)
     if not found:
         known = (*(one.name for one in TOPICS), *_LEVELS, *(name for level in LEVELS for name in summaries(level)))
-        hint = "" if words[-1] in known else did_you_mean(words[-1], known)
+        hint = "" if words[-1] in known else suggest(words[-1], known)
         raise Usage(f"no help for '{query}'{f' ({hint})' if hint else ''}; try: help topics, or help all")
     best = [*found][:SHOWN_MAX]
     room = max(width - max(map(len, best)) - 4, 30)

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from hashell.errors import NoSuch, Refused
-from hashell.grammar.mistake import did_you_mean
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId, without_number
@@ -103,7 +103,7 @@ def _demand(what: str, named: Iterable[str], known: Iterable[str]) -> None:
     there = dict.fromkeys(known)
     for name in named:
         if name not in there:
-            hint = did_you_mean(name, there)
+            hint = suggest(name, there)
             raise NoSuch(f"there is no {what} '{name}'{f'; {hint}' if hint else ''}")
 
 

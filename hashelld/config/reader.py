@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable
-from difflib import get_close_matches
 from math import ceil
 from pathlib import Path
 from typing import Final, TypeVar
 
 import msgspec
 
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.config.arbiters import PingTable, check_arbiter, ping_settings
 from hashelld.config.limits import (
     CLUSTER_NAME_BYTES_MAX,
@@ -53,8 +53,8 @@ _Table = TypeVar("_Table", bound=msgspec.Struct)
 
 
 def _hint(word: str, known: Iterable[str]) -> str:
-    close = get_close_matches(word, list(known), n=1)
-    return f"; did you mean '{close[0]}'?" if close else ""
+    hint = suggest(word, known)
+    return f"; {hint}" if hint else ""
 
 
 def _plain(message: str) -> str:

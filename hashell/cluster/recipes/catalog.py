@@ -11,8 +11,8 @@ from hashell.cluster.recipes.defaults import has_path
 from hashell.cluster.recipes.recipe import Recipe, read_recipe
 from hashell.errors import NoSuch, Refused
 from hashell.files import read_file
-from hashell.grammar.mistake import did_you_mean
 from hashell.settings import settings_path
+from hashelld.cib.lang.diagnostic import suggest
 
 
 OWN: Final = "hashell"
@@ -43,7 +43,7 @@ def find_recipe(name: str, *, is_in_web: bool = False) -> Recipe:
     """The recipe with this name; raises `NoSuch`, or `Refused` if it is not valid."""
     known = origins(is_in_web=is_in_web)
     if name not in known:
-        raise NoSuch(f"There is no recipe '{name}'. {did_you_mean(name, known) or 'script list shows them.'}")
+        raise NoSuch(f"There is no recipe '{name}'. {suggest(name, known) or 'script list shows them.'}")
     return _read(name, known[name])
 
 

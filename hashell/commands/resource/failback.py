@@ -9,11 +9,11 @@ from typing import Annotated, Final
 from hashell.commands.failback import Home, WaitLonger, bring_home
 from hashell.errors import NoSuch, Usage
 from hashell.grammar.kinds import Kind, resource_candidates
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.session.session import Session
+from hashelld.cib.lang.diagnostic import suggest
 
 
 AUTO, MANUAL = "auto", "manual"
@@ -112,4 +112,4 @@ def _check(session: Session, name: str) -> None:
         raise Usage(f"{name} comes last, after one resource: resource failback RESOURCE {name}")
     if name[:1].isdigit() and ":" in name:
         raise Usage(f"Times need --between: {_USAGE}")
-    raise NoSuch(f"no resource '{name}'. {did_you_mean(name, [*known, AUTO, MANUAL])}".strip())
+    raise NoSuch(f"no resource '{name}'. {suggest(name, [*known, AUTO, MANUAL])}".strip())

@@ -18,10 +18,10 @@ from hashell.compat.run import ERROR, Answer
 from hashell.configuration.masking import shown
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, Usage
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.syntax import type_of
 from hashell.session.session import Session
 from hashelld.cib.document import Cib, Object
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.resources import members_of
@@ -268,7 +268,7 @@ def _selected(session: Session, cib: Cib, words: tuple[str, ...]) -> frozenset[s
     for word in words:
         is_id = not (any(sign in word for sign in ":*?[") or word == "changed" or is_joining(cib, word))
         if is_id and cib.find(word) is None:
-            hint = did_you_mean(word, [found.id for found in cib.objects])
+            hint = suggest(word, [found.id for found in cib.objects])
             raise NoSuch(f"object {word} does not exist. {hint}".strip())
     return selected(session, words, cib)
 

@@ -66,11 +66,48 @@ def errors(diagnostics: Iterable[Diagnostic]) -> list[Diagnostic]:
 
 def suggest(word: str, candidates: Iterable[str]) -> str:
     """A hint such as `did you mean 'web'?` if a candidate is similar to the word, otherwise an empty text."""
+    known = tuple(candidates)
+    found = nearest(word, known) or resembling(word, known)
+    return f"did you mean '{found[0]}'?" if found else ""
+
+
+def nearest(word: str, candidates: Iterable[str]) -> list[str]:
+    """The candidates that the fewest slips of the fingers turn into the word, if at most a third of the letters differ.
+
+    Only these may correct a command: by mere resemblance, `resume` would become `remove`.
+    """
+    slips = {}
+    for one in candidates:
+        length = max(len(word), len(one))
+        most = 1 if length == 2 else length // 3
+        if abs(len(word) - len(one)) <= most and (count := _slips(word.casefold(), one.casefold())) <= most:
+            slips[one] = count
+    fewest = min(slips.values(), default=0)
+    return [one for one, count in slips.items() if count == fewest]
+
+
+def resembling(word: str, candidates: Iterable[str]) -> list[str]:
+    """The candidates that have much in common with the word, as `cidr_netmask` with `netmask`; the best first."""
     from difflib import get_close_matches  # Only a mistake needs it.
 
     known = {candidate.casefold(): candidate for candidate in candidates}
-    close = get_close_matches(word.casefold(), known, n=1, cutoff=0.6)
-    return f"did you mean '{known[close[0]]}'?" if close else ""
+    return [known[one] for one in get_close_matches(word.casefold(), known)]
+
+
+def _slips(word: str, meant: str) -> int:
+    """How many letters are wrong, missing or too many. Two that have changed places count as one."""
+    count = _changed_letters(word, meant)
+    if count != 2:
+        return count
+    # From the front, difflib pairs the first p of `stpp` with the last letter of `stop`.
+    return 1 if sorted(word) == sorted(meant) else min(count, _changed_letters(word[::-1], meant[::-1]))
+
+
+def _changed_letters(word: str, meant: str) -> int:
+    from difflib import SequenceMatcher
+
+    changes = SequenceMatcher(None, word, meant).get_opcodes()
+    return sum(max(end - start, to - at) for kind, start, end, at, to in changes if kind != "equal")
 
 
 def render(diagnostic: Diagnostic, source_text: str = "") -> str:

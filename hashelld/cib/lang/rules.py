@@ -10,7 +10,7 @@ import re
 from typing import Final
 
 from hashelld.cib.lang.cursor import SCORE_TOKEN, Cursor
-from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.lang.diagnostic import resembling
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.pattern import pattern
 from hashelld.model.rule import (
@@ -131,7 +131,7 @@ def read_rule_score(cursor: Cursor) -> tuple[str | None, str | None]:
         return None, None
     if parse_score(text) is not None:
         return plain_score(text), None
-    if not text or suggest(text.lstrip("+-"), _SCORE_WORDS):
+    if not text or resembling(text.lstrip("+-"), _SCORE_WORDS):
         cursor.report(word, "bad-score", f"'{text}' is not a score", "use a whole number, inf or -inf")
     return None, text
 

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.lang.attributes import OPERATION_OPTIONS
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity, resembling, suggest
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, parameter_sets, template_of
@@ -172,7 +172,7 @@ def _check_parameters(primitive: Primitive | Template, agent: Agent, metadata: M
             continue
         message = f"{primitive.id}: the agent {format_agent(agent)} has no parameter '{name}'"
         # Meta-data does not declare the parameters of operations, so only a probable slip is refused there.
-        is_wrong = name in given or meta_attribute(name) is not None or suggest(name, (*known, *OPERATION_OPTIONS))
+        is_wrong = name in given or meta_attribute(name) is not None or resembling(name, (*known, *OPERATION_OPTIONS))
         severity = Severity.OBJECTION if is_wrong else Severity.WARNING
         yield _diagnostic(severity, "unknown-parameter", message, primitive, name, suggest(name, known))
     for pair in pairs_of(primitive.params):

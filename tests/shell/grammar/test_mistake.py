@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.grammar.mistake import Mistake, did_you_mean, nearest, render
+from hashell.grammar.mistake import Mistake, render
+from hashelld.cib.lang.diagnostic import nearest, suggest
 
 
 @pytest.mark.parametrize(
@@ -15,8 +16,21 @@ def test_the_nearest_word_is_found(word, meant):
     assert nearest(word, ["vip", "web", "db1"]) == ([meant] if meant else [])
 
 
+@pytest.mark.parametrize(
+    ("word", "meant"),
+    [("stpp", ["stop"]), ("ndoe", ["node"]), ("mr", ["rm"]), ("nistall", ["install"]), ("revert", []), ("resume", [])],
+)
+def test_only_a_slip_corrects_a_command(word, meant):
+    assert nearest(word, ["stop", "undo", "node", "rm", "remove", "uninstall", "install"]) == meant
+
+
+def test_a_hint_prefers_a_slip_but_also_names_a_word_that_only_resembles():
+    assert suggest("bd", ["drbd", "db"]) == "did you mean 'db'?"
+    assert suggest("netmask", ["ip", "cidr_netmask"]) == "did you mean 'cidr_netmask'?"
+
+
 def test_no_suggestion_without_a_similar_word():
-    assert did_you_mean("x", ["something"]) == ""
+    assert suggest("x", ["something"]) == ""
 
 
 def test_a_mistake_is_shown_below_its_word():
