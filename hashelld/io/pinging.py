@@ -1,4 +1,4 @@
-"""Pings the ping nodes (ICMP echo) with a datagram socket, else with a raw socket, else with the program `ping`.
+"""Pings the ping nodes (ICMP echo) with a datagram socket, or else with a raw socket.
 
 Datagram sockets need no privileges, but net.ipv4.ping_group_range has to allow them. Raw sockets need CAP_NET_RAW.
 Nothing here blocks: requests are sent at once, and the loop reads the answers when they arrive.
@@ -8,26 +8,20 @@ from __future__ import annotations
 
 import os
 import select
-import signal
 import socket
 import struct
 from collections.abc import Iterator
-from typing import Final, Protocol
+from contextlib import suppress
+from typing import Final
 
-from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.core.events import PingAnswered
 from hashelld.io.addresses.announce import take_only
-from hashelld.io.agents.watching import watch
 from hashelld.io.own_addresses import source_to
 from hashelld.model.ids import Millis
 
 
-PROGRAM: Final = "ping"
-KINDS: Final = (socket.SOCK_DGRAM, socket.SOCK_RAW)
 REMEMBERED_MAX: Final = 64
 """How many of the latest requests can still be answered."""
-_PROGRAM_WAITS_S: Final = 2
-"""How long the program `ping` waits for one answer. The ping node's kernel answers, however busy it is."""
 _TOKEN_BYTES: Final = 8
 _PACKET_BUFFER_BYTES: Final = 2_048
 _REQUEST, _REPLY = (8, 128), (0, 129)
@@ -49,24 +43,8 @@ def number_of(answer: bytes, reply: int, token: bytes) -> int | None:
     return int.from_bytes(answer[6:8])
 
 
-class Echo(Protocol):
-    """A way to ping one address."""
-
-    def fileno(self) -> int:
-        """Readable when there may be an answer; -1 while none is expected."""
-
-    def ask(self, now: Millis) -> None:
-        """Send a request if possible."""
-
-    def answers(self) -> Iterator[Millis]:
-        """Yield the send times of the requests that have been answered."""
-
-    def close(self) -> None:
-        """Stop waiting for answers."""
-
-
-class SocketEcho:
-    """Pings with its own socket. `PermissionError` if the system does not allow this kind of socket."""
+class Echo:
+    """Pings one address. `PermissionError` if the system does not allow this kind of socket."""
 
     def __init__(self, address: str, kind: socket.SocketKind) -> None:
         self._is_ipv6 = ":" in address
@@ -118,56 +96,6 @@ class SocketEcho:
         self._socket.close()
 
 
-class ProgramEcho:
-    """Pings with the program `ping`, one process at a time."""
-
-    def __init__(self, address: str, program: str = PROGRAM) -> None:
-        self._argv = [program, "-n", "-q", "-c", "1", "-W", str(_PROGRAM_WAITS_S), address]
-        self._pid = 0
-        self._handle = -1
-        self._sent_ms: Millis = 0
-
-    def fileno(self) -> int:
-        """Readable when the process has ended."""
-        return self._handle
-
-    def ask(self, now: Millis) -> None:
-        """Start a process, unless the last one is still waiting for its answer."""
-        if self._pid:
-            return
-        silence = [(os.POSIX_SPAWN_OPEN, handle, os.devnull, os.O_RDWR, 0) for handle in (0, 1, 2)]
-        try:
-            environment = {"PATH": SYSTEM_PATH, "LC_ALL": "C"}
-            self._pid = os.posix_spawnp(self._argv[0], self._argv, environment, file_actions=silence)
-        except OSError:
-            return
-        try:
-            self._handle, self._sent_ms = watch(self._pid), now
-        except OSError:
-            os.kill(self._pid, signal.SIGKILL)
-            os.waitpid(self._pid, 0)
-            self._pid = 0
-
-    def answers(self) -> Iterator[Millis]:
-        """`ping` exits with 0 if it got an answer."""
-        if not self._pid:
-            return
-        pid, status = os.waitpid(self._pid, os.WNOHANG)
-        if pid:
-            self._forget()
-            if os.waitstatus_to_exitcode(status) == 0:
-                yield self._sent_ms
-
-    def _forget(self) -> None:
-        os.close(self._handle)
-        self._pid, self._handle = 0, -1
-
-    def close(self) -> None:
-        """Forget a process that is still waiting. It ends after its own timeout."""
-        if self._pid:
-            self._forget()
-
-
 class Pinger:
     """Pings addresses and reports which ones answer."""
 
@@ -181,38 +109,36 @@ class Pinger:
         """For the loop's poller: readable when there may be an answer."""
         return self._epoll.fileno()
 
-    def ask(self, now: Millis, addresses: tuple[str, ...]) -> None:
-        """Ping each of these addresses."""
-        for address in addresses:
-            self._follow_source(address)
-            if address not in self._echoes:
-                self._echoes[address] = open_echo(address)
-            echo = self._echoes[address]
-            echo.ask(now)
-            if echo.fileno() not in (-1, *self._watched):
-                self._watched[echo.fileno()] = address
-                self._epoll.register(echo.fileno(), select.EPOLLIN)
+    def open(self, address: str) -> None:
+        """Give an address a new socket. `OSError` if that fails; it then keeps the one that it has."""
+        try:
+            echo = Echo(address, socket.SOCK_DGRAM)
+        except OSError:
+            echo = Echo(address, socket.SOCK_RAW)
+        if old := self._echoes.get(address):
+            self._epoll.unregister(old.fileno())
+            del self._watched[old.fileno()]
+            old.close()
+        self._echoes[address], self._watched[echo.fileno()] = echo, address
+        self._sources[address] = source_to(address)
+        self._epoll.register(echo.fileno(), select.EPOLLIN)
 
-    def _follow_source(self, address: str) -> None:
-        """Close the socket if the kernel would now choose another source: it keeps its first, even a removed one."""
-        source, echo = source_to(address), self._echoes.get(address)
-        if not source or source == self._sources.get(address):
-            return
-        self._sources[address] = source
-        if isinstance(echo, SocketEcho):
-            self._epoll.unregister(echo.fileno())
-            del self._watched[echo.fileno()], self._echoes[address]
-            echo.close()
+    def ask(self, now: Millis, addresses: tuple[str, ...]) -> None:
+        """Ping each of these addresses. A socket that cannot be opened now is tried again the next time."""
+        for address in addresses:
+            # A socket keeps its first source, even a removed one.
+            if address not in self._echoes or source_to(address) not in ("", self._sources[address]):
+                with suppress(OSError):
+                    self.open(address)
+            if echo := self._echoes.get(address):
+                echo.ask(now)
 
     def on_ready(self) -> list[PingAnswered]:
         """The answers that have arrived."""
         found = []
         for handle, _ in self._epoll.poll(0):
             address = self._watched[handle]
-            echo = self._echoes[address]
-            found += [PingAnswered(address, sent_ms) for sent_ms in echo.answers()]
-            if echo.fileno() != handle:  # The process has ended. Closing its handle removed it from the epoll set.
-                del self._watched[handle]
+            found += [PingAnswered(address, sent_ms) for sent_ms in self._echoes[address].answers()]
         return found
 
     def close(self) -> None:
@@ -220,13 +146,3 @@ class Pinger:
         for echo in self._echoes.values():
             echo.close()
         self._epoll.close()
-
-
-def open_echo(address: str) -> Echo:
-    """Choose the best way that the system allows."""
-    for kind in KINDS:
-        try:
-            return SocketEcho(address, kind)
-        except OSError:
-            continue
-    return ProgramEcho(address)

@@ -1,30 +1,27 @@
-"""Pings: with sockets if the system allows them, else with a program."""
+"""Pings with both kinds of socket, and a daemon that may open neither."""
 
 from __future__ import annotations
 
+import ctypes
 import socket
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hashelld.core.events import PingAnswered
-from hashelld.io.pinging import KINDS, Echo, Pinger, ProgramEcho, SocketEcho, number_of, packet
+from hashelld.core.settings import PingSettings
+from hashelld.io.logs import Log
+from hashelld.io.pinging import Echo, Pinger, number_of, packet
+from hashelld.io.world import StartFailed, World
 from hashelld.model.ids import Millis
-from tests.io.build import until
+from tests.io.build import CLOCK, configs, until
 from tests.io.network import in_own_network, ip
 
 
 TOKEN = b"12345678"
-
-
-@contextmanager
-def closing(echo: Echo) -> Iterator[Echo]:
-    try:
-        yield echo
-    finally:
-        echo.close()
+CAPABILITY_VERSION, CAP_NET_RAW = 0x20080522, 13
 
 
 def test_a_request_has_a_checksum_and_an_answer_has_its_number() -> None:
@@ -40,7 +37,7 @@ def test_a_request_has_a_checksum_and_an_answer_has_its_number() -> None:
 
 def both_answer(address: str, kind: socket.SocketKind) -> None:
     answered: list[Millis] = []
-    with closing(SocketEcho(address, kind)) as echo:
+    with closing(Echo(address, kind)) as echo:
         echo.ask(17)
         echo.ask(18)
         until(lambda: bool(answered.extend(echo.answers()) or len(answered) == 2))
@@ -49,7 +46,7 @@ def both_answer(address: str, kind: socket.SocketKind) -> None:
 
 @pytest.mark.needs("root", "ip")
 @pytest.mark.parametrize("address", ["127.0.0.1", "::1"])
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", [socket.SOCK_DGRAM, socket.SOCK_RAW])
 def test_loopback_answers(address: str, kind: socket.SocketKind) -> None:
     if ":" in address and not _has_ipv6():
         pytest.skip("no IPv6 here")
@@ -81,25 +78,39 @@ def _has_ipv6() -> bool:
     return True
 
 
-@pytest.mark.parametrize(("code", "expected"), [(0, [5, 9]), (1, [])])
-def test_the_program_ping_is_used_if_no_socket_is_allowed(tmp_path: Path, code: int, expected: list[Millis]) -> None:
-    program = tmp_path / "ping"
-    program.write_text(f"#!/bin/sh\nexit {code}\n")
-    program.chmod(0o755)
-    answered: list[Millis] = []
-    echo = ProgramEcho("192.0.2.1", str(program))
-    with closing(echo):
-        for now in (5, 9):
-            echo.ask(now)
-            echo.ask(now + 1)
-            until(lambda: bool(answered.extend(echo.answers()) or echo.fileno() == -1))
-    assert answered == expected
+def forbid_pings() -> None:
+    """Only for the thread of `in_own_network`: each thread has its own capabilities."""
+    Path("/proc/sys/net/ipv4/ping_group_range").write_text("1 0")
+    header, sets = (ctypes.c_uint32 * 2)(CAPABILITY_VERSION, 0), (ctypes.c_uint32 * 6)()
+    assert ctypes.CDLL(None).capget(header, sets) == 0
+    sets[0] &= ~(1 << CAP_NET_RAW)
+    assert ctypes.CDLL(None).capset(header, sets) == 0
 
 
-def test_without_the_program_ping_there_is_no_answer() -> None:
-    echo = ProgramEcho("192.0.2.1", "/nowhere/ping")
-    echo.ask(1)
-    assert (list(echo.answers()), echo.fileno()) == ([], -1)
+@pytest.mark.needs("root", "ip")
+def test_a_daemon_that_may_not_ping_its_ping_nodes_says_so_and_does_not_start(tmp_path: Path) -> None:
+    def check() -> None:
+        config = configs(tmp_path, ("a", "b"))[0]
+        forbid_pings()
+        with pytest.raises(StartFailed, match=r"may not ping 127\.0\.9\.1 .*ping_group_range"):
+            World(replace(config, ping=PingSettings(targets={"gw": ("127.0.9.1",)})), CLOCK, Log(CLOCK.wall_ms))
+        World(config, CLOCK, Log(CLOCK.wall_ms)).close()
+
+    in_own_network(check)
+
+
+@pytest.mark.needs("root", "ip")
+def test_pings_go_on_if_no_new_socket_is_allowed_any_more() -> None:
+    def check() -> None:
+        with closing(Pinger()) as pinger:
+            pinger.open("127.0.9.1")
+            forbid_pings()
+            ip("address add 10.9.0.1/32 dev lo")
+            ip("route replace local 127.0.9.1 dev lo src 10.9.0.1 table local")
+            pinger.ask(5, ("127.0.9.1",))
+            until(lambda: PingAnswered("127.0.9.1", 5) in pinger.on_ready())
+
+    in_own_network(check)
 
 
 @pytest.mark.needs("root", "ip")
