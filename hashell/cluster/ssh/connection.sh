@@ -15,11 +15,14 @@ exec 3<&0
 {
     read -r _ <&3
     kill "$master"
+    # ssh overlooks a SIGTERM that comes just before it begins to wait, and ignores it if the shell's caller did.
+    sleep 1
+    kill -KILL "$master"
 } >/dev/null 2>&1 &
 echo "$folder/socket"
-wait "$master"
+wait "$master" 2>/dev/null
 code=$?
-kill $! 2>/dev/null
+kill -KILL $! 2>/dev/null
 tail -n 20 "$folder/errors"
 rm -rf "$folder"
 exit "$code"
