@@ -87,6 +87,23 @@ def test_in_an_inherited_copy_only_the_user_of_a_file_is_ended_and_may_save_firs
     assert (holder.poll(), host.run("mount $DISK other; cat other/state")) == (None, "saved\n")
 
 
+def test_a_volume_whose_path_only_ends_like_that_of_the_node_is_no_inherited_copy(host: Host):
+    host.start()
+    volume = "mkdir -p other$PWD/data; mount --bind data other$PWD/data; umount data"
+    holder = host.hold(f"exec unshare -m sh -ec '{volume}; {WAIT}'")
+    assert_freed(host)
+    assert host.lines("event=mount.freed", f"ending process {holder.pid} (")
+
+
+@pytest.mark.skipif(not CAN_COVER, reason="needs Linux 6.5")
+def test_a_container_that_has_all_mounts_of_the_node_below_a_directory_lives_on(host: Host):
+    host.start()
+    holder = host.hold(f"exec unshare -m sh -ec 'mount --rbind / other; umount data; {WAIT}'")
+    assert_freed(host)
+    assert host.lines("event=mount.freed", f"unmounted it at {host.folder}/other{host.folder}/data")
+    assert holder.poll() is None
+
+
 def test_a_copy_that_cannot_be_detached_costs_its_processes(host: Host):
     host.start()
     holder = host.hold(f"exec unshare --user --map-root-user -m sh -c '{WAIT}'")  # The kernel locks its mounts.

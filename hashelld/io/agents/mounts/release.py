@@ -25,7 +25,7 @@ from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
 from hashelld.io.agents.main_processes import reapers
 from hashelld.io.agents.mounts.namespaces import Namespace, namespaces, unmount
 from hashelld.io.agents.mounts.superblocks import is_kept, is_mounted_anew
-from hashelld.io.agents.mounts.table import Row, own_rows, real_directory
+from hashelld.io.agents.mounts.table import Row, covered_by, own_rows, real_directory
 from hashelld.io.agents.mounts.users import uses
 from hashelld.io.clock import Clock
 from hashelld.io.journal import ProcessStat, processes
@@ -143,7 +143,7 @@ class Release:
             return
         to_end = dict.fromkeys(holders.users, "it has a file or directory open on the disk")
         for namespace, row in holders.mounts:
-            if not namespace.is_host and (namespace.name in self._stuck or not self._is_inherited(row)):
+            if not namespace.is_host and (namespace.name in self._stuck or not self._is_inherited(namespace, row)):
                 for one in namespace.members:
                     to_end.setdefault(one, f"its mount namespace has the disk at {row.directory}")
         for namespace, row in holders.mounts:
@@ -165,9 +165,22 @@ class Release:
         else:
             self._stuck.add(namespace.name)
 
-    def _is_inherited(self, row: Row) -> bool:
-        """Is it where the host had it? A monitoring container has all mounts of the host below some directory."""
-        return any(row.directory.endswith(one.directory) for one in self._mounts.like(self._seen))
+    def _is_inherited(self, namespace: Namespace, row: Row) -> bool:
+        """Is it where the host had it? A monitoring container has all mounts of the host below some directory.
+
+        Its `/host/data` covers the same directory as the host's `/data`. A volume at `/app/data` covers another.
+        """
+        for one in self._mounts.like(self._seen):
+            if row.directory == one.directory:
+                return True
+            if row.directory.endswith(one.directory):
+                covered = covered_by(row.directory, self._of_other_disks(namespace.rows))
+                if covered is not None and covered == covered_by(one.directory, self._of_other_disks(own_rows())):
+                    return True
+        return False
+
+    def _of_other_disks(self, rows: list[Row]) -> list[Row]:
+        return [row for row in rows if not row.is_of(self._seen)]
 
     def _described(self, holders: _Holders) -> str:
         if holders.users:

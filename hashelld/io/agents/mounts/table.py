@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from pathlib import PurePath
 from typing import Final, NamedTuple
 
 from hashelld.config.reading import content_of
@@ -59,6 +60,16 @@ def rows_in(table: bytes) -> list[Row]:
 def real_directory(directory: str, rows: list[Row]) -> str:
     """The path without symbolic links. A mount point is not touched, because its server or device may hang."""
     return directory if any(row.directory == directory for row in rows) else os.path.realpath(directory)
+
+
+def covered_by(directory: str, rows: list[Row]) -> tuple[str, PurePath] | None:
+    """What a mount at this directory covers: the number of a file system, and the path in it."""
+    path = PurePath(directory)
+    newest = {row.directory: row for row in rows}
+    for parent in path.parents:
+        if row := newest.get(str(parent)):
+            return row.number, row.root / path.relative_to(parent)
+    return None
 
 
 def _unescaped(word: bytes) -> str:
