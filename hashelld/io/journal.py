@@ -242,6 +242,13 @@ def processes() -> Iterator[ProcessStat]:
             yield found
 
 
+def program_name(pid: int) -> str:
+    """What the kernel calls a process; empty if it has ended."""
+    with suppress(OSError):
+        return text_in(f"/proc/{pid}/comm").strip()
+    return ""
+
+
 def open_files(pid: int) -> dict[str, str]:
     """The links in /proc to what a process has open, each with its text."""
     found = {}

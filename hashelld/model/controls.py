@@ -25,6 +25,14 @@ def clean(text: str) -> str:
     return _CONTROLS.sub("", _SEQUENCES.sub("", text))
 
 
+def printable(text: str, mark: str = "?") -> str:
+    """The text with a mark for each unprintable character, also for a line break or a byte that is not UTF-8.
+
+    Unlike `clean`, it keeps the length. It is for names that any user can choose, such as those of processes.
+    """
+    return text if text.isprintable() else "".join(sign if sign.isprintable() else mark for sign in text)
+
+
 def clean_json(text: str) -> str:
     """JSON with the same meaning, in which all control characters are written as `\\uXXXX`."""
     return text if is_plain(text) else UNSEEN.sub(_as_escape, text)

@@ -11,6 +11,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.lang.source import Source
+from hashelld.model.controls import printable
 from hashelld.model.secrecy.texts import masked_text
 
 
@@ -143,9 +144,7 @@ def _source_of(text: str) -> Source:
 
 
 def _printable(line: str) -> str:
-    if line.isprintable():
-        return line
-    return "".join(" " if c == "\t" else c if c.isprintable() else "·" for c in line)
+    return printable(line.replace("\t", " "), "·")
 
 
 def _width(text: str) -> int:

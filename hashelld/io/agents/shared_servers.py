@@ -11,7 +11,7 @@ from typing import Final
 
 from hashelld.config.marks import PANE_VARIABLE, START_VARIABLE, pane_mark_of
 from hashelld.config.reading import text_in
-from hashelld.io.journal import ProcessStat, open_files
+from hashelld.io.journal import ProcessStat, open_files, program_name
 
 
 _TMUX, _SSH = "tmux: server", "ssh"
@@ -39,14 +39,14 @@ def is_others_pane(pid: int, start_mark: str) -> bool:
 
 def is_tmux(pid: int) -> bool:
     """Is it the server of tmux?"""
-    return _name_of(pid) == _TMUX
+    return program_name(pid) == _TMUX
 
 
 def is_needed(server: ProcessStat, left: set[int], living: list[ProcessStat]) -> bool:
     """Does it only carry sessions, and has one that is not among the processes that the start has `left`?"""
     if is_tmux(server.pid):
         return any(one.parent == server.pid and one.pid not in left for one in living)
-    return _name_of(server.pid) == _SSH and _is_master_in_use(server.pid)
+    return program_name(server.pid) == _SSH and _is_master_in_use(server.pid)
 
 
 def _is_master_in_use(pid: int) -> bool:
@@ -73,10 +73,6 @@ def _table(pid: int, name: str) -> list[list[str]]:
 
 def _variables_of(pid: int) -> dict[str, str]:
     return {name: value for name, _, value in (one.partition("=") for one in _text_of(pid, "environ").split("\0"))}
-
-
-def _name_of(pid: int) -> str:
-    return _text_of(pid, "comm").strip()
 
 
 def _text_of(pid: int, file: str) -> str:

@@ -18,7 +18,6 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from hashelld.config.reading import text_in
 from hashelld.core.effects import MountProof, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.ending import PAUSE_MS, Ending, Key, key_of, pauses_ms
@@ -28,7 +27,8 @@ from hashelld.io.agents.mounts.superblocks import is_kept, is_mounted_anew
 from hashelld.io.agents.mounts.table import Row, covered_by, own_rows, real_directory
 from hashelld.io.agents.mounts.users import uses
 from hashelld.io.clock import Clock
-from hashelld.io.journal import ProcessStat, processes
+from hashelld.io.journal import ProcessStat, processes, program_name
+from hashelld.model.controls import printable
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.started import SeenMount
 
@@ -87,7 +87,7 @@ class Release:
     def added_to(self, ended: AgentEnded, wait_ms: Millis) -> AgentEnded:
         """The agent's result with what holds the disk after this time. It returns as soon as nothing does."""
         holder = self._holder(wait_ms)
-        return replace(ended, holder=_printable(holder), freed=tuple(map(_printable, self._done.values())))
+        return replace(ended, holder=printable(holder), freed=tuple(map(printable, self._done.values())))
 
     def _holder(self, wait_ms: Millis) -> str:
         """On a large machine, a search takes seconds. So a pause as long follows it, and none begins at the end."""
@@ -197,9 +197,8 @@ def _place(namespace: Namespace, row: Row) -> str:
 
 
 def _named(process: ProcessStat) -> str:
-    with suppress(OSError):
-        return f"process {process.pid} ({text_in(f'/proc/{process.pid}/comm').strip()})"
-    return f"process {process.pid}"
+    name = program_name(process.pid)
+    return f"process {process.pid} ({name})" if name else f"process {process.pid}"
 
 
 def _is_program(process: ProcessStat) -> bool:
@@ -207,8 +206,3 @@ def _is_program(process: ProcessStat) -> bool:
     with suppress(OSError):
         return bool(Path(f"/proc/{process.pid}/exe").readlink())
     return False
-
-
-def _printable(text: str) -> str:
-    """Any user can choose the names of processes and directories, and they need not be UTF-8."""
-    return "".join(letter if letter.isprintable() else "?" for letter in text)
