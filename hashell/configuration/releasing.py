@@ -7,6 +7,7 @@ from hashell.session.draft import Conflicted
 from hashell.session.session import Session
 from hashelld.cib.holds import held_nodes, primitives_with
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.score import PROMOTION_SCORE
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 from hashelld.wire.marks import RELEASE
 
@@ -16,7 +17,7 @@ def release(session: Session, clone: str, node: NodeId) -> bool:
     session.forget()
     cib = session.applied().cib
     for view in (one for one in session.status().nodes if one.node == node and one.online):
-        for score in (f"master-{name}" for name in primitives_with(cib, clone)):
+        for score in (PROMOTION_SCORE + name for name in primitives_with(cib, clone)):
             if score in view.status.attributes:
                 session.expect(SetAttribute(node=node, name=score, value=None), Done)
         session.expect(Cleanup(ResourceId(clone), node), Done)

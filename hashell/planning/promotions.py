@@ -13,7 +13,7 @@ from hashelld.cib.view import NodeView
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive, value_of
-from hashelld.model.score import parse_score
+from hashelld.model.score import PROMOTION_SCORE, parse_score
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.history.report import active
 from hashelld.wire.client import StatusIs
@@ -53,7 +53,7 @@ def is_score_awaited(status: StatusIs, cib: Cib, clone: str) -> bool:
 def _has_score(cib: Cib, view: NodeView, names: frozenset[str]) -> bool:
     node = cib.node(view.node)
     for name in names:
-        attribute = f"master-{name}"
+        attribute = PROMOTION_SCORE + name
         given = view.status.attributes.get(attribute) or (node and value_of(node.attributes, attribute))
         if given and (parse_score(given) or 0) > 0:
             return True

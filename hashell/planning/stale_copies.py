@@ -34,7 +34,7 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive
 from hashelld.model.rule import AttributeTest
-from hashelld.model.score import Score, format_score, parse_score
+from hashelld.model.score import PROMOTION_SCORE, Score, format_score, parse_score
 from hashelld.model.wording import counted
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.history.report import active
@@ -42,7 +42,6 @@ from hashelld.policy.history.report import active
 
 SETTLING_MONITORS: Final = 2
 """After a start or a promotion, a copy gets so many intervals of the slowest monitor to connect and to be seen."""
-_SCORE: Final = "master-"
 _ADVISED_LAG_BYTES: Final = 16 << 20
 _DEFAULT_SCORES: Final = (0, 10, 1000, 10000)
 """DRBD's `adjust_master_score`: only consistent, only a peer is up to date, a peer is unknown, and all is well."""
@@ -266,7 +265,7 @@ class _Copies:
         return {"#uname": node, **permanent, **self._nodes[node].status.attributes}
 
     def score(self, node: NodeId) -> Score | None:
-        return parse_score(self.attributes(node).get(_SCORE + self.name, ""))
+        return parse_score(self.attributes(node).get(PROMOTION_SCORE + self.name, ""))
 
     def data_status(self, node: NodeId) -> str:
         return self.attributes(node).get(f"{self.name}-data-status", "")
@@ -349,7 +348,7 @@ def _with_score(view: ClusterView, instances: Collection[tuple[str, NodeId]], sc
     """The view in which these primitives have this promotion score on these nodes; the same object without any."""
 
     def rated(node: NodeView) -> NodeView:
-        scores = {_SCORE + name: score for name, at in instances if at == node.node}
+        scores = {PROMOTION_SCORE + name: score for name, at in instances if at == node.node}
         return replace(node, status=replace(node.status, attributes={**node.status.attributes, **scores}))
 
     return replace(view, nodes=tuple(map(rated, view.nodes))) if instances else view

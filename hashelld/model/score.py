@@ -9,6 +9,8 @@ Score = int
 """A preference. INFINITY means "must", -INFINITY means "must not"."""
 
 INFINITY: Final = 1_000_000
+PROMOTION_SCORE: Final = "master-"
+"""Begins the name of the node attribute with a promotion score. The name of the resource follows."""
 
 _WORDS: Final = {
     "inf": INFINITY,

@@ -16,11 +16,10 @@ from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.score import parse_score
+from hashelld.model.score import PROMOTION_SCORE, parse_score
 
 
 _ACTIVATING: Final = frozenset({"start", "promote", "migrate_to", "migrate_from"})
-_SCORE: Final = "master-"
 _Key = TypeVar("_Key")
 
 
@@ -59,8 +58,10 @@ def reports_between(before: ClusterView, after: ClusterView) -> Reports | None:
             (old.node, key[0])
             for key in _differing(_monitors_and_failures(old.status), _monitors_and_failures(new.status))
         )
-    scores = {name for _, name in attributes if name.startswith(_SCORE)}
-    reranked = (name.removeprefix(_SCORE) for name in scores if _ranking(before, name) != _ranking(after, name))
+    scores = {name for _, name in attributes if name.startswith(PROMOTION_SCORE)}
+    reranked = (
+        name.removeprefix(PROMOTION_SCORE) for name in scores if _ranking(before, name) != _ranking(after, name)
+    )
     return Reports(frozenset(attributes), frozenset(resources), frozenset(map(without_number, reranked)))
 
 

@@ -15,7 +15,6 @@ from hashell.cluster.fitness import Concern, Objection, Snapshot
 from hashell.configuration.lifetimes import without_timed
 from hashell.planning.consequences import finished, forecast
 from hashell.planning.disturbance import unproven
-from hashell.planning.failback.homes import PROMOTION_SCORE
 from hashell.planning.forecasts import Forecast
 from hashell.planning.lacks import Lacks
 from hashell.planning.preview import active
@@ -32,7 +31,7 @@ from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.node import Node
 from hashelld.model.resource import value_of, with_value
-from hashelld.model.score import parse_score
+from hashelld.model.score import PROMOTION_SCORE, parse_score
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.settings import truth
 from hashelld.wire.client import StatusIs

@@ -14,7 +14,7 @@ from hashell.planning.failback.failovers import Failovers
 from hashelld.cib.view import ClusterView
 from hashelld.model.databases import DRBD, PAF, REDIS
 from hashelld.model.resource import value_of
-from hashelld.model.score import INFINITY, Score, add, parse_score
+from hashelld.model.score import INFINITY, PROMOTION_SCORE, Score, add, parse_score
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.placing.assign import Placer, place
 from hashelld.policy.placing.colocation_scores import Colocations
@@ -29,8 +29,6 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
 
-PROMOTION_SCORE: Final = "master-"
-"""The node attribute in which an agent rates its instance begins so."""
 _RATES_DATA: Final = frozenset({DRBD})
 """These agents rate the data of a node, whatever its role. Most others give the promoted instance a bonus."""
 _RATES_BY_CHANCE: Final = frozenset({PAF, REDIS})

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Planned
 from hashell.planning.consequences import finished
 from hashell.planning.failback.away import BAN, PREFER, Away
-from hashell.planning.failback.homes import PROMOTION_SCORE, has_bonus, promotion_score, seats
+from hashell.planning.failback.homes import has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.verify.agents import MetadataOf
@@ -26,7 +26,7 @@ from hashelld.model.history import Role
 from hashelld.model.ids import ConstraintId
 from hashelld.model.metadata import ADVISED, advised_timeouts
 from hashelld.model.rule import AttributeTest, Condition, DateTest, Rule
-from hashelld.model.score import INFINITY, format_score
+from hashelld.model.score import INFINITY, PROMOTION_SCORE, format_score
 from hashelld.model.wording import listed
 from hashelld.policy.active import observed
 from hashelld.policy.graph import Transition

@@ -23,6 +23,7 @@ from hashelld.cib.resources import is_promotable
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Primitive
+from hashelld.model.score import PROMOTION_SCORE
 from hashelld.policy import whatif
 from hashelld.policy.active import observed
 from hashelld.policy.explain import explain
@@ -142,7 +143,9 @@ def _with_operations_done(view: ClusterView) -> ClusterView:
 def _with_promotion_scores(view: ClusterView) -> ClusterView:
     """An agent sets its promotion score only when it runs, which no plan shows. Where none has one, all get one."""
     cib = view.cib
-    names = (f"master-{one.id}" for one in cib.resources if isinstance(one, Primitive) and is_promotable(cib, one.id))
+    names = (
+        PROMOTION_SCORE + one.id for one in cib.resources if isinstance(one, Primitive) and is_promotable(cib, one.id)
+    )
     known = {without_number(name) for node in view.nodes for name in node.status.attributes}
     unset = (name for name in names if name not in known)
     scores = (SetAttribute(node=node.node, name=name, value="1") for name in unset for node in view.nodes)

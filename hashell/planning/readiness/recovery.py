@@ -17,6 +17,7 @@ from hashelld.forecast.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.score import PROMOTION_SCORE
 from hashelld.model.unasked import BARRED, UNANSWERED, UNPROBED
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
@@ -25,7 +26,6 @@ from hashelld.policy.unasked import found_copies
 from hashelld.takeover.coverage import Cover, Means
 
 
-_SCORE: Final = "master-"
 _UP: Final = frozenset({"start", "promote", "migrate_from"})
 _ROUNDS_PER_FAILURE: Final = 3
 """A node that lacks something takes a plan each for the start, the stop and its fencing."""
@@ -106,7 +106,7 @@ def recover(
 def scored_by_agents(view: ClusterView) -> frozenset[str]:
     """The resources whose agents have set a promotion score on some node."""
     names = (name for node in view.nodes for name in node.status.attributes)
-    return frozenset(name.removeprefix(_SCORE) for name in names if name.startswith(_SCORE))
+    return frozenset(name.removeprefix(PROMOTION_SCORE) for name in names if name.startswith(PROMOTION_SCORE))
 
 
 def with_found_copies(view: ClusterView) -> ClusterView:
@@ -179,7 +179,7 @@ def _carry_out(view: ClusterView, transition: Transition, scored: frozenset[str]
     scores: dict[NodeId | None, dict[str, str]] = {}
     for action in (one for at, one in enumerate(transition.actions if scored else ()) if at not in undone):
         if action.kind is ActionKind.RESOURCE and action.operation == "start" and action.resource in scored:
-            scores.setdefault(action.node, {})[f"{_SCORE}{action.resource}"] = "1"
+            scores.setdefault(action.node, {})[f"{PROMOTION_SCORE}{action.resource}"] = "1"
     nodes = (
         replace(node, status=replace(node.status, attributes=scores[node.node] | node.status.attributes))
         if node.node in scores

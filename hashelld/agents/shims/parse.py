@@ -26,6 +26,7 @@ from hashelld.agents.shims.requests import (
 )
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis
+from hashelld.model.score import PROMOTION_SCORE
 
 
 RELEASE: Final = "2.1.8"
@@ -83,7 +84,7 @@ def _attribute(options: Options, resource: str) -> ToolRequest:
         resource = options.value("promotion") or resource
         if not resource:
             raise OptionsRefused("-p/--promotion must be called from an OCF resource agent or with a resource ID")
-        name = f"master-{resource}"
+        name = PROMOTION_SCORE + resource
     if not name:
         raise OptionsRefused("no attribute given: name it with -n, or use -p")
     place = _place(options, is_score=is_score)
@@ -132,7 +133,7 @@ def _master(options: Options, resource: str) -> ToolRequest:
     place = _LIFETIMES.get(options.value("lifetime") or _FOR_EVER)
     if place is None:
         raise OptionsRefused(f"'{options.value('lifetime')}' is not a lifetime: use reboot or forever")
-    slot = Slot(place=place, name=f"master-{resource}", owner=_named_node(options))
+    slot = Slot(place=place, name=PROMOTION_SCORE + resource, owner=_named_node(options))
     if "update" in options:
         return Set(slot=slot, value=options.value("update"))
     if "delete" in options:

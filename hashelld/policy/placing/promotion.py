@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.cib.properties import NoQuorum
-from hashelld.model.score import INFINITY, Score, add
+from hashelld.model.score import INFINITY, PROMOTION_SCORE, Score, add
 from hashelld.policy.placing.apply_colocation import apply_tie
 from hashelld.policy.placing.clone_order import instance_order
 from hashelld.policy.placing.clone_pairs import home_of
@@ -20,7 +20,6 @@ from hashelld.policy.state.stages import Kind, Stage
 from hashelld.policy.state.table import Table
 
 
-_ATTRIBUTE = "master-"
 _NO_SCORE = "no promotion score set by the agent"
 
 
@@ -47,9 +46,9 @@ def _promotion_score(placement: Placement, clone: Item, instance: Item, node: No
         return 0, ""
     attributes = _attributes(placement, instance, node)
     for name in _names(instance):
-        value = attributes.get(_ATTRIBUTE + name)
+        value = attributes.get(PROMOTION_SCORE + name)
         if value is not None:
-            return score_of(value, 0), _ATTRIBUTE + name
+            return score_of(value, 0), PROMOTION_SCORE + name
     return 0, ""
 
 

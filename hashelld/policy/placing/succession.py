@@ -21,7 +21,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.databases import PAF
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Primitive, value_of
-from hashelld.model.score import INFINITY, Score, parse_score
+from hashelld.model.score import INFINITY, PROMOTION_SCORE, Score, parse_score
 from hashelld.model.wording import listed
 from hashelld.policy.placing.location_scores import location_of
 from hashelld.policy.state.items import Item
@@ -80,7 +80,7 @@ def with_unrated(cib: Cib, name: str, nodes: Collection[NodeId]) -> Cib:
     if not _confirming(cib, holding(cib).get(name, "")):
         return cib
     rated = {node for node, score in _scores(cib, name).items() if score >= 0 and node in nodes} - {*_newest(cib, name)}
-    values = {("attributes", f"master-{name}"): str(_UNRATED)}
+    values = {("attributes", PROMOTION_SCORE + name): str(_UNRATED)}
     return (
         apply(cib, tuple(Put(with_values(one, {**values})) for one in cib.nodes if one.id in rated)) if rated else cib
     )
@@ -118,7 +118,7 @@ def _elected(situation: Situation, clone: str, scores: dict[NodeId, Score]) -> l
 
 def _scores(cib: Cib, clone: str) -> dict[NodeId, Score]:
     """The permanent promotion scores of the nodes that are not held."""
-    name, held = f"master-{primitives_with(cib, clone)[0]}", held_nodes(cib, clone)
+    name, held = PROMOTION_SCORE + primitives_with(cib, clone)[0], held_nodes(cib, clone)
     found = ((node.id, parse_score(value_of(node.attributes, name) or "")) for node in cib.nodes if node.id not in held)
     return {node: score for node, score in found if score is not None}
 
