@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
+from collections.abc import Iterable, Iterator
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_interface
 from typing import Final
 
 import msgspec
@@ -52,9 +52,17 @@ class Networks(msgspec.Struct, frozen=True):
         found = (one for one in self.addresses if one.is_usable)
         return sorted(found, key=lambda one: one.is_secondary or one.network is None)
 
-    def interface_of(self, ip: Ip) -> str:
-        """The interface that has an address; empty if the machine does not have it."""
-        return next((one.interface for one in self.addresses if one.ip == ip), "")
+    def interfaces_of(self, address: str) -> list[str]:
+        """The interfaces that have an address, however it is written; none if the text is no address."""
+        try:
+            ip = ip_address(address.partition("%")[0])
+        except ValueError:
+            return []
+        return [one.interface for one in self.addresses if one.ip == ip]
+
+    def has_any(self, addresses: Iterable[str]) -> bool:
+        """Does the machine have one of these addresses?"""
+        return any(map(self.interfaces_of, addresses))
 
 
 def networks_here(probes: Programs) -> Networks:

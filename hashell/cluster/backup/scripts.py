@@ -24,7 +24,6 @@ from hashelld.wire.sector import PLACES_MAX, image_bytes
 
 ASIDE: Final = "before-restore-"
 """Begins the name of the folder with what a restore has replaced. The time follows."""
-ADDRESSES: Final = Script.beside(__file__, "addresses.sh")
 _READ_FILES: Final = Script.beside(__file__, "read_files.sh").given(bytes_max=CONFIG_BYTES_MAX)
 _LOOK_AT_STORES: Final = Script.beside(__file__, "look_at_stores.sh").given(mark_name=MARK_NAME)
 _READ_STORE: Final = Script.beside(__file__, "read_store.sh").given(prefix=ASIDE)

@@ -6,7 +6,6 @@ machine that may have one is looked at: the nodes of the backup, and those that 
 
 from __future__ import annotations
 
-import ipaddress
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
@@ -20,7 +19,9 @@ from hashell.cluster.backup.scripts import succeeded
 from hashell.cluster.config_files import CONFIG_NAME, addresses_in, arbiter_in, cluster_name_in, state_in
 from hashell.cluster.init.facts import Facts, facts_of, facts_script
 from hashell.cluster.instances import HOST_SURVEY, host_of
+from hashell.cluster.networks import LOOK_AT_NETWORKS, Networks, networks_in
 from hashell.cluster.service import PLAIN, Service
+from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.frame import Rights
 from hashell.cluster.ssh.runner import Runner
@@ -106,8 +107,8 @@ class Surveyor:
     def survey(self) -> Survey:
         """Look at all of them. `Refused` if this machine is none of the nodes."""
         wanted = {name: node.config.own.addresses for name, node in self._layout.nodes.items()}
-        found = self._addresses_at(self._here)
-        own = [name for name, addresses in wanted.items() if found & _normal(addresses)]
+        here = _networks_in(succeeded(self._read(self._here, LOOK_AT_NETWORKS)))
+        own = [name for name, addresses in wanted.items() if here.has_any(addresses)]
         if len(own) != 1:
             told = listed(f"{name} ({', '.join(addresses)})" for name, addresses in wanted.items())
             raise Refused(f"Run this on a machine with the address of one node of the backup: {told}.")
@@ -139,16 +140,13 @@ class Surveyor:
         except Refused as refusal:
             return Machine(silence=str(refusal))
 
-    def _addresses_at(self, place: str) -> frozenset[str]:
-        return _normal(tuple(succeeded(self._read(place, scripts.ADDRESSES)).texts("address")))
-
     def _looked_at(self, name: str, place: str, addresses: tuple[str, ...], *, is_own: bool) -> Machine:
         node, folder = self._layout.nodes.get(name), Path(self._backup.folder)
         service = self._former_service(name, place) if node is None else node.service
         path = Path(service.config) if service.instance else folder / CONFIG_NAME
         script = facts_script((), node.config.own.port if node else 0, path, service.unit)
-        told = succeeded(self._read(place, scripts.ADDRESSES + script))
-        if not _normal(tuple(told.texts("address"))) & _normal(addresses):
+        told = succeeded(self._read(place, script))
+        if not _networks_in(told).has_any(addresses):
             raise Refused(f"the machine at {place} does not have its address")
         facts = facts_of(told)
         present = str(
@@ -226,12 +224,9 @@ def _cluster_of(machine: Machine) -> str:
     return (cluster_name_in(machine.facts.config) or ClusterTable().name) if is_there else ""
 
 
-def _normal(addresses: tuple[str, ...]) -> frozenset[str]:
-    """An IPv6 address can be written in several ways."""
-    found = set()
-    for address in addresses:
-        try:
-            found.add(str(ipaddress.ip_address(address.partition("%")[0])))
-        except ValueError:
-            found.add(address)
-    return frozenset(found)
+def _networks_in(answer: Answer) -> Networks:
+    """Every machine has some address, so none means that `ip` has failed."""
+    networks = networks_in(answer.text("networks"))
+    if not networks.addresses:
+        raise Refused("`ip address` shows no address: is iproute2 installed?")
+    return networks

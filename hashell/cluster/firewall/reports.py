@@ -8,9 +8,9 @@ import msgspec
 
 from hashell.cluster.firewall.firewalld import Firewalld
 from hashell.cluster.firewall.flows import Tried
-from hashell.cluster.firewall.rules import Firewall, files_in, has_address
+from hashell.cluster.firewall.rules import Firewall, files_in
 from hashell.cluster.firewall.ufw import Ufw
-from hashell.cluster.networks import networks_in
+from hashell.cluster.networks import Networks, networks_in
 from hashell.cluster.ssh.answer import Answer, time_ms_in
 from hashelld.wire.undecodable import UNDECODABLE
 
@@ -29,12 +29,11 @@ class FirewallReport(msgspec.Struct, frozen=True, kw_only=True):
     """How long a script that followed had to wait."""
     firewalls: tuple[Firewall, ...] = ()
     """Those that run, or start at boot."""
-    interfaces: tuple[tuple[str, str], ...] = ()
-    """The name and an address of each."""
+    networks: Networks = Networks()
 
     def interface_of(self, address: str) -> str:
         """Where packets for an address of this machine arrive; empty if that is not known."""
-        return next((name for name, own in self.interfaces if name != "lo" and has_address(own, address)), "")
+        return next((name for name in self.networks.interfaces_of(address) if name != "lo"), "")
 
 
 def report_in(answer: Answer, asked_s: tuple[float, float] = (0.0, 0.0)) -> FirewallReport:
@@ -47,7 +46,7 @@ def report_in(answer: Answer, asked_s: tuple[float, float] = (0.0, 0.0)) -> Fire
         lacks_python=answer.has("task") and not answer.has("tried"),
         lasted_ms=checked_ms - began_ms,
         firewalls=_firewalls(answer),
-        interfaces=tuple((one.interface, str(one.ip)) for one in networks_in(answer.text("interfaces")).addresses),
+        networks=networks_in(answer.text("interfaces")),
     )
     with suppress(*UNDECODABLE):
         tried = msgspec.json.decode(answer.data("tried"), type=Tried)

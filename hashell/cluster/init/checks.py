@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import ip_address
 from typing import Final
 
 import msgspec
@@ -19,7 +18,7 @@ from hashell.cluster.config_files import (
 )
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
-from hashelld.model.address import is_address, without_domain
+from hashelld.model.address import without_domain
 
 
 CLOCKS_APART_MS: Final = 1_000
@@ -124,7 +123,7 @@ def _other_files(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
 
 
 def _has_address(facts: Facts, address: str) -> bool:
-    return is_address(address) and bool(facts.networks.interface_of(ip_address(address)))
+    return bool(facts.networks.interfaces_of(address))
 
 
 def original_of(node: str, facts: Facts) -> str:

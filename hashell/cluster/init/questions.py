@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 from hashell.cluster.config_files import Member
 from hashell.cluster.host_names import reachable_address_of
+from hashell.cluster.networks import networks_in
 from hashell.errors import Refused
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_node_name
@@ -49,5 +50,4 @@ def _ask_address(ask: Ask, node: str, default: str) -> str:
 
 def first_address(listed: str) -> str:
     """The first address in the output of `ip -o address show scope global`; empty if there is none."""
-    words = next(iter(listed.splitlines()), "").split()
-    return words[3].partition("/")[0] if len(words) > 3 else ""
+    return next((str(one.ip) for one in networks_in(listed).addresses), "")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from ipaddress import ip_address
 from pathlib import Path
 
 from hashell.cluster.config_files import Member
@@ -40,7 +39,7 @@ def _shared(
     networks: dict[Network, list[tuple[str, OwnAddress]]] = {}
     for member in members:
         machine = machines.get(member.name, Networks())
-        first = machine.interface_of(ip_address(member.addresses[0]))
+        first = next(iter(machine.interfaces_of(member.addresses[0])), "")
         for one in machine.usable:
             if one.network is not None and one.interface != first:
                 networks.setdefault(one.network, []).append((member.name, one))

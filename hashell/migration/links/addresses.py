@@ -98,7 +98,7 @@ class Addresses:
         own, here = known.own, known.seen.here
         found = dict(known.seen.nodes)
         if own in self.nodes:
-            has_own = any(map(here.interface_of, (*self.named[own], *self.written[own])))
+            has_own = here.has_any(map(str, (*self.named[own], *self.written[own])))
             if has_own or (known.seen.is_node and not self.given[own]):
                 found.setdefault(own, here)
         return {node: machine for node, machine in found.items() if machine.addresses}

@@ -15,6 +15,7 @@ from hashell.cluster.firewall.flows import Flow, Sent, Tried, entries_of, flows_
 from hashell.cluster.firewall.reports import FirewallReport, report_in
 from hashell.cluster.firewall.ufw import Ufw
 from hashell.cluster.firewall.verdict import PortVerdict, judge
+from hashell.cluster.networks import networks_in
 from hashell.cluster.ssh.answer import Answer
 from hashell.cluster.ssh.runner import read_here
 from hashell.cluster.ssh.script import Script
@@ -109,7 +110,7 @@ def test_a_python_that_is_too_old_counts_as_none() -> None:
 @pytest.mark.parametrize(("is_running", "told"), [(True, "ufw blocks port 5409"), (False, "ufw does not run")])
 def test_without_a_trial_the_rules_tell_whether_the_port_is_closed_now(is_running: bool, told: str) -> None:
     firewall = Ufw({"/etc/default/ufw": "DEFAULT_INPUT_POLICY=DROP"}, is_running=is_running, is_enabled=True)
-    alone = FirewallReport(firewalls=(firewall,), interfaces=(("eth0", "10.0.0.1"),))
+    alone = FirewallReport(firewalls=(firewall,), networks=networks_in("2: eth0    inet 10.0.0.1/24"))
     verdict = judge(FLOWS, {"a": alone})
     (flaw,) = (flaw for flaw in verdict.flaws if flaw.mend)
     assert (flaw.text.startswith(told), flaw.mend, verdict.obstacles) == (True, "ufw allow 5409", ())
