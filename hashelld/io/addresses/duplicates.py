@@ -29,6 +29,7 @@ from hashelld.io.addresses.announce import (
     take_only,
 )
 from hashelld.io.addresses.netlink import Ip, Link
+from hashelld.io.addresses.snapshot import Snapshot
 from hashelld.model.floating import Identity
 from hashelld.model.ids import Millis
 
@@ -115,15 +116,13 @@ def own_hardware() -> tuple[str, ...]:
     return tuple(netlink.hardware_addresses())
 
 
-class _Network:
-    """Interfaces, addresses and routes, each read once: there may be a thousand questions."""
+class _Network(Snapshot):
+    """Where the questions are asked."""
 
     def __init__(self, floating: Collection[Ip]) -> None:
+        super().__init__()
         self._floating = floating
-        self._link = cache(netlink.link)
-        self._addresses = cache(netlink.addresses)
-        self._routes = cache(netlink.direct_networks)
-        self._places = cache(lambda version: {(one.ip, one.index) for one in self._addresses(version)})
+        self._places = cache(lambda version: {(one.ip, one.index) for one in self.addresses(version)})
 
     def has(self, identity: Identity) -> bool:
         link = self.link_of(identity)
@@ -132,9 +131,9 @@ class _Network:
     def link_of(self, identity: Identity) -> Link | None:
         """The named interface, or else the one with the most specific route; among equals, one that has it."""
         ip = identity.ip
-        routes = [route for at, route in self._routes(ip.version) if netlink.is_in_network(ip, at, route.prefix)]
+        routes = self.routes_to(ip)
         routes.sort(key=lambda one: (-one.prefix, (ip, one.index) not in self._places(ip.version), one.metric))
-        links = map(self._link, [identity.nic] if identity.nic else [one.index for one in routes])
+        links = map(self.link, [identity.nic] if identity.nic else [one.index for one in routes])
         return next((one for one in links if one and one.is_ethernet and one.has_arp and not one.flaw), None)
 
     def proxy_test(self, question: Question, prefix: int | None) -> Question:
@@ -143,12 +142,8 @@ class _Network:
         For an address that stands alone, or is the first of its network, the network is a guess.
         """
         ip, link = question
-        for one in self._addresses(ip.version):
-            if (
-                one.index == link.index
-                and one.ip not in self._floating
-                and netlink.is_in_network(ip, one.ip, one.prefix)
-            ):
+        for one in self.addresses_around(ip):
+            if one.index == link.index and one.ip not in self._floating:
                 return Question(one.ip, link)
         if prefix is None or prefix > ip.max_prefixlen - 2:
             prefix = ip.max_prefixlen - 8

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from functools import cache
 from ipaddress import IPv4Address, ip_address
 from typing import Final
 
@@ -13,6 +12,7 @@ from hashelld.core.networks.judge import Segment
 from hashelld.core.networks.witness import Way
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.netlink import Assigned, Ip, Link
+from hashelld.io.addresses.snapshot import Snapshot
 from hashelld.io.own_addresses import source_to
 from hashelld.model.floating import Identity
 
@@ -23,13 +23,13 @@ _CARRIER_ON_DEMAND: Final = ("bridge", "tun")
 """The drivers whose interfaces may have no carrier until a guest or a program starts, as on any standby."""
 
 
-class Layout:
+class Layout(Snapshot):
     """The machine's addresses and routes at one moment. `OSError` if the kernel does not tell them."""
 
     def __init__(self, config: DaemonConfig, asked: WatchNetworks) -> None:
+        super().__init__()
         self._config, self._asked = config, asked
-        self._link = cache(netlink.link)
-        self._assigned = [*netlink.addresses(4), *netlink.addresses(6)]
+        self._assigned = [*self.addresses(4), *self.addresses(6)]
         floating = {identity.ip for identity in asked.addresses.values()}
         self._own = [one for one in self._assigned if one.ip not in floating]
         self._no_witnesses = floating | {one.ip for one in self._assigned}
@@ -40,7 +40,7 @@ class Layout:
         """The interface of each address. A network manager may remove all addresses of one that has no carrier."""
         found = {}
         for name, identity in self._asked.addresses.items():
-            link = self._link_of(identity) or (self._link(before[name].name) if name in before else None)
+            link = self._link_of(identity) or (self.link(before[name].name) if name in before else None)
             if link is not None:
                 found[name] = link
         return found
@@ -120,10 +120,10 @@ class Layout:
 
     def _link_of(self, identity: Identity) -> Link | None:
         if identity.nic:
-            return self._link(identity.nic)
+            return self.link(identity.nic)
         around = [one for one in self._own if _contains(one, identity.ip)]
         around = around or [one for one in self._assigned if one.ip == identity.ip]
-        links = (self._link(one.index) for one in sorted(around, key=lambda one: -one.prefix))
+        links = (self.link(one.index) for one in sorted(around, key=lambda one: -one.prefix))
         return next((link for link in links if link is not None and link.has_arp), None)
 
 

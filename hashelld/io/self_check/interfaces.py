@@ -14,6 +14,7 @@ from hashelld.agents.needs import Attachment, Need
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.netlink import Link
 from hashelld.io.addresses.places import Network
+from hashelld.io.addresses.snapshot import Snapshot
 
 
 class Interfaces:
@@ -47,18 +48,17 @@ class Interfaces:
         self._reports = self._needs = None
 
 
-class _Network:
-    """Interfaces and routes at one moment."""
+class _Network(Snapshot):
+    """What a start would find."""
 
     def __init__(self) -> None:
-        self._link = cache(netlink.link)
-        self._routes = cache(netlink.direct_networks)
+        super().__init__()
         self._ipv6_flaw = cache(netlink.ipv6_flaw)
 
     def flaw(self, wanted: Attachment) -> str | None:
         """Why a start would fail; empty if the interface is missing, None if it would not fail."""
         ip, nic = wanted.identity.ip, wanted.identity.nic
-        named = self._link(nic) if nic else None
+        named = self.link(nic) if nic else None
         if nic and named is None:
             return ""
         if named is not None and wanted.needs_carrier and named.flaw:
@@ -74,12 +74,10 @@ class _Network:
 
     def _best_links(self, wanted: Attachment, named: Link | None) -> list[Link]:
         ip, found = wanted.identity.ip, []
-        for network, route in self._routes(ip.version):
-            fits = route.prefix <= (wanted.identity.prefix or ip.max_prefixlen) and wanted.protocol in (
-                None,
-                route.protocol,
-            )
-            link = self._link(route.index) if fits and netlink.is_in_network(ip, network, route.prefix) else None
+        for route in self.routes_to(ip):
+            is_within = route.prefix <= (wanted.identity.prefix or ip.max_prefixlen)
+            fits = is_within and wanted.protocol in (None, route.protocol)
+            link = self.link(route.index) if fits else None
             if link is not None and (not link.is_loopback if named is None else link.index == named.index):
                 found.append(Network(route.prefix, link))
         best = max((one.rank for one in found), default=None)
