@@ -26,5 +26,5 @@ def failures_of(status: StatusIs) -> list[Failure]:
         (view.node, one)
         for view in status.nodes
         for one in view.status.operations
-        if (one.interval_ms or one.operation != "monitor") and one.is_failed
+        if not one.is_probe and one.is_failed
     ]

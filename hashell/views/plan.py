@@ -92,7 +92,7 @@ def beside(planned: Planned) -> str:
     """` but probe 12 times, start 3 monitors`: the number of actions that change no resource."""
     probes = begun = ended = forgotten = 0
     for action in planned.transition.actions:
-        probes += action.operation == "monitor" and not action.interval_ms and action.kind is ActionKind.RESOURCE
+        probes += action.is_probe
         begun += action.interval_ms > 0 and action.kind is ActionKind.RESOURCE
         ended += action.kind is ActionKind.CANCEL
         forgotten += action.kind in (ActionKind.CLEAR_FAILURES, ActionKind.FORGET)

@@ -75,8 +75,7 @@ def _name(item: Item) -> str:
 
 
 def _is_shown(result: ActionResult) -> bool:
-    is_probe = result.operation == "monitor" and not result.interval_ms
-    return not (is_probe and written_rc(result) == OCF_NOT_RUNNING)
+    return not (result.is_probe and written_rc(result) == OCF_NOT_RUNNING)
 
 
 def _results(item: Item, at: int) -> list[ActionResult]:

@@ -107,7 +107,7 @@ class TransitionRun:
         return [(index, actions[index]) for index in begun]
 
     def _locks_of(self, action: Action) -> Sequence[Lock]:
-        if self._relations is None or not self._has_endings or not is_probe(action):
+        if self._relations is None or not self._has_endings or not action.is_probe:
             return ()
         return self._relations.locks_of_probe(action)
 
@@ -182,7 +182,7 @@ class TransitionRun:
     def keep_probing(self, index: int) -> bool:
         """The plan is void, and this action is over. Go on only with the probes that wait for room. Do any?"""
         if not self._is_aborted:
-            self._waiting = {waiting for waiting in self._waiting if is_probe(self._transition.actions[waiting])}
+            self._waiting = {waiting for waiting in self._waiting if self._transition.actions[waiting].is_probe}
         self._is_aborted, self._free = True, []
         self._take_back(index)
         return bool(self._waiting)
@@ -301,7 +301,7 @@ def _turns(actions: tuple[Action, ...], unlock: list[list[int]], reached: list[i
         return turns
     needed_at: dict[int, int] = {}
     for index in reversed(reached):
-        if actions[index].kind is not ActionKind.PSEUDO and not is_probe(actions[index]):
+        if actions[index].kind is not ActionKind.PSEUDO and not actions[index].is_probe:
             needed_at[index] = index
         elif later := [needed_at[then] for then in unlock[index] if then in needed_at]:
             turns[index] = needed_at[index] = min(later)
@@ -319,15 +319,10 @@ def _prompt_restarts(actions: tuple[Action, ...], unlock: list[list[int]]) -> fr
     restarts = {index: again for index, again in endings.items() if again is not None}
     if not restarts:
         return frozenset()
-    pending = [i for i, action in enumerate(actions) if is_probe(action) or (i in endings and i not in restarts)]
+    pending = [i for i, action in enumerate(actions) if action.is_probe or (i in endings and i not in restarts)]
     late = set(pending)
     while pending:
         waiting = set(unlock[pending.pop()]) - late
         late |= waiting
         pending += waiting
     return frozenset(index for index, again in restarts.items() if again not in late)
-
-
-def is_probe(action: Action) -> bool:
-    """Is it a single look at a resource?"""
-    return action.operation == "monitor" and not action.interval_ms and action.kind is ActionKind.RESOURCE

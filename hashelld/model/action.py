@@ -85,6 +85,11 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """A stop or demote for which a recovery waits. If the agent does not answer it, it fails."""
 
     @property
+    def is_probe(self) -> bool:
+        """Is it a single monitor, which finds out the state of a resource?"""
+        return self.operation == "monitor" and not self.interval_ms and self.kind is ActionKind.RESOURCE
+
+    @property
     def label(self) -> str:
         """The action's name in Pacemaker's form: `vip_start_0@node1`, `stonith-node1-off@node1`."""
         at = f"@{self.node}" if self.node else ""

@@ -125,6 +125,11 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """A repeated stop that has succeeded: the node had seen a process of the resource, and sees none at all now."""
 
     @property
+    def is_probe(self) -> bool:
+        """Is it the result of a single monitor, and not of a recurring one?"""
+        return self.operation == "monitor" and not self.interval_ms
+
+    @property
     def is_failed(self) -> bool:
         """Did the operation end with an unexpected result?"""
         return (

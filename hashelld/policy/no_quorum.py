@@ -36,7 +36,7 @@ def all_probes(cib: Cib, node: NodeId, now_ms: int) -> tuple[Action, ...]:
     return tuple(
         msgspec.structs.replace(action, after=(), reason="no quorum")
         for action in plan(view).actions
-        if action.kind is ActionKind.RESOURCE and action.operation == "monitor" and not action.interval_ms
+        if action.is_probe
     )
 
 

@@ -146,7 +146,7 @@ class Notebook:
 
     def _count(self, result: ActionResult, *, is_start_fatal: bool) -> None:
         """Count a failure: INFINITY for a stop and (by default) a start, nothing for a probe, else 1."""
-        if result.operation == "monitor" and not result.interval_ms:
+        if result.is_probe:
             return
         is_fatal = result.operation == "stop" or (result.operation == "start" and is_start_fatal)
         operation = (result.resource, result.operation, result.interval_ms)
@@ -249,7 +249,6 @@ def _is_start_fatal(action: Action) -> bool:
 
 def _as_found(result: ActionResult) -> ActionResult:
     """The result as it is recorded. A probe that finds out whether the resource runs has succeeded."""
-    is_probe = result.operation == "monitor" and not result.interval_ms
-    if is_probe and result.status is OpStatus.COMPLETE and result.rc in _FOUND | _ABSENT:
+    if result.is_probe and result.status is OpStatus.COMPLETE and result.rc in _FOUND | _ABSENT:
         return msgspec.structs.replace(result, expected_rc=result.rc)
     return result

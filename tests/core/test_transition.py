@@ -8,7 +8,7 @@ import pytest
 from hashelld.cib.view import ClusterView
 from hashelld.core.load import Limits
 from hashelld.core.relations import Relations
-from hashelld.core.transition import TransitionRun, is_probe
+from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition
@@ -81,7 +81,7 @@ def test_only_restarts_on_other_nodes_stop_resources_during_a_probe():
     assert not run.is_finished
     run.on_done(1, True)
     assert indexes(run) == [0, 2]
-    assert not any(map(is_probe, [stop, msgspec.structs.replace(probe, interval_ms=10_000)]))
+    assert not any(one.is_probe for one in [stop, msgspec.structs.replace(probe, interval_ms=10_000)])
 
 
 @pytest.mark.parametrize("operation", ["monitor", "stop"], ids=["probe", "move"])

@@ -143,8 +143,7 @@ def _undone(transition: Transition, lacks: Lacks | None) -> dict[int, Missing | 
 
 def _is_given_back(action: Action, missing: Missing) -> bool:
     """Without its agent, a probe finds the resource stopped, and a fencing device or the end of a hold fails."""
-    is_probe = action.operation == "monitor" and not action.interval_ms
-    if is_probe or action.ends_hold or not missing.is_uncallable:
+    if action.is_probe or action.ends_hold or not missing.is_uncallable:
         return False
     return action.agent is not None and action.agent.standard != "stonith"
 

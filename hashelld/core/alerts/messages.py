@@ -111,7 +111,7 @@ def of_fencing(done: Fenced) -> Message:
 def of_operation(node: str, result: ActionResult) -> Message | None:
     """An operation of a resource ended; None for a probe that found what was expected, as there are many."""
     is_complete = result.status is OpStatus.COMPLETE
-    if result.operation == "monitor" and not result.interval_ms and is_complete and not result.is_failed:
+    if result.is_probe and is_complete and not result.is_failed:
         return None
     text = _RC_TEXTS.get(result.rc, "unknown")
     variables = {

@@ -20,7 +20,7 @@ from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.repeats import Repeats, Unanswered
-from hashelld.core.transition import ENDING, TransitionRun, is_probe
+from hashelld.core.transition import ENDING, TransitionRun
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_FAILED_PROMOTED, STARTS, ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
@@ -55,9 +55,9 @@ class Ordered:
         """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""
         if is_not_run(result):
             return False
-        if is_probe_answer(result) or (is_probe(self.action) and result.rc == OCF_FAILED_PROMOTED):
+        if is_probe_answer(result) or (self.action.is_probe and result.rc == OCF_FAILED_PROMOTED):
             return result.rc == self.action.expected_rc
-        return not result.is_failed or (self.action.on_fail == "ignore" and not is_probe(self.action))
+        return not result.is_failed or (self.action.on_fail == "ignore" and not self.action.is_probe)
 
 
 class Orders:
@@ -106,7 +106,7 @@ class Orders:
             self.sent.add(order.ordered_ms, action.node, call)
         if is_cleanup(action):
             self._cleanups[call] = order
-        if is_probe(action):
+        if action.is_probe:
             self._probes += 1
         return call
 
@@ -117,7 +117,7 @@ class Orders:
         _discard(self._limited, order.transition, call)
         self.sent.discard(call)
         self._cleanups.pop(call, None)
-        if is_probe(action):
+        if action.is_probe:
             self._probes -= 1
         return order
 
@@ -162,7 +162,7 @@ class Orders:
 
     def outside(self, execution: TransitionRun) -> list[Action]:
         """The open probes, stops, demotes and migrations that a new transition does not take over."""
-        orders = (one for one in self if is_probe(one.action) or one.action.operation in ENDING)
+        orders = (one for one in self if one.action.is_probe or one.action.operation in ENDING)
         return [one.action for one in orders if not any(map(one.is_same, execution.like(one.action)))]
 
     def take_endings(self) -> list[Action]:
@@ -189,7 +189,7 @@ class Orders:
 
         The newest plan was made without the results of such probes. One new plan after the last of them is enough.
         """
-        return answered.transition != number and is_probe(answered.action) and not self.has_probes
+        return answered.transition != number and answered.action.is_probe and not self.has_probes
 
     def calls_on(self, node: NodeId) -> list[int]:
         """The numbers of a node's orders."""

@@ -84,6 +84,6 @@ def failure_reason(action: Action) -> str:
     """That an action has not ended as planned, for people."""
     if action.kind is not ActionKind.RESOURCE:
         return "an action failed"
-    if action.operation == "monitor" and not action.interval_ms:
+    if action.is_probe:
         return f"the probe of {action.resource} on {action.node} had an unexpected result"
     return f"{action.operation} of {action.resource} failed on {action.node}"

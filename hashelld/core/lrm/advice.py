@@ -23,7 +23,6 @@ from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Job, Wakes, resource_of
 from hashelld.core.settings import Settings
-from hashelld.core.transition import is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.model.metadata import MetadataRefused, advised_timeouts, parse_actions
@@ -75,7 +74,7 @@ class Advice:
     def begins_ms(self, now: Millis, job: Job) -> Millis:
         """When a job may begin at the latest. Its agent is asked if need be, and the answer wakes the job's queue."""
         started = self._history.started
-        if is_probe(job.action):
+        if job.action.is_probe:
             self._on_probe(now, started.as_started(job.action))
         if now < job.not_before or not started.has_default_timeout(job.action):
             return job.not_before

@@ -15,7 +15,6 @@ from hashelld.core.lrm.results import MERELY_TOLD
 from hashelld.core.lrm.started import Started
 from hashelld.core.lrm.unasked import Unasked, is_overdue, why_unasked
 from hashelld.core.lrm.watches import Watches
-from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import Millis, ResourceId
@@ -66,7 +65,7 @@ class Judge:
         ):
             if is_there:
                 evidence |= one
-        task = Task.PROBE if is_probe(action) else _TASKS.get(action.operation, Task.OTHER)
+        task = Task.PROBE if action.is_probe else _TASKS.get(action.operation, Task.OTHER)
         meant = meaning(self._knew(action), task, outcome, evidence)
         if refusal is not None:
             self._remember(now, job, refusal)
@@ -103,7 +102,7 @@ class Judge:
         if action.operation in MERELY_TOLD:
             return
         earlier, refused = self._always.pop(resource, None), self._refused.pop(resource, {})
-        if is_probe(action):
+        if action.is_probe:
             refused = {label: now for label, at in refused.items() if at is None and refusal is None}
         elif refusal is not None:
             refused[action.label] = now if _is_recent(now, refused.get(action.label)) else None
@@ -113,7 +112,7 @@ class Judge:
             self._refused[resource] = refused
         if refusal is None:
             return
-        is_first = (action.operation == "start" or is_probe(action)) and not self._started.has(resource)
+        is_first = (action.operation == "start" or action.is_probe) and not self._started.has(resource)
         if refusal[1] and action.operation != "stop" and (is_first or refusal == earlier):
             self._always[resource] = refusal
         if job.ordered is not None and self._started.has_worked(resource):

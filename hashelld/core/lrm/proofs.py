@@ -27,7 +27,6 @@ from hashelld.core.lrm.queues import Run, resource_of
 from hashelld.core.lrm.results import result_of_agent
 from hashelld.core.lrm.stop_repeats import StopRepeats
 from hashelld.core.lrm.watches import Watches
-from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, STARTS
 from hashelld.model.ids import Millis, ResourceId, without_number
@@ -49,7 +48,7 @@ class Proofs:
         resource, marked = resource_of(action), marked_sign(action, self._exists)
         mount = self._mount_proof(run, may_signal=may_signal)
         effect = replace(effect, resource=resource, operation=action.operation, mount=mount)
-        if action.agent is not None and (action.operation == "stop" or is_probe(action)):
+        if action.agent is not None and (action.operation == "stop" or action.is_probe):
             effect = replace(effect, address=overlooked_address(action.agent, action.parameters))
         if action.operation in STARTS and marked is not None:
             self._started.amend(resource, unproven_start_ms=now)
@@ -80,7 +79,7 @@ class Proofs:
         """A recurring monitor needs none: a stop follows its "not running", and the record stays until then."""
         action = run.began.action
         point, is_stop = mount_point(action.agent, action.parameters), action.operation == "stop"
-        if point is None or not (is_stop or is_probe(action) or action.operation == "start"):
+        if point is None or not (is_stop or action.is_probe or action.operation == "start"):
             return None
         record = self._started.record_of(resource_of(action))
         others = (mount_point(one.agent, one.parameters) for one in self._started.records() if one is not record)

@@ -19,7 +19,7 @@ from hashelld.core.lrm.queues import Job, resource_of
 from hashelld.core.lrm.results import RELOADS
 from hashelld.core.lrm.stop_terms import ConfiguredTerms
 from hashelld.core.statuses.table import StatusTable
-from hashelld.core.transition import ENDING, is_probe
+from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import (
     OCF_FAILED_PROMOTED,
@@ -147,7 +147,7 @@ class Started:
             parameters=record.parameters | ordered,
             meta=record.meta | action.meta | unlimited,
             timeout_ms=max(action.timeout_ms, least_ms),
-            digest=record.digest if is_probe(action) else action.digest,
+            digest=record.digest if action.is_probe else action.digest,
         )
 
     def has_default_timeout(self, action: Action) -> bool:
@@ -172,7 +172,7 @@ class Started:
         if job.first_result is None and job.with_old_secrets is None:
             ordered, job.action = job.action, self.as_started(job.action)
             is_other = (ordered.agent, ordered.parameters) != (job.action.agent, job.action.parameters)
-            if is_other and is_probe(ordered) and ordered.agent is not None:
+            if is_other and ordered.is_probe and ordered.agent is not None:
                 job.ordered = ordered
         return job.action
 
@@ -248,7 +248,7 @@ class Started:
             return
         record = self._records.get(resource)
         self._replaced.pop(resource, None)
-        if (operation == "stop" and not result.is_failed) or (is_probe(action) and result.finds_stopped):
+        if (operation == "stop" and not result.is_failed) or (action.is_probe and result.finds_stopped):
             self.remove(resource)
         elif result.finds_stopped:
             self.active.pop(resource, None)  # The record stays for the stop that cleans up.
@@ -265,7 +265,7 @@ class Started:
     def _is_new(self, monitor: Action) -> bool:
         """Has it found something else than the record describes?"""
         record = self._records.get(resource_of(monitor))
-        return record is None or (not self.has(record.resource) and (is_probe(monitor) or bool(monitor.definition)))
+        return record is None or (not self.has(record.resource) and (monitor.is_probe or bool(monitor.definition)))
 
     def _update(self, record: StartRecord, action: Action, result: ActionResult) -> None:
         if action.operation in RELOADS and not result.is_failed:

@@ -101,8 +101,7 @@ def is_expired(notes: Observation, item: Item, at: int, result: ActionResult) ->
         result.is_failed if not notes.situation.view.is_of_pacemaker else result.is_failure_record
     ):
         item.tallies[at] = Tally(0, 0, is_expired=True, why_cleared="the reconnect interval is over")
-    is_probe = result.operation == "monitor" and not result.interval_ms
-    return not (is_probe and result.rc in _PLAIN_PROBES)
+    return not (result.is_probe and result.rc in _PLAIN_PROBES)
 
 
 def heed_parameters(notes: Observation, item: Item, at: int, result: ActionResult) -> bool:

@@ -144,8 +144,7 @@ def ban(item: Item, node: int | None, reason: str) -> None:
 
 def call_order(result: ActionResult) -> tuple[bool, int, int, bool]:
     """The sort key of a history: by call, then by time; probes come first, pending operations last."""
-    is_probe = result.operation == "monitor" and not result.interval_ms
-    return (result.status is OpStatus.PENDING, result.call, result.ended_ms, not is_probe)
+    return (result.status is OpStatus.PENDING, result.call, result.ended_ms, not result.is_probe)
 
 
 def _by_resource(node: Node, left_out: frozenset[str]) -> dict[str, list[ActionResult]]:

@@ -122,7 +122,7 @@ class Reading:
             case _:
                 pass
         is_monitor = result.operation == "monitor"
-        if not (is_monitor and not result.interval_ms):
+        if not result.is_probe:
             self.notes.pending.setdefault(item.index, at)
         if not is_monitor and not item.pending:
             item.pending, item.pending_node = result.operation, at
@@ -131,9 +131,8 @@ class Reading:
         item, node = self.item, self.node
         is_moot = heed_parameters(self.notes, item, node.index, result)
         is_old = bool(item.failure_timeout_ms) and is_expired(self.notes, item, node.index, result)
-        is_probe = result.operation == "monitor" and not result.interval_ms
         rc = _DEGRADED.get(result.rc, result.rc)
-        status = self._judge(result, rc, is_probe=is_probe, is_old=is_old)
+        status = self._judge(result, rc, is_probe=result.is_probe, is_old=is_old)
         if is_old and result.rc != _expected(result):
             if not result.interval_ms:
                 return
@@ -141,7 +140,7 @@ class Reading:
                 key = (result.operation, result.interval_ms)
                 item.reschedules.setdefault(node.index, set()).add(key)
                 return
-        if is_probe and not item.is_isolated and (result.rc in CANNOT_RUN or status is OpStatus.NOT_INSTALLED):
+        if result.is_probe and not item.is_isolated and (result.rc in CANNOT_RUN or status is OpStatus.NOT_INSTALLED):
             self.stage = Stage.STOPPED
             if not is_moot:
                 ban(item, node.index, failure_text(result, node.id))
@@ -282,14 +281,15 @@ class Reading:
         if is_graver(on_fail, self.on_fail):
             self.on_fail = on_fail
         self._stage_after_failure(result, on_fail)
-        is_probe = result.operation == "monitor" and not result.interval_ms
-        if is_probe and result.rc == OCF_ERR_INSTALLED:
+        if result.is_probe and result.rc == OCF_ERR_INSTALLED:
             self.stage = Stage.STOPPED
         elif self.stage < Stage.STARTED:
             self.rise()
-            item.may_be_promoted |= is_probe or (self._is_own and item.is_promotable and result.operation != "start")
+            item.may_be_promoted |= result.is_probe or (
+                self._is_own and item.is_promotable and result.operation != "start"
+            )
         elif item.is_promotable and self.stage < Stage.PROMOTED:
-            item.may_be_promoted |= is_probe and self._is_own  # Perhaps by hand.
+            item.may_be_promoted |= result.is_probe and self._is_own  # Perhaps by hand.
         if on_fail == "stop" or (on_fail == "reset-remote" and item.reconnect_ms):
             ban(item, None, failure_text(result, node.id))
 
@@ -357,7 +357,7 @@ def _expected(result: ActionResult) -> int:
     """The return code that means success; the usual one if the result does not say."""
     if result.expected_rc >= 0:
         return result.expected_rc
-    return OCF_NOT_RUNNING if result.operation == "monitor" and not result.interval_ms else OCF_OK
+    return OCF_NOT_RUNNING if result.is_probe else OCF_OK
 
 
 def since_start(results: list[ActionResult]) -> list[ActionResult]:

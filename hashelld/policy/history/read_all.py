@@ -164,12 +164,7 @@ def _is_harmless(node: Node, item: Item) -> bool:
 
 def _is_plain_probe(result: ActionResult) -> bool:
     """Is it a probe that found the resource stopped? That is by far the most frequent history."""
-    return (
-        result.rc == OCF_NOT_RUNNING
-        and result.operation == "monitor"
-        and not result.interval_ms
-        and result.status is OpStatus.COMPLETE
-    )
+    return result.rc == OCF_NOT_RUNNING and result.is_probe and result.status is OpStatus.COMPLETE
 
 
 def _lock(notes: Observation, item: Item, node: Node, since_ms: int) -> None:

@@ -96,7 +96,7 @@ def _role_after(result: ActionResult) -> Role | None:
     """The role after an operation; None if the operation does not show it."""
     if result.status is OpStatus.PENDING:
         return None if result.operation in _SILENT else Role.STARTED
-    if result.operation == "monitor" and result.interval_ms == 0:
+    if result.is_probe:
         return Role.STOPPED if result.finds_stopped else _FOUND.get(result.rc, Role.STARTED)
     if result.is_failed:
         return Role.STARTED

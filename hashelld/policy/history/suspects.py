@@ -36,7 +36,7 @@ def is_suspected(situation: Situation, item: Item, node: Node, results: list[Act
 def has_only_failed_probe(results: list[ActionResult]) -> bool:
     """Does nothing but a failed probe suggest a copy in this history? After a maintenance, it is run again."""
     others = [one for one in results if one.operation != "stop"]
-    if len(others) != 1 or others[0].operation != "monitor" or others[0].interval_ms or others[0].finds_stopped:
+    if len(others) != 1 or not others[0].is_probe or others[0].finds_stopped:
         return False
     return others[0].is_failed or (others[0].is_under_way and has_failed_stop(results))
 
