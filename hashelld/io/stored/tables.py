@@ -35,7 +35,7 @@ _COLUMNS: Final = {
 _SEAL: Final = "seal"
 _SET_ASIDE: Final = "set_aside"
 _NEWER: Final = "this_store_needs_a_newer_hashelld"
-"""Stores of earlier releases may have an empty table whose check calls this function. SQLite cannot open them without."""
+"""Stores of earlier releases may have an empty table whose check calls this function, so it has to be defined."""
 
 _Value = TypeVar("_Value")
 
