@@ -16,7 +16,6 @@ from hashell.configuration.masking import shown_pair
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.files import PRIVATE, Writing, read_file, write_file
 from hashell.grammar.kinds import Kind, OutputPath, Path, ShowSecrets, flag, word
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
@@ -26,7 +25,7 @@ from hashell.views.times import local_time
 from hashelld.cib.diff import difference, rebase, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.cib.lang.diagnostic import errors, render
+from hashelld.cib.lang.diagnostic import errors, render, suggest
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.new_names import as_pacemaker_reads
@@ -251,7 +250,7 @@ def _meant(session: Session, name: str) -> tuple[str, SavedDraft]:
     shadows = _shadows(session)
     saved = _found(session, wanted)
     if saved is None:
-        raise NoSuch(f"There is no shadow '{wanted}'. {did_you_mean(wanted, shadows.names())}".strip())
+        raise NoSuch(f"There is no shadow '{wanted}'. {suggest(wanted, shadows.names())}".strip())
     return wanted, saved
 
 

@@ -21,10 +21,11 @@ from hashelld.model.constraint import Location
 from hashelld.model.ids import ResourceId
 from hashelld.model.node import Node
 from hashelld.model.pattern import pattern
+from hashelld.model.score import PROMOTION_SCORE
 
 
 REMEMBERED_MAX: Final = 2_000
-_ATTRIBUTE: Final = pattern(r"master-(.+)|(.+)-data-status|((?:hana|lpa)_[a-z0-9]{3})_.+")
+_ATTRIBUTE: Final = pattern(rf"{PROMOTION_SCORE}(.+)|(.+)-data-status|((?:hana|lpa)_[a-z0-9]{{3}})_.+")
 _PROPERTY: Final = pattern(r"(.+)_REPL_INFO|(hana_[a-z0-9]{3})_.+")
 DRBD_BAN: Final = "drbd-fence-by-handler-"
 """Begins the id of the constraint with which DRBD keeps an outdated copy from being promoted."""

@@ -18,6 +18,7 @@ from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Clone, Primitive, Resource, pairs_of
+from hashelld.model.score import PROMOTION_SCORE
 
 
 OPTION: Final = "hold-lost-primary"
@@ -87,7 +88,7 @@ def with_holds_of(present: Cib, wanted: Cib) -> Cib:
 
 def without_scores(cib: Cib, clone: str, node: NodeId) -> Cib:
     """The configuration without the permanent promotion scores of a clone on a node."""
-    scores = {("attributes", f"master-{name}"): None for name in primitives_with(cib, clone)}
+    scores = {("attributes", PROMOTION_SCORE + name): None for name in primitives_with(cib, clone)}
     return Cib(tuple(with_values(o, scores) if isinstance(o, Node) and o.id == node else o for o in cib.objects))
 
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from difflib import get_close_matches
 from typing import Final
 
 import msgspec
 
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.features import FEATURES
@@ -62,9 +62,9 @@ class Watchdog(msgspec.Struct, frozen=True, kw_only=True):
     def flaws(self, deadtime_ms: Millis) -> Iterator[tuple[str, str]]:
         """(key of [watchdog], what is wrong with it)."""
         if self.mode not in MODES:
-            close = get_close_matches(self.mode, MODES, n=1)
-            hint = f"; did you mean '{close[0]}'?" if close else ""
-            yield "mode", f"'{self.mode}' is not a mode of a watchdog ({', '.join(MODES)}){hint}"
+            flaw = f"'{self.mode}' is not a mode of a watchdog ({', '.join(MODES)})"
+            hint = suggest(self.mode, MODES)
+            yield "mode", f"{flaw}; {hint}" if hint else flaw
         if self.timeout_ms < 2 * deadtime_ms:
             least = f"must be at least twice deadtime ({format_duration(deadtime_ms)})"
             yield (

@@ -30,7 +30,14 @@ In the daemon and the library that both programs share:
 - Say which errors show a dead disk, and when they have lasted: `hashelld/model/dead_disks.py`
 - Keep a private JSON file for the next daemon: `hashelld/io/agents/state_folder.py`
 - Ask a network who has an address: `hashelld/io/addresses/duplicates.py`
-- Make a checksum, which also works in FIPS mode: `hashelld/model/checksum.py`
+- Make a checksum: `hashelld/model/checksum.py`
+- Suggest a word for a misspelled one: `suggest` in `hashelld/cib/lang/diagnostic.py`; to correct a command, `nearest`
+- Ask whether an action or a result is a probe: `is_probe` in `hashelld/model/action.py` and
+  `hashelld/model/history.py`
+- Name the attribute of a promotion score: `PROMOTION_SCORE` in `hashelld/model/score.py`
+- Read interfaces, addresses and routes once for many addresses: `hashelld/io/addresses/snapshot.py`
+- Read the name of a process: `program_name` in `hashelld/io/journal.py`
+- Remove or mark what a terminal must not get: `hashelld/model/controls.py`
 - Make a number of digits: `hashelld/model/number.py`
 - Count the outages of a group or a crash loop as one: `hashelld/policy/incident_text.py`
 
@@ -69,7 +76,7 @@ In the shell:
 - Bring secrets to another machine: `hashell/cluster/secrets.py`
 - Work on the machine of a node: the service, its hashelld.toml: `hashell/cluster/machines.py`
 - Run a script on a node, and read its answer: `hashell/cluster/ssh/runner.py`
-- Ask a machine for its networks: `hashell/cluster/networks.py`
+- Ask a machine for its networks, and whether it has an address: `hashell/cluster/networks.py`
 - Choose the links of an imported cluster: `hashell/migration/links/settle.py`
 - Choose the login for a node: `hashell/cluster/ssh/logins.py`
 - Open, share and pace the connections of ssh: `hashell/cluster/ssh/peer.py`

@@ -52,7 +52,7 @@ def take(session: Session) -> Backup:
         )
     if not machines.toml():
         where = "beside its socket" if is_own_daemon else f"in {DEFAULT_DIR}"
-        raise Refused(f"No backup was made: the daemon's {CONFIG_NAME} cannot be read {where}.")
+        raise Refused(f"No backup was made: the daemon's {CONFIG_NAME} cannot be read {where}. See: hashelld check")
     folder = str(machines.folder(None).absolute())
     read = partial(machines.runner().read, rights=Rights.LOGIN if is_own_daemon else Rights.HIGHEST)
     with session.progress.waiting("reading the files of the nodes"):

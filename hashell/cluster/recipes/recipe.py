@@ -17,9 +17,9 @@ from hashell.cluster.recipes.setting_tests import Or
 from hashell.cluster.recipes.vocabulary import TERMS
 from hashell.distributions import fitted
 from hashell.errors import Refused, Usage
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.words import quote, split
 from hashell.settings import HASHELLD, PACEMAKER
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.units import UNIT_TIMEOUT
 
@@ -130,7 +130,7 @@ class Recipe(msgspec.Struct, frozen=True, kw_only=True):
         names = [one.name for one in self.parameters]
         for name in given:
             if name not in names:
-                raise Usage(f"{self.name} has no parameter '{name}'. {did_you_mean(name, names)}".strip())
+                raise Usage(f"{self.name} has no parameter '{name}'. {suggest(name, names)}".strip())
         missing = [one.name for one in self.parameters if one.default is None and one.name not in given]
         if missing:
             raise Usage(f"{self.name} needs {' '.join(f'{name}=…' for name in missing)}: script show {self.name}")
@@ -239,7 +239,7 @@ def _precondition(name: str, text: str, *, is_required: bool) -> Precondition:
     )
     term, *arguments = [word.text for word in words[len(condition) :]] or [text]
     if term not in TERMS:
-        hint = did_you_mean(term, TERMS) or "man hashell-recipes lists them."
+        hint = suggest(term, TERMS) or "man hashell-recipes lists them."
         raise Refused(f"{name}: there is no precondition '{term}'. {hint}")
     found = Precondition(term=term, arguments=tuple(arguments), is_required=is_required, condition=condition)
     if not words[-1].is_closed or not TERMS[term].accepts(found.with_values({})):

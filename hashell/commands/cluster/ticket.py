@@ -6,7 +6,6 @@ from typing import Annotated
 
 from hashell.errors import Incomplete, NoSuch
 from hashell.grammar.kinds import Kind, choice, ticket_candidates
-from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.outcomes.status import TicketLine
@@ -14,6 +13,7 @@ from hashell.planning.tickets import ticket_lines
 from hashell.session.names import refuse_option
 from hashell.session.session import Session
 from hashell.views.status import ticket_cells
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.wire.client import Done, SetTicket
 
 
@@ -47,7 +47,7 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
     known = {one.ticket: one for one in ticket_lines(session.applied_view())}
     if action is None or action == "show":
         if ticket is not None and ticket not in known:
-            raise NoSuch(f"There is no ticket '{ticket}'. {did_you_mean(ticket, known)}".strip())
+            raise NoSuch(f"There is no ticket '{ticket}'. {suggest(ticket, known)}".strip())
         return _table(tuple(one for one in known.values() if ticket in (None, one.ticket)))
     if ticket is None:
         raise Incomplete(f"cluster ticket {action}", "the name of a ticket", "TICKET")
@@ -79,7 +79,7 @@ def _warnings(action: str, ticket: str, known: dict[str, TicketLine]) -> tuple[s
     """What the user may not have in mind."""
     found = known.get(ticket)
     if found is None:
-        hint = did_you_mean(ticket, known)
+        hint = suggest(ticket, known)
         return (f"No constraint names the ticket {ticket}{f'; {hint}' if hint else '.'}",)
     if found.is_of_booth and action in ("grant", "revoke"):
         danger = "it may give the ticket to another site, too" if action == "grant" else "it grants the ticket again"

@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from msgspec.structs import replace
 
 from hashell.errors import NoSuch, Refused
-from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import FateKind, Loss, LossKind, Survival
 from hashell.planning.failed_starts import FailedStart, failed_starts, losses_needing
@@ -22,6 +21,7 @@ from hashell.planning.tickets import depending, ticket_lines
 from hashell.planning.uncontrolled import Uncontrolled, uncontrolled
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.holds import holding, last_primaries
+from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
@@ -165,7 +165,7 @@ def _with_full_disks(found: Readiness, status: StatusIs) -> Readiness:
 def _demand(names: Collection[str], known: list[str]) -> None:
     for name in names:
         if name not in known:
-            hint = did_you_mean(name, known) or f"these are: {', '.join(known)}"
+            hint = suggest(name, known) or f"these are: {', '.join(known)}"
             raise NoSuch(f"there is no node, link, fencing device, disk or arbiter '{name}' that works now; {hint}")
 
 

@@ -23,7 +23,7 @@ from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import DONE, DOUBLE, FAILURE, IGNORED, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
-from hashelld.model.score import INFINITY
+from hashelld.model.score import INFINITY, PROMOTION_SCORE
 from hashelld.model.unasked import UNANSWERED
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
@@ -403,7 +403,7 @@ def _last_resort(primitive: str, why: str) -> str:
     from hashelld.policy.placing.succession import MAY_LACK
 
     changes = {
-        MAY_LACK: f"set master-{primitive} {INFINITY}",
+        MAY_LACK: f"set {PROMOTION_SCORE}{primitive} {INFINITY}",
         f"{primitive}-only-current": f"delete {primitive}-data-status",
     }
     advice = "if the newest data is gone for good, choose a node (man hashell-databases) and accept the loss"
@@ -418,7 +418,7 @@ def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
         for view in facts.status.nodes
         for result in view.status.operations
         if result.reason.strip() and without_number(result.resource) in names
-        if result.interval_ms or result.operation != "monitor"  # A probe only tells that it did not run yet.
+        if not result.is_probe  # A probe only tells that it did not run yet.
     ]
     said += [
         (one.at_ms, one.reason.strip() or cause_of(one), f"At {local_time(one.at_ms)}, {cause_of(one)}")

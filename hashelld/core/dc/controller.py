@@ -47,7 +47,7 @@ from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
 from hashelld.core.relations import Relations
 from hashelld.core.state import NodeState
-from hashelld.core.transition import TransitionRun, is_probe
+from hashelld.core.transition import TransitionRun
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId
@@ -224,7 +224,7 @@ class Controller:
         order = self.orders.answered(peer, call)
         if order is None:
             return
-        is_probed = is_probe(order.action) and result.operation == "monitor"
+        is_probed = order.action.is_probe and result.operation == "monitor"
         is_awaited = is_probed and self.nodes.reprobes.on_probed(result.resource, peer, call)
         if self.orders.is_news(order, self.transition_number) or (is_awaited and not self.orders.has_probes):
             self.nodes.replan("the last probe ended", is_routine=True)
@@ -465,7 +465,7 @@ class Controller:
             for index, action in ready:
                 if self._execution is not execution:
                     return  # An action before this one failed at once, which ended the transition.
-                if self._disproof and not is_probe(action):  # A probe before this one has ended at once.
+                if self._disproof and not action.is_probe:  # A probe before this one has ended at once.
                     execution.keep_probing(index)
                 else:
                     self._begin(now, wall_ms, index, action)

@@ -19,7 +19,6 @@ from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.repeats import UNSENT, Sent
 from hashelld.core.state import NodeState
-from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.peer import ExpectMigration
@@ -93,7 +92,7 @@ class MigrationTargets:
         if node is None or resource is None or not self._nodes.arrivals.is_outdated(node, resource):
             return action
         was_unmanaged = resource in unmanaged.resources or node in unmanaged.nodes
-        if node in self._expecting or was_unmanaged or not is_probe(action):
+        if node in self._expecting or was_unmanaged or not action.is_probe:
             return action
         return msgspec.structs.replace(action, is_precaution=True)
 

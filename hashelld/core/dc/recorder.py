@@ -416,8 +416,7 @@ class Recorder:
     ) -> None:
         """End the incident of a failure if this successful operation has repaired it."""
         outcome = ""
-        is_probe = result.operation == "monitor" and not result.interval_ms
-        is_proof = is_up and (is_probe or incident.operation in ARRIVALS)
+        is_proof = is_up and (result.is_probe or incident.operation in ARRIVALS)
         if node == incident.node and result.operation in STARTS:
             outcome = RESTARTED
         elif node == incident.node and (result.operation, result.interval_ms) == (

@@ -194,7 +194,7 @@ def change_by(result: ActionResult, *, is_promotable: bool) -> Change:
 
 def is_result(result: ActionResult) -> bool:
     """Does the result tell the state of the resource? Not if it is pending or cancelled, or a probe found no agent."""
-    is_absent = result.operation == "monitor" and not result.interval_ms and result.rc == OCF_ERR_INSTALLED
+    is_absent = result.is_probe and result.rc == OCF_ERR_INSTALLED
     return result.status not in (OpStatus.PENDING, OpStatus.CANCELLED) and not is_absent
 
 

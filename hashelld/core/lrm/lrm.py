@@ -577,7 +577,7 @@ class Lrm(Schedule):
         self.last_words.forget(resource)
 
     def _note(self, event: str, action: Action, fields: dict[str, object]) -> None:
-        operation = "probe" if action.operation == "monitor" and not action.interval_ms else action.operation
+        operation = "probe" if action.is_probe else action.operation
         about = {"action": action.label, **fields, "resource": action.resource, "operation": operation}
         if event == "agent.failed" and action.on_fail == "ignore":
             about["on_fail"] = action.on_fail

@@ -122,15 +122,14 @@ def rc_without_agent(action: Action, *, is_running: bool) -> int | None:
         return None
     if action.operation == "stop":
         return OCF_OK
-    if action.operation == "monitor" and action.interval_ms == 0:
+    if action.is_probe:
         return OCF_OK if is_running else OCF_NOT_RUNNING
     return None
 
 
 def _as_found(action: Action, result: ActionResult) -> ActionResult:
     """A probe that finds the resource running has not failed, whatever was expected."""
-    is_look = action.operation == "monitor" and action.interval_ms == 0
-    if is_look and result.status is OpStatus.COMPLETE and result.rc in _ALIVE:
+    if action.is_probe and result.status is OpStatus.COMPLETE and result.rc in _ALIVE:
         return msgspec.structs.replace(result, expected_rc=result.rc)
     return result
 
@@ -148,8 +147,7 @@ def is_same_outcome(one: ActionResult, other: ActionResult) -> bool:
 
 def is_probe_answer(result: ActionResult) -> bool:
     """Did a probe find the resource running or stopped? Whatever the plan assumed, that is no failure."""
-    is_probe = result.operation == "monitor" and result.interval_ms == 0
-    return is_probe and result.status is OpStatus.COMPLETE and result.rc in _PROBE_FOUND
+    return result.is_probe and result.status is OpStatus.COMPLETE and result.rc in _PROBE_FOUND
 
 
 def fields_of(result: ActionResult) -> dict[str, object]:

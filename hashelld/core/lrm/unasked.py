@@ -22,7 +22,6 @@ from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import Job, Run, resource_of
 from hashelld.core.lrm.results import MERELY_TOLD, RELOADS, Began, result_of
 from hashelld.core.statuses.table import operation_of
-from hashelld.core.transition import is_probe
 from hashelld.model.action import Action
 from hashelld.model.history import (
     ACTIVITIES,
@@ -140,13 +139,13 @@ class Unasked:
         is_as_started = started.has(resource) and _is_alike(
             action, started.as_started(replace(action, operation="stop"))
         )
-        if is_probe(action):
+        if action.is_probe:
             kind = UNANSWERED if started.has(resource) else UNPROBED
         else:
             kind = UNANSWERED if is_as_started or action.operation not in _DISPENSABLE else BARRED
         kept = (UNPROBED if action.ends_hold else kind, UNANSWERED)  # A stop in place of a probe has found no copy.
         if (case := self._case(resource)) is not None and case.told.operation in kept:
-            if why.needs_probe and not is_probe(case.trial):
+            if why.needs_probe and not case.trial.is_probe:
                 case.trial = _trial_of(action, why)
             return case.told
         role = OCF_RUNNING_PROMOTED if resource in started.promoted() else OCF_OK
@@ -176,7 +175,7 @@ class Unasked:
             self._worked[resource_of(action)] = action if case is None else as_probe(action)
         if case is None or not _is_alike(action, case.trial):
             return False
-        if is_probe(case.trial) and action.operation in MERELY_TOLD:
+        if case.trial.is_probe and action.operation in MERELY_TOLD:
             return False  # An agent that refuses to look at its resource may still take a notification.
         was_shortage = case.told.operation == UNPROBED and case.told.rc != OCF_ERR_INSTALLED
         if why is not None and not (why.is_lack and was_shortage):

@@ -163,7 +163,7 @@ def main(root: str, path: str, *words: str) -> int:
     answer = None if request is None else answer_to(path, request, is_queried=words[0] in QUERIED)
     # After an update, the daemon may know fewer options of crm_resource than the shell.
     if answer is None or (words[0] == "crm_resource" and answer.get("code") == USAGE):
-        command = [sys.executable, "-P", "-m", "hashell.compat.pacemaker", path, *words]
+        command = [sys.executable, "-P", "-X", "utf8", "-m", "hashell.compat.pacemaker", path, *words]
         posix.execve(sys.executable, command, {**posix.environ, b"PYTHONPATH": root.encode(errors="surrogateescape")})
     if answer["type"] in ("agent-told", "done", "committed"):
         write(1, str(answer.get("out", "")))
