@@ -40,8 +40,10 @@ def secrets_folder(toml: str, folder: Path = Path(DEFAULT_DIR)) -> str:
 
 def secrets_in(folder: str) -> dict[str, str]:
     """The secrets in a folder of this machine, by their names. Files that the daemon would refuse are left out."""
+    if not os.access(folder, os.R_OK):
+        return {}
     found: dict[str, str] = {}
-    for name in sorted(names_in_folder(folder) or ()) if os.access(folder, os.R_OK) else ():
+    for name in sorted(names_in_folder(folder) or ()):
         with suppress(SecretRefused, PermissionError):
             found[name] = read_secret(name, folder)
     return found
@@ -84,8 +86,9 @@ def _is_name(name: str) -> bool:
 
 def _advice(toml: str, node: str, folder: str, missing: Collection[str]) -> str:
     source, address = secrets_folder(toml), next(iter(config_files.addresses_in(toml)[node]), node)
-    only = " An arbiter needs only those of fencing devices." * (config_files.command_of(toml, node) == "arbiter")
-    lacks = f"{node} lacks the {by_count(len(missing), 'secret')} {listed(missing)}.{only}"
+    lacks = f"{node} lacks the {by_count(len(missing), 'secret')} {listed(missing)}."
+    if config_files.command_of(toml, node) == "arbiter":
+        lacks += " An arbiter needs only those of fencing devices."
     if source != folder:
         return f"{lacks} Before you start it, copy each from {source} of a node to {folder} here, with mode 0600."
     lines = (f"hashell cluster copy {shlex.join((f'{source}/{name}', address))}" for name in missing)

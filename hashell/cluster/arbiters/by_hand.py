@@ -14,7 +14,8 @@ def to_add(request: ArbiterRequest, cluster: str, *, is_written_here: bool = Fal
     if request.kind == ARBITER:
         port = "" if request.port is None else f" --port {request.port}"
         adding = f"hashell cluster add --arbiter {request.name}={','.join(request.addresses) or 'ADDRESS'}{port}"
-        first = (f"on every {'other ' * is_written_here}node", f"{adding} --dir /etc/hashell")
+        where = "on every other node" if is_written_here else "on every node"
+        first = (where, f"{adding} --dir /etc/hashell")
         joining = (f"on {request.name}", f"hashell cluster join TOKEN --own {request.name}, and start it as that says")
         return table_of(first, *RESTARTS, ("on a node", "hashell cluster token"), joining, last)
     return table_of(
@@ -29,5 +30,7 @@ def to_add(request: ArbiterRequest, cluster: str, *, is_written_here: bool = Fal
 def to_clear(arbiter: str, *, has_two_node: bool) -> str:
     """What is left to do when an arbiter, or with an empty name the disk, has lost its vote."""
     table = f"the [[nodes]] table of {arbiter}" if arbiter else "[quorum.disk]"
-    more = [("", "and set two_node = true in [quorum]")] * has_two_node
-    return table_of(("on every node", f"remove {table} from hashelld.toml"), *more, *RESTARTS)
+    steps = [("on every node", f"remove {table} from hashelld.toml")]
+    if has_two_node:
+        steps.append(("", "and set two_node = true in [quorum]"))
+    return table_of(*steps, *RESTARTS)

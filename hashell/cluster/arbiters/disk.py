@@ -46,7 +46,8 @@ class NewDisk:
         try:
             return content_at(read, way, path)
         except Refused as refusal:
-            raise Refused(f"{path} cannot be the quorum disk{f' on {node}' * bool(node)}: {refusal}") from None
+            where = f" on {node}" if node else ""
+            raise Refused(f"{path} cannot be the quorum disk{where}: {refusal}") from None
 
     def votes_in(self, electorate: Electorate) -> bool:
         """Is this the disk that the cluster has?"""

@@ -38,7 +38,8 @@ class ArbiterRequest(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def line(self) -> str:
         """The command that asks for it."""
-        return f"hashell cluster quorum set {self.kind} {self.name or 'off'}{' two_node on' * bool(self.two_node)}"
+        line = f"hashell cluster quorum set {self.kind} {self.name or 'off'}"
+        return f"{line} two_node on" if self.two_node else line
 
     @property
     def again(self) -> str:

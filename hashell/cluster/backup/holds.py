@@ -47,11 +47,12 @@ class OldCluster(msgspec.Struct, frozen=True):
         marks = {key: mark for key, mark in marks_of(self.cib).items() if isinstance(saved.find(key[0]), Primitive)}
         names = {name for name, _ in marks}
         edits = []
-        for node in saved.nodes if marks else ():
-            old = self.cib.node(node.id)
-            values = {**dict.fromkeys(values_of(node)), **(values_of(old) if old else {})}
-            of_agents = {name: value for name, value in values.items() if usual_writer(node, name) in names}
-            edits.append(Put(with_values(node, of_agents)))
+        if marks:
+            for node in saved.nodes:
+                old = self.cib.node(node.id)
+                values = {**dict.fromkeys(values_of(node)), **(values_of(old) if old else {})}
+                of_agents = {name: value for name, value in values.items() if usual_writer(node, name) in names}
+                edits.append(Put(with_values(node, of_agents)))
         return with_marks(apply(saved, tuple(edits)), marks)
 
     def holds(self, saved: Cib) -> tuple[Hold, ...]:

@@ -58,8 +58,10 @@ def restore(session: Session, backup: Backup, file: str, *, ends_maintenance: bo
     _require_machines(session)
     if (arbiter := arbiter_service(backup, layout, machines_of(session).runner())).instance:
         layout = layout_of(backup, arbiter)
-    again = join(["cluster", "restore", file, *["--end-maintenance"] * ends_maintenance])
-    with recorded(session, Procedure.RESTORE, again=again, is_repair=True) as run:
+    words = ["cluster", "restore", file]
+    if ends_maintenance:
+        words.append("--end-maintenance")
+    with recorded(session, Procedure.RESTORE, again=join(words), is_repair=True) as run:
         work = _Restore(session, backup, layout, run)
         return _check_and_restore(session, backup, work, ends_maintenance=ends_maintenance)
 
@@ -214,19 +216,24 @@ class _Restore:
 
     def deeds(self, *, ends_maintenance: bool) -> list[str]:
         """What will be done."""
-        nodes, former = listed(self._layout.nodes), listed(belonging(self._survey.former, self._backup))
-        first = [
-            f"disable hashelld on {former}, and set the store aside there" * bool(former),
-            f"set aside the store and the files that {nodes} have, and write those of the backup",
-            f"create the quorum disk {self._config.disk.path} again" if self._config.disk else "",
-            *(self._sbd[1].deeds() if self._sbd else ()),
-        ]
-        then = [
-            f"start hashelld on {nodes}",
-            "load the configuration in maintenance, and look for resources that run",
-            "end the maintenance, and wait until the resources run" * ends_maintenance,
-        ]
-        return [deed for deed in (*(["continue an earlier restore"] if self._is_begun else first), *then) if deed]
+        nodes = listed(self._layout.nodes)
+        deeds = ["continue an earlier restore"] if self._is_begun else self._first_deeds(nodes)
+        deeds.append(f"start hashelld on {nodes}")
+        deeds.append("load the configuration in maintenance, and look for resources that run")
+        if ends_maintenance:
+            deeds.append("end the maintenance, and wait until the resources run")
+        return deeds
+
+    def _first_deeds(self, nodes: str) -> list[str]:
+        deeds = []
+        if former := listed(belonging(self._survey.former, self._backup)):
+            deeds.append(f"disable hashelld on {former}, and set the store aside there")
+        deeds.append(f"set aside the store and the files that {nodes} have, and write those of the backup")
+        if self._config.disk:
+            deeds.append(f"create the quorum disk {self._config.disk.path} again")
+        if self._sbd:
+            deeds += self._sbd[1].deeds()
+        return deeds
 
     def carry_out(self, *, ends_maintenance: bool) -> Message:
         """All steps. A failure or Ctrl-C tells in which state the nodes are."""

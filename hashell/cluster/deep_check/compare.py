@@ -67,10 +67,12 @@ def _joined(groups: list[list[_Use]], uses: list[_Use]) -> list[list[_Use]]:
 
 
 def _of_own_paths(paths: Mapping[str, list[_Use]], requests: Mapping[NodeId, NodeRequest]) -> Iterator[DeepFinding]:
-    """A parameter with rules names another file on some nodes. It only has to exist."""
+    """Report missing files where a parameter with rules names another file on some nodes. They only have to exist."""
     uses = [use for some in paths.values() for use in some if use.named.is_required and not use.named.may_be_data]
     having = {use.node for use in uses if use.named.found}
-    for use in uses if having and uses[0].named.origin is Origin.PARAMETER else ():
+    if not having or uses[0].named.origin is not Origin.PARAMETER:
+        return
+    for use in uses:
         path = use.named.path
         is_own = use.task.action.parameters[use.named.parameter] == path and " " not in path
         is_missing = is_own and having.isdisjoint(one.node for one in paths[path])

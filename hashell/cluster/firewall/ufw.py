@@ -27,7 +27,8 @@ class Ufw:
 
     def closed(self, packet: Packet, *, is_permanent: bool) -> Closed | None:
         """The first rule that fits decides, and else the default."""
-        six, chain = "6" * (":" in packet.address), "output" if packet.is_outgoing else "input"
+        six = "6" if ":" in packet.address else ""
+        chain = "output" if packet.is_outgoing else "input"
         by_hand = "\n".join(self._files.get(f"/etc/ufw/{name}{six}.rules", "") for name in ("before", "after"))
         is_known = (is_permanent or self.is_running) and (not six or self._setting("IPV6") == "yes")
         if not is_known or may_accept((line for line in by_hand.splitlines() if f"-{chain} " in line), packet.port):
@@ -51,7 +52,7 @@ class Ufw:
         closed = self.closed(packet, is_permanent=True)
         if closed is not None and closed.is_denied:
             return "ufw status numbered  # Then delete the rule that denies it."
-        return f"ufw allow {'out ' * packet.is_outgoing}{packet.port}"
+        return f"ufw allow out {packet.port}" if packet.is_outgoing else f"ufw allow {packet.port}"
 
     def _setting(self, name: str) -> str:
         values = [value for key, value in _SETTING.findall(self._files.get("/etc/default/ufw", "")) if key == name]

@@ -29,7 +29,10 @@ class PortFlaw(msgspec.Struct, frozen=True, kw_only=True):
     """What to do on the node; empty for a trial that was not made."""
 
     def __str__(self) -> str:
-        return f"{self.node}: {self.text}{f'. To fix it on that node: {self.mend}' * bool(self.mend)}"
+        text = f"{self.node}: {self.text}"
+        if self.mend:
+            text += f". To fix it on that node: {self.mend}"
+        return text
 
 
 class PortVerdict(msgspec.Struct, frozen=True, kw_only=True):
@@ -120,9 +123,15 @@ def _tried(flow: Flow, sender: FirewallReport, receiver: FirewallReport) -> tupl
         return f"{flow.receiver} {deaf}", ()
     if sent.unsent:
         return f"{flow.sender} {sent.unsent}", ()
-    blocked = ("tcp",) * (not sent.is_connected) + ("udp",) * (flow.number not in receiver.tried.heard)
+    blocked = []
+    if not sent.is_connected:
+        blocked.append("tcp")
+    if flow.number not in receiver.tried.heard:
+        blocked.append("udp")
     starts_s, ends_s = zip(sender.certain_s, receiver.certain_s, strict=True)
-    return (LATE, ()) if blocked and min(ends_s) - max(starts_s) < TOGETHER_S else ("", blocked)
+    if blocked and min(ends_s) - max(starts_s) < TOGETHER_S:
+        return LATE, ()
+    return "", tuple(blocked)
 
 
 def _sent(flow: Flow, sender: FirewallReport) -> Sent:
@@ -165,8 +174,9 @@ def _of_blocked(flow: Flow, protocol: str, sender: FirewallReport) -> _Found:
     if sent.is_kept_in:
         text = f"its own firewall blocks port {flow.port} ({{protocols}}) to {{peers}}"
         return _Found(flow.sender, text, f"let packets out to {both} (nft list ruleset)", flow.receiver, protocol)
-    error = f": {sent.error}" * bool(sent.error and not sent.is_connected)
-    text = f"port {flow.port} ({{protocols}}) at {flow.address} cannot be reached from {{peers}}{error}"
+    text = f"port {flow.port} ({{protocols}}) at {flow.address} cannot be reached from {{peers}}"
+    if sent.error and not sent.is_connected:
+        text += f": {sent.error}"
     mend = f"open {both}, in its rules (nft list ruleset) and in the network; or check the cable and the routes"
     return _Found(flow.receiver, text, mend, flow.sender, protocol)
 
@@ -184,7 +194,7 @@ def _of_permanent_rules(
 
 
 def _traffic(packet: Packet, closed: Closed) -> str:
-    zone = f" in the zone {closed.zone}" * bool(closed.zone)
+    zone = f" in the zone {closed.zone}" if closed.zone else ""
     return f"port {packet.port} ({{protocols}}) {'to' if packet.is_outgoing else 'from'} {{peers}}{zone}"
 
 

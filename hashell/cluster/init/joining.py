@@ -75,6 +75,7 @@ def lack_texts(node: str, check: SelfCheck) -> Iterator[str]:
     """What a node lacks, as warnings."""
     for lack in check.lacks:
         users = f" for {listed(lack.resources)}" if lack.resources else ""
-        yield f"{node} still lacks the {lack.kind} {lack.name}{users}{f': {lack.why}' * bool(lack.why)}"
+        why = f": {lack.why}" if lack.why else ""
+        yield f"{node} still lacks the {lack.kind} {lack.name}{users}{why}"
     if check.unlisted:
         yield f"{node} lacks more than it can report: see cluster readiness when you have fixed these"

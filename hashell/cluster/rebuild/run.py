@@ -140,13 +140,16 @@ class Rebuild:
             )
         if defects:
             raise Refused("\n".join((*defects, "Nothing was changed.")))
-        return [
-            *[f"stop {self._clone} on {node}"] * is_active,
-            f"copy the primary's data to {data} on {node}, and keep the old data beside it",
-            *[f"start {self._session.client.software} on {node}"] * (not _is_online(self._session.status(), node)),
-            f"remove the hold, bans and failures of {self._clone} on {node}"
-            + ", and start it there" * (node not in self._resting),
-        ]
+        deeds = []
+        if is_active:
+            deeds.append(f"stop {self._clone} on {node}")
+        deeds.append(f"copy the primary's data to {data} on {node}, and keep the old data beside it")
+        if not _is_online(self._session.status(), node):
+            deeds.append(f"start {self._session.client.software} on {node}")
+        last = f"remove the hold, bans and failures of {self._clone} on {node}"
+        if node not in self._resting:
+            last += ", and start it there"
+        return [*deeds, last]
 
     def _replace_data(self, node: NodeId, target: Server, primary: Server, seen: Answer) -> list[str]:
         session, progress = self._session, self._session.progress
@@ -219,7 +222,8 @@ class Rebuild:
         def judge(status: StatusIs) -> NotYet | None:
             cib = self._session.applied().cib
             whys = [one.why for one in stale_copies(cib, status.nodes) if (one.clone, one.node) == (self._clone, node)]
-            whys += ["no standby may be promoted yet"] * lacks_successor(cib, status.nodes, self._clone)
+            if lacks_successor(cib, status.nodes, self._clone):
+                whys.append("no standby may be promoted yet")
             return NotYet(whys[0]) if whys else None
 
         doing = f"waiting until the agent has seen {node}"

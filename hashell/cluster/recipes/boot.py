@@ -23,7 +23,10 @@ _ALSO_ASK: Final = frozenset({"unit-off", "postgresql-off", "disk", "drbd-device
 
 
 def with_boot(surveyed: Survey, preconditions: Sequence[Precondition], cluster: Cluster, look: Look) -> Survey:
-    """`preconditions` are those of the survey's points. Only a recipe with data is refused; it needs fencing."""
+    """Add the check that no boot starts the new resources. It is required if the recipe needs fencing.
+
+    `preconditions` are those of the survey's points.
+    """
     cib = cluster.after
     added = (one for one in cib.resources if isinstance(one, Primitive) and cluster.before.find(one.id) is None)
     agents = ((one, effective_agent(cib, one)) for one in added)

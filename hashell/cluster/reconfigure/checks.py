@@ -62,8 +62,7 @@ def forbidden(
     """Changes that another file does not make, each with the way to make it. `adding` are new nodes."""
     before, after = ([entry.name for entry in config.nodes] for config in (old, new))
     if added := [name for name in after if name not in before and name not in adding]:
-        option = "--remote " if added[0] in new.remotes else "--arbiter " * (added[0] == new.founding.network_arbiter)
-        yield f"the file adds {listed(added)}: use cluster add {option}{added[0]}=ADDRESS"
+        yield f"the file adds {listed(added)}: use {_command_to_add(new, added[0])}"
     for name in (name for name in before if name in after and (name in old.remotes) != (name in new.remotes)):
         yield f"the file changes whether {name} is a remote node: remove the node, and add it again"
     if removed := [name for name in members if name not in after]:
@@ -80,6 +79,14 @@ def forbidden(
     yield from _other_arbiter(old, new, live, has_same_order=before[: len(voters)] == voters)
     if not added and not removed and voters == after:
         yield from _other_votes(old.founding, new.founding, live or old.founding)
+
+
+def _command_to_add(config: DaemonConfig, name: str) -> str:
+    if name in config.remotes:
+        return f"cluster add --remote {name}=ADDRESS"
+    if name == config.founding.network_arbiter:
+        return f"cluster add --arbiter {name}=ADDRESS"
+    return f"cluster add {name}=ADDRESS"
 
 
 def _other_arbiter(

@@ -65,7 +65,7 @@ def of_machine(member: Member, facts: Facts, host: str, toml: str) -> Iterator[s
     elif named.casefold() != member.name.casefold() and (
         named or {host.casefold(), without_domain(host).casefold()} & others
     ):
-        copy = f". If it is a copy of {named}, run there: {UNDO_COPY}" * bool(named)
+        copy = f". If it is a copy of {named}, run there: {UNDO_COPY}" if named else ""
         yield f"{place} is {named or host}, not {member.name}: check its address, its name and its {CONFIG_NAME}{copy}"
     for unit in facts.rivals:
         yield f"{member.name}: {unit} runs there: take the machine out of that cluster first"

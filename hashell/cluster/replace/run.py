@@ -155,8 +155,8 @@ class _Replacement:
     def _answer(self, *, is_changed: bool) -> Message:
         node, votes = self._node, not self._member.is_remote
         lacks, warnings = reported_lacks(self._session, node)
-        text = (
-            f"{node} {'is replaced' if is_changed else 'was replaced already'}: it has joined{', and votes' * votes}."
-        )
+        replaced = "is replaced" if is_changed else "was replaced already"
+        joined = "it has joined, and votes" if votes else "it has joined"
+        text = f"{node} {replaced}: {joined}."
         data = {"node": node, "changed": is_changed, "votes": votes, "kept": self._kept, "lacks": lacks}
         return Message(text=f"{text}\n{NOT_COPIED}", data=data, warnings=warnings)

@@ -51,8 +51,9 @@ def sources_of(session: Session, status: StatusIs | None) -> Sources:
     with suppress(Refused):
         members = {one.name.casefold(): one for one in config_files.members_in(toml)}
         own, cluster = own or config_files.own_name_in(toml), cluster or cluster_of(toml)
-    for view in status.nodes if status else ():
-        members.setdefault(view.node.casefold(), Member(view.node, ()))
+    if status:
+        for view in status.nodes:
+            members.setdefault(view.node.casefold(), Member(view.node, ()))
     own = own or os.uname().nodename
     named = members.get(own.casefold()) or members.get(own.casefold().partition(".")[0])
     runner = machines.runner(named.name if named else own)

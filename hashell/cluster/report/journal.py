@@ -107,8 +107,9 @@ def _boot(answer: Answer, boot: bytes) -> Boot:
         # The first entries may have been deleted. In a container, the uptime is that of the machine around it.
         uptime_us = 0 if answer.has("container") else _number(first, "__MONOTONIC_TIMESTAMP")
         began_us = max(0, _number(first, "__REALTIME_TIMESTAMP") - uptime_us)
-    for last in entries("last") if boot != answer.data("present") else ():
-        ended_us = _number(last, "__REALTIME_TIMESTAMP")
+    if boot != answer.data("present"):
+        for last in entries("last"):
+            ended_us = _number(last, "__REALTIME_TIMESTAMP")
     jobs = [(entry.get("UNIT"), entry.get("JOB_TYPE")) for entry in entries("systemd")]
     return Boot(
         began_ms=began_us // 1000,

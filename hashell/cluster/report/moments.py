@@ -164,8 +164,9 @@ class _Sbd:
             return f"sbd reset {node}, because {self._pill_of} had fenced it"
         if self._lost:
             return f"sbd reset {node}, because it could not read {listed(self._lost)} for too long"
-        is_starved = line.at_us - self._starved_us < _CAUSE_US
-        return f"sbd reset {node}{', because its checks had failed for too long' * is_starved}"
+        if line.at_us - self._starved_us < _CAUSE_US:
+            return f"sbd reset {node}, because its checks had failed for too long"
+        return f"sbd reset {node}"
 
     def _of_fault(self, line: Line) -> str:
         prefix, lost = _SBD_PREFIX.match(line.text), _DISK_LOST.search(line.text)

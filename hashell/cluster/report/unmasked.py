@@ -27,7 +27,8 @@ class Unmasked(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def place(self) -> str:
         """Where it stands, for people."""
-        return f"{'earlier ' * self.is_earlier}{self.name} of {self.object}"
+        place = f"{self.name} of {self.object}"
+        return f"earlier {place}" if self.is_earlier else place
 
 
 def unmasked_in(cib: Cib, entries: Iterable[HistoryEntry]) -> list[Unmasked]:

@@ -149,7 +149,7 @@ class RecordStore:
             return
         if found is None:
             raise Displaced("Somebody aborted this rolling run, or deleted its record. This shell stops here.")
-        where = f" on {found.runner}" * bool(found.runner)
+        where = f" on {found.runner}" if found.runner else ""
         raise Displaced(
             f"Another shell{where} has taken over the rolling run. To follow it: cluster rolling --continue"
         )

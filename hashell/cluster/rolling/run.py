@@ -112,10 +112,12 @@ class Run:
             return ""
         if not record.process:
             is_due = node != self._hosts.own and snapshot.status.wall_ms < record.changed_ms + self._request.within_ms
-            return f"{node} reboots, and then continues a rolling run." * (is_due and not insists)
+            if is_due and not insists:
+                return f"{node} reboots, and then continues a rolling run."
+            return ""
         is_alive = record.process != self._hosts.process() and self._hosts.is_alive(node, record.process)
         if not isinstance(is_alive, Silence):
-            return f"A rolling run is under way on {node} (process {pid_of(record.process)})." * is_alive
+            return f"A rolling run is under way on {node} (process {pid_of(record.process)})." if is_alive else ""
         if node not in snapshot.members or insists:
             return ""
         return f"A rolling run may be under way on {node} ({is_alive.reason}). If you know that it is not, add --force."
@@ -174,9 +176,10 @@ class Run:
                     found.append(Obstacle(Kind.FINAL, f"no command can be run on {node}: {why}"))
         left = list(dict.fromkeys(counting(found, excused, is_forced=is_forced)))
         if left and record.stage is Stage.COMMAND:
-            is_forcible = all(one.kind in (Kind.DAMAGE, Kind.LOSS) for one in left)
-            lines = (*(one.text for one in left), *["Use --force to do it anyway."] * is_forcible)
-            raise Refused("\n  ".join(("Nothing was done, because:", *lines)))
+            lines = ["Nothing was done, because:", *(one.text for one in left)]
+            if all(one.kind in (Kind.DAMAGE, Kind.LOSS) for one in left):
+                lines.append("Use --force to do it anyway.")
+            raise Refused("\n  ".join(lines))
         return tuple(turns), excused | {one for one in found if one.kind is Kind.LOSS and is_forced}
 
     def _warnings(
@@ -256,7 +259,7 @@ class Run:
             raise
 
     def _question(self, plan: RollingPlan) -> str:
-        """A script is asked only if nodes would be skipped because of a run that may have been forgotten."""
+        """The question before the run, or empty. A script is asked only if a forgotten run might skip nodes."""
         session, record = self._session, plan.record
         if self._request.only_goes_on:
             return ""
@@ -265,8 +268,9 @@ class Run:
                 f"A rolling run has been idle since {local_time(record.changed_ms)}; cluster rolling --abort ends it. "
                 f"Continue it without {listed(record.done)}?"
             )
-        is_asked = session.is_interactive and not session.options.is_script
-        return f"This will {deed_of(plan)}. Continue?" * is_asked
+        if session.is_interactive and not session.options.is_script:
+            return f"This will {deed_of(plan)}. Continue?"
+        return ""
 
     def _release(self, failure: str) -> str:
         """Let another shell go on, and return the advice for the user. A run that has done nothing leaves no record."""
@@ -289,11 +293,14 @@ class Run:
         return advice_of(record, is_in_standby=is_in_standby)
 
     def _reboot_here(self) -> Message:
-        """The shell ends here. A service goes on after the boot."""
+        """Reboot this node, which ends the shell. A service continues the run after the boot."""
         store, hosts, request = self._store, self._hosts, self._request
         record = store.record
         words: tuple[str, ...] = ("cluster", "rolling", "--continue", "--within", format_duration(request.within_ms))
-        words += ("--force",) * self._session.options.force + (request.line,) * bool(record.waiting)
+        if self._session.options.force:
+            words += ("--force",)
+        if record.waiting:
+            words += (request.line,)
         unarranged = hosts.after_boot(words)
         store.save(replace(record, runner="" if unarranged else hosts.own, process=""))
         if why := hosts.reboot(hosts.own, str(store.record.changed_ms), record.boot):
@@ -316,7 +323,8 @@ class Run:
         unkept = self._hosts.keep(msgspec.json.encode(summary))  # Before the record goes: others then look for it.
         store.save(None)
         said = message_of(summary)
-        return replace(said, text=f"\n{said.text}", warnings=(f"The summary was not stored: {unkept}",) * bool(unkept))
+        warnings = (f"The summary was not stored: {unkept}",) if unkept else ()
+        return replace(said, text=f"\n{said.text}", warnings=warnings)
 
     def _fail_back(self) -> tuple[str, bool]:
         """What the failback says, and whether all is at home. Its failure does not undo the run."""
@@ -336,6 +344,7 @@ class Run:
             incidents += self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents or ()
         incidents = tuple(one for one in incidents if without_number(one.resource) not in record.failing)
         fenced = (one for one in snapshot.status.fenced if one.ok and one.operation != "on")
+        since_ms = record.began_ms - 1000 if record.homes else record.began_ms
         return Summary(
             began_ms=record.began_ms,
             ended_ms=snapshot.status.wall_ms,
@@ -344,7 +353,7 @@ class Run:
             left_out=tuple(name for name in record.nodes if name not in record.done),
             in_standby=tuple(name for name in record.nodes if snapshot.has_flag(name, STANDBY)),
             fenced=tuple(dict.fromkeys(one.target for one in fenced if one.ended_ms >= record.began_ms)),
-            outages=outages_of(incidents, snapshot, record.began_ms - 1000 * bool(record.homes)),
+            outages=outages_of(incidents, snapshot, since_ms),
             measured_by=BY_OPERATIONS if record.homes else BY_INCIDENTS,
         )
 
@@ -443,7 +452,9 @@ def _is_past(damage: Obstacle, record: RollingRecord) -> bool:
 def deed_of(plan: RollingPlan) -> str:
     """What the run does, to follow "will"."""
     names = [turn.node for turn in plan.turns]
-    deed = f"run the command on {listed(names)}" + ", and reboot each" * plan.record.reboots
+    deed = f"run the command on {listed(names)}"
+    if plan.record.reboots:
+        deed += ", and reboot each"
     return f"{deed}, one after the other" if names else "end the rolling run"
 
 

@@ -62,8 +62,10 @@ def message_of(summary: Summary) -> Message:
         (summary.in_standby, "is in standby."),
         (summary.fenced, "was fenced meanwhile: see history fencings."),
     ):
-        lines += [stated(names, told)] * bool(names)
-    lines += [summary.failback] * bool(summary.failback)
+        if names:
+            lines.append(stated(names, told))
+    if summary.failback:
+        lines.append(summary.failback)
     data = {**msgspec.structs.asdict(summary), "changed": True}
     return Message(text="\n".join((*lines, *_outages(summary))), data=data, is_bad=summary.is_home is False)
 
@@ -72,21 +74,27 @@ def _outages(summary: Summary) -> list[str]:
     hit = [one for one in summary.outages if one.count]
     spared = [one.service for one in summary.outages if not one.count]
     if not hit:
-        return ["No service was interrupted."] * bool(spared)
+        return ["No service was interrupted."] if spared else []
     width = max(len(one.service) for one in hit)
     lines = ["", "Outages"]
     for one in hit:
-        longest = f", at most {span_text(one.longest_ms)}" * (one.count > 1)
+        longest = f", at most {span_text(one.longest_ms)}" if one.count > 1 else ""
         lines.append(f"  {one.service:<{width}}  {span_text(one.outage_ms)} ({times(one.count)}{longest})")
-    lines += [f"Not interrupted: {some(spared)}."] * bool(spared)
+    if spared:
+        lines.append(f"Not interrupted: {some(spared)}.")
     return [*lines, _MEASURED[summary.measured_by]]
 
 
 def position_of(record: RollingRecord) -> str:
     """How far a run has come, in sentences."""
-    parts = [stated(record.done, "is done.")] * bool(record.done)
-    parts += [f"It is the turn of {record.node}: {_NEXT[record.stage]}."] * bool(record.node)
-    return " ".join(parts + [f"Remaining: {listed(record.waiting)}."] * bool(record.waiting))
+    parts = []
+    if record.done:
+        parts.append(stated(record.done, "is done."))
+    if record.node:
+        parts.append(f"It is the turn of {record.node}: {_NEXT[record.stage]}.")
+    if record.waiting:
+        parts.append(f"Remaining: {listed(record.waiting)}.")
+    return " ".join(parts)
 
 
 def advice_of(record: RollingRecord, *, is_in_standby: bool) -> str:
@@ -94,7 +102,10 @@ def advice_of(record: RollingRecord, *, is_in_standby: bool) -> str:
     again = (
         "run the command again, on any node; you may correct it" if record.unpatched else "cluster rolling --continue"
     )
-    in_standby = is_in_standby and record.node and record.stage is not Stage.SETTLE
-    lines = [position_of(record), f"{record.node} stays in standby." * bool(in_standby)]
+    lines = []
+    if position := position_of(record):
+        lines.append(position)
+    if is_in_standby and record.node and record.stage is not Stage.SETTLE:
+        lines.append(f"{record.node} stays in standby.")
     lines += [f"To continue: {again}", "To abort: cluster rolling --abort"]
-    return "\n".join(filter(None, lines))
+    return "\n".join(lines)

@@ -120,7 +120,8 @@ class Turns:
                     f"{failure}. {missed} did not work without {node}, so its standby is ended"
                 ) from None
             raise
-        self._progress.event(f"{node} is in standby" + f", and {some(leaving)} left it" * bool(leaving))
+        moved = f", and {some(leaving)} left it" if leaving else ""
+        self._progress.event(f"{node} is in standby{moved}")
         return True
 
     def _await_services(self, node: str) -> None:

@@ -110,12 +110,13 @@ def _reading(cib: Cib, node: str, machine: Machine, *, is_reporting: bool) -> It
             f"neither the fencing device nor {machine.file} on {node} names a disk", command=f"{_SET_UP} DISK"
         )
     lost = [path for path in paths if machine.disks[path].header is None] if machine.is_installed else []
-    for path in () if is_reporting else lost:
-        text = f"on {node}, the SBD disk {path} {machine.disks[path].flaw or 'has no SBD header'}"
-        if 2 * len(lost) >= len(paths):
-            yield _no_fence(f"{text}: {node} cannot fence", "repair the disk or the path to it")
-        else:
-            yield Finding(WARNING, "device", "NO FENCE", f"{text}: one more would reset {node}", advice="repair it")
+    if not is_reporting:
+        for path in lost:
+            text = f"on {node}, the SBD disk {path} {machine.disks[path].flaw or 'has no SBD header'}"
+            if 2 * len(lost) >= len(paths):
+                yield _no_fence(f"{text}: {node} cannot fence", "repair the disk or the path to it")
+            else:
+                yield Finding(WARNING, "device", "NO FENCE", f"{text}: one more would reset {node}", advice="repair it")
     for path in (path for path in paths if path not in lost and machine.is_running):
         watcher, slot = machine.watcher_of(path), machine.disks[path].slot_of(name)
         if watcher is None:

@@ -101,12 +101,14 @@ class NewNode:
         yield from checks.of_machine(self._node, machine, self._wanted(self._node, machine)[1])
         if not machine.disks:
             yield f"neither the token nor {machine.file} names the disks: get a new token with cluster token"
-        for path, disk in machine.disks.items() if machine.is_installed else ():
+        if not machine.is_installed:
+            return
+        for path, disk in machine.disks.items():
             if disk.header is None and not disk.flaw:
                 yield f"{self._node}: {path} has no SBD header, so it is not the disk that the other nodes have"
             elif disk.header and known and all(known.values()) and disk.header.uuid not in known.values():
                 yield f"{self._node}: {path} has the header {disk.header.uuid}, which no disk of the other nodes has"
-        if machine.is_installed and not machine.agents:
+        if not machine.agents:
             yield from checks.of_agent(self._node, machine)
 
     @property

@@ -130,6 +130,11 @@ def _with_line(text: str, key: str, line: str, *, is_noted: bool = False) -> str
     lines = text.removesuffix("\n").split("\n") if text else []
     places = [at for at, one in enumerate(lines) if _sets(one, key)]
     at = places[-1] if places else len(lines)
-    note = f"{_BEFORE}{lines[at].strip() if places else f'-{key}'}"
-    lines[at : at + 1] = [*([note] if is_noted else ()), *([line] if line else ())]
+    new = []
+    if is_noted:
+        old = lines[at].strip() if places else f"-{key}"
+        new.append(f"{_BEFORE}{old}")
+    if line:
+        new.append(line)
+    lines[at : at + 1] = new
     return "".join(f"{one}\n" for one in lines)

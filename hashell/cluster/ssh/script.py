@@ -60,7 +60,7 @@ class Script(msgspec.Struct, frozen=True):
 
 def _as_text(value: Value) -> str:
     if isinstance(value, bool):
-        return "yes" * value
+        return "yes" if value else ""
     if isinstance(value, int):
         return str(value)
     if isinstance(value, bytes):
